@@ -5,6 +5,8 @@
 #include <absl/time/time.h>
 #include <unicode/timezone.h>
 
+#include <bookstore/base/text.hpp>
+
 namespace bookstore::base {
 namespace {
 
@@ -54,6 +56,22 @@ WallTime local_time(WallTime time, const std::string& zone) {
 WallTime start_of_day(std::chrono::sys_days day, const std::string& zone) {
     const absl::CivilDay date = absl::CivilDay(1970, 1, 1) + day.time_since_epoch().count();
     return WallTime{absl::ToUnixMillis(absl::FromCivil(date, find_zone(zone).value_or(absl::UTCTimeZone())))};
+}
+
+std::string local_day(WallTime time, const std::string& zone) {
+    return to_iso8601(local_time(time, zone)).substr(0, 10);
+}
+
+std::optional<std::chrono::sys_days> parse_day(std::string_view text) {
+    if (text.size() != 10 || text[4] != '-' || text[7] != '-') return std::nullopt;
+    const auto year = parse_unsigned(text.substr(0, 4));
+    const auto month = parse_unsigned(text.substr(5, 2));
+    const auto day = parse_unsigned(text.substr(8, 2));
+    if (!year || !month || !day || *year < 1970) return std::nullopt;
+    const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(*year)),
+                                           std::chrono::month(static_cast<unsigned>(*month)),
+                                           std::chrono::day(static_cast<unsigned>(*day))};
+    return date.ok() ? std::optional<std::chrono::sys_days>(date) : std::nullopt;
 }
 
 } // namespace bookstore::base

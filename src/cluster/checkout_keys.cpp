@@ -219,8 +219,10 @@ const std::array checkout_table{
         &set_deliveries},
     Key{"checkout", "tax", "RATE", "", "", {},
         "CLASS PERCENT [COUNTRY...] with a decimal point and no commas, e.g. books 7 or books 5.5 FR",
-        "CLASS PERCENT [COUNTRY...]: the tax that prices include. The first class is the default. May be repeated.",
+        "CLASS PERCENT [COUNTRY...]: a tax rate. COUNTRY may be a region, e.g. US-MA. The first class is the default. May be repeated.",
         &set_taxes},
+    Key{"checkout", "prices", "with-tax|without-tax", "with-tax", "", {}, "with-tax or without-tax",
+        "Whether prices include the tax, or the checkout adds it.", &set_shop_text<&shop::Settings::prices>},
     Key{"checkout", "url", "URL", "", "", {}, "https://HOST or http://HOST without ? and #, e.g. https://books.example",
         "The shop's address for customers, for links in mails and the way back from Stripe.", &set_shop_url},
     // A session at Stripe lives for 24 hours at most.

@@ -85,6 +85,7 @@ constexpr Kind kinds[] = {
     {"backlog-at-limit", Effect::no_orders},
     {"overloaded", Effect::some, base::seconds(200)}, // longer than one refusal keeps it
     {"unknown-tax-class"},
+    {"invoices-lack-seller"},
 
     // entrance.cpp
     {"entrance-down", Effect::closed},

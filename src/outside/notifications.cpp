@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ctime>
 #include <iomanip>
+#include <numeric>
 #include <sstream>
 #include <stdexcept>
 
@@ -75,7 +76,10 @@ bool may_concern_customer(const shop::Entry& entry) {
     if (entry.type == order_paid) return entry.booking.has_value(); // others pay the whole total
     if (entry.type == order_refunded) return entry.refund > 0;
     if (entry.type == order_returned)
-        return entry.refund > 0 || (entry.booking && !entry.booking->charges.empty());
+        return entry.refund > 0 || (entry.booking && std::reduce(entry.booking->charges.begin(),
+                                                                 entry.booking->charges.end()) < 0);
+    if (entry.invoice) return entry.invoice->whole;
+    if (entry.adjustment) return !entry.adjustment->write_off;
     return std::ranges::count(std::array{order_shipped, order_cancelled, order_reopened, order_ready,
                                          order_withdrawn, tracking_changed},
                               entry.type) > 0;

@@ -253,13 +253,14 @@ std::string_view shortened(std::string_view name) {
     return name.substr(0, name.size() - rest.size());
 }
 
-/// The books and the shipping. Books beyond Stripe's limit share one line.
-std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines,
-                                          const shop::CheckoutTerms& terms) {
+/// The books, the shipping and the tax on top. Books beyond Stripe's limit share one line.
+std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines, const shop::CheckoutTerms& terms,
+                                          std::int64_t total) {
     const std::vector<shop::OrderLine> facts = shop::lines_with_facts(lines, terms);
     for (std::size_t i = 0; i < lines.size(); ++i)
         if (!facts[i].variant.empty()) lines[i].title += " (" + facts[i].variant + ")";
-    const std::size_t books_max = line_items_max - (terms.shipping > 0 ? 1 : 0);
+    const std::int64_t tax = total - terms.shipping - shop::total_of(lines);
+    const std::size_t books_max = line_items_max - (terms.shipping > 0 ? 1 : 0) - (tax > 0 ? 1 : 0);
     while (lines.size() > books_max) {
         const shop::SoldLine last = std::move(lines.back());
         lines.pop_back();
@@ -269,6 +270,7 @@ std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines,
         shared.quantity = 1;
     }
     if (terms.shipping > 0) lines.push_back({{}, terms.delivery, 1, terms.shipping});
+    if (tax > 0) lines.push_back({{}, "Tax", 1, tax});
     return lines;
 }
 
@@ -301,7 +303,7 @@ std::optional<Request> create_session(const shop::Reservation& checkout, std::st
     add_field(form, "metadata[checkout]", id);
     add_field(form, "payment_intent_data[metadata][checkout]", id);
     std::size_t index = 0;
-    for (const shop::SoldLine& line : line_items_of(checkout.lines, terms)) {
+    for (const shop::SoldLine& line : line_items_of(checkout.lines, terms, checkout.total)) {
         const auto amount = to_stripe_amount(line.cost, terms.currency);
         if (!amount) return std::nullopt;
         const std::string item = "line_items[" + std::to_string(index++) + "]";

@@ -79,6 +79,10 @@ void add_sums(Values& values, const shop::OrderView& order) {
     values["count"] = copies;
     values["charged"] = charged;
     values["reduction"] = charged - order.total;
+    values["has_risen"] = charged > order.total;
+    values["on_top"] = !order.added_tax.empty();
+    const std::vector<shop::SoldLine> sold(order.lines.begin(), order.lines.end());
+    values["added"] = order.total - order.shipping.value_or(0) - shop::total_of(sold);
     values["received"] = order.is_checkout() ? order.received() : 0;
     values["charged_back"] = order.charged_back();
     values["due"] = std::max<std::int64_t>(balance, 0);
@@ -108,6 +112,38 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
             json_of(boost::split(lines, order.person->note, [](char c) { return c == '\n'; }));
     }
     return values;
+}
+
+/// With tax on top, the lines and the shipping are shown without it. Otherwise each price gets its net price.
+void add_net_prices(Values& values, const shop::OrderView& order, const shop::Invoice& invoice) {
+    const bool on_top = !order.added_tax.empty();
+    std::int64_t rest = invoice.total; // that the net amounts do not explain
+    for (std::size_t i = 0; i < invoice.lines.size(); ++i) {
+        const shop::InvoiceLine& line = invoice.lines[i];
+        Values& shown = values["lines"].as_array()[i].as_object();
+        const auto sold = std::ranges::find(order.lines, line.item, &shop::SoldLine::item);
+        const std::int64_t cost = line.quantity == 0 || sold == order.lines.end() ? 0 : sold->cost;
+        const auto net_of = [&](std::int64_t gross) { return gross - shop::tax_at(line.tax_rate, gross); };
+        if (!on_top) {
+            shown["net_price"] = line.tax_rate.empty() ? 0 : net_of(line.quantity == 0 ? line.amount : cost);
+            continue;
+        }
+        const std::int64_t net = line.quantity == 0 ? net_of(line.amount) : line.quantity * cost;
+        shown["cost"] = cost;
+        shown["amount"] = net;
+        rest -= net;
+    }
+    if (!on_top) return;
+    std::int64_t added = 0;
+    for (const shop::InvoiceTax& part : invoice.tax)
+        added += part.amount;
+    // The shipping may have several rates, so its tax is what the lines leave.
+    std::int64_t shipping = invoice.shipping == 0 ? 0 : rest - added;
+    if (const std::int64_t ordered = order.shipping.value_or(0) * (shipping < 0 ? -1 : 1);
+        shipping != 0 && std::cmp_less_equal(std::abs(shipping - ordered), invoice.lines.size()))
+        shipping = ordered;
+    values.insert({{"on_top", true}, {"added", added}, {"rounding", rest - added - shipping}});
+    values["shipping"] = shipping;
 }
 
 /// `on.order_placed` is true for an entry order.placed.
@@ -152,7 +188,7 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
     issuer.time_zone = invoice.issuer.time_zone;
     issuer.seller = invoice.issuer.seller;
     issuer.tax_number = invoice.issuer.tax_number;
-    if (order.method == shop::payment_method::later && invoice.total > 0)
+    if (invoice.whole ? invoice.due > 0 : order.method == shop::payment_method::later && invoice.total > 0)
         issuer.bank_details = invoice.issuer.bank_details;
 
     Values values = json_of(invoice).as_object();
@@ -161,6 +197,11 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
         if (const shop::InvoiceLine& line = invoice.lines[i];
             line.quantity != 0 && line.amount % line.quantity == 0)
             values["lines"].as_array()[i].as_object()["cost"] = line.amount / line.quantity;
+    if (invoice.whole) {
+        add_net_prices(values, order, invoice);
+        values.insert(
+            {{"whole", true}, {"raises", invoice.total > 0}, {"received", invoice.total - invoice.due}});
+    }
     values["shop"] = shop_values(issuer);
     values["has_tax"] = !invoice.tax.empty();
     values["order"] = number(order.number);
@@ -200,21 +241,31 @@ outside::Letter write_letter(const Shop& settings, const std::string& name, cons
 
 std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
                                                   const roles::ShownOrder& order,
-                                                  std::span<const shop::OwnerPage> enclosures) {
-    if (entry.type == shop::entry_type::order_paid && !order.is_unpaid()) return std::nullopt;
+                                                  std::span<const shop::OwnerPage> enclosures,
+                                                  const std::optional<shop::Billing>& billing) {
+    if (entry.type == shop::entry_type::order_paid && (!order.is_unpaid() || order.is_cancelled()))
+        return std::nullopt;
     Values values = order_values(settings, order);
     add_entry(values, entry);
     if (!entry.returned.empty()) add_titles(values["entry"].as_object()["returned"], order);
     values["has_returned"] = !entry.returned.empty();
     values["lapsed"] = entry.reason == "unpaid"; // the staff's own reason is not meant for the customer
+    values["refund_follows"] = order.by_totals && !order.lapsed;
     if (!settings.url.empty())
         values["link"] = settings.url + "/#/order/" + std::to_string(number(order.number)) + "/" +
                          http::percent_encode(order.key);
     boost::json::array& pages = values["enclosures"].emplace_array();
-    for (const shop::OwnerPage& page : enclosures) {
+    const auto enclose = [&](const std::string& title, const std::string& text) {
         std::vector<std::string> lines;
-        boost::split(lines, plain_text_of(page.markdown, settings.url), [](char c) { return c == '\n'; });
-        pages.push_back(Values{{"title", page.title}, {"lines", json_of(lines)}});
+        boost::split(lines, text, [](char c) { return c == '\n'; });
+        pages.push_back(Values{{"title", title}, {"lines", json_of(lines)}});
+    };
+    for (const shop::OwnerPage& page : enclosures)
+        enclose(page.title, plain_text_of(page.markdown, settings.url));
+    if (entry.invoice) {
+        Printer printer(Format::text);
+        printer.add_invoice(settings, order, *entry.invoice, billing);
+        enclose(entry.invoice->number, printer.document());
     }
     return write_letter(settings, "mail_to_customer.txt", values);
 }

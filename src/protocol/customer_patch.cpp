@@ -31,7 +31,9 @@ record::Parsed<shop::Customer> patched_customer(const shop::Customer& customer, 
     reader.parse(patch, [&](const boost::json::value& json) { merge_members(merged, json); });
     if (const record::Problem& problem = reader.problem()) return {std::nullopt, *problem};
     auto patched = record::parse_json<shop::Customer>(boost::json::serialize(merged));
-    if (patched.value) patched.value->billing = customer.billing;
+    if (patched.value && patched.value->billing != customer.billing)
+        return {std::nullopt,
+                "billing cannot be corrected; name the recipient when you make or replace the invoice"};
     return patched;
 }
 

@@ -99,7 +99,7 @@ http::Response order_response(const base::result<PurchaseAnswer>& answer) {
         return refusal_response(refused.refusal(), record::to_members(refused));
     }
     if (answer && answer->result == PurchaseAnswer::Result::total_changed) {
-        const shop::TotalChanged refused{answer->order.lines};
+        const shop::TotalChanged refused{answer->order.lines, answer->order.total};
         return refusal_response(refused.refusal(), record::to_members(refused) + R"(,"total":)" +
                                                        std::to_string(answer->order.total));
     }

@@ -11,17 +11,19 @@ std::int64_t checked_sum(std::int64_t a, std::int64_t b) {
     return lost || __builtin_add_overflow(a, b, &sum) ? SalesFigures::overflow : sum;
 }
 
-/// Adds `sign` times the paid shares of `order`, with their money in `column`.
-void add_paid_shares(SalesSum& sum, const shop::OrderView& order, std::int64_t sign,
-                     std::int64_t SalesFigures::* column, bool by_book) {
-    const auto shares = (by_book ? shop::by_line : shop::by_rate)(order, shop::Basis::paid);
+/// Adds `sign` times the shares of `order`, with their money in `column`.
+void add_shares(SalesSum& sum, const shop::OrderView& order, std::int64_t sign,
+                std::int64_t SalesFigures::* column, bool by_book, shop::Basis basis) {
+    const auto shares = (by_book ? shop::by_line : shop::by_rate)(order, basis);
+    const bool counts = !order.is_unpaid() ||
+                        (basis == shop::Basis::supplied && order.status == shop::order_status::completed);
     for (std::size_t i = 0; i < shares.size(); ++i) {
         SalesPart part{.figures = {.copies = sign * shares[i].copies, .tax = sign * shares[i].tax}};
         part.figures.*column = (column == &SalesFigures::refunds ? -sign : sign) * shares[i].gross;
         if (!by_book) {
             part.rate = shares[i].rate.empty() ? std::string(SalesPart::no_rate) : shares[i].rate;
-            part.country = order.country.value_or(order.is_checkout() ? "unknown" : "");
-            part.orders = i == 0 && !order.is_unpaid() ? sign : 0;
+            part.country = order.tax_place().value_or(order.is_checkout() ? "unknown" : "");
+            part.orders = i == 0 && counts ? sign : 0;
         } else if (i < order.lines.size()) {
             part.item = order.lines[i].item;
             part.title = order.lines[i].title;
@@ -52,7 +54,7 @@ bool SalesScope::is_valid() const {
 }
 
 std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry& entry,
-                                const shop::OrderView& after, bool by_book) {
+                                const shop::OrderView& after, bool by_book, shop::Basis basis) {
     if (entry.order == shop::OrderNumber{}) {
         const bool adjusts =
             entry.type == shop::entry_type::payment_adjusted && entry.reason == shop::stray_status::settled;
@@ -68,10 +70,15 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
     // Without an account, a return also moves earlier refunds to its lines.
     const bool moves_refunds =
         !after.has_account() && entry.type != shop::entry_type::order_placed && !before.is_unpaid();
-    const auto column = gives_back || moves_refunds ? &SalesFigures::refunds : &SalesFigures::takings;
+    const bool is_reduction =
+        entry.type == shop::entry_type::order_returned || entry.type == shop::entry_type::order_adjusted;
+    const bool lowers =
+        is_reduction && (basis == shop::Basis::supplied || (after.by_totals && before.refunded > 0));
+    const auto column =
+        gives_back || moves_refunds || lowers ? &SalesFigures::refunds : &SalesFigures::takings;
     SalesSum sum;
-    if (entry.type != shop::entry_type::order_placed) add_paid_shares(sum, before, -1, column, by_book);
-    add_paid_shares(sum, after, 1, column, by_book);
+    if (entry.type != shop::entry_type::order_placed) add_shares(sum, before, -1, column, by_book, basis);
+    add_shares(sum, after, 1, column, by_book, basis);
     std::vector<SalesPart> parts = sum.parts();
     for (SalesPart& part : parts) {
         if (!by_book) part.method = shop::method_of(after, entry);

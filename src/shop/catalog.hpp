@@ -40,9 +40,12 @@ struct WithdrawnBook {
 
 /// The last invoice number of a year. Dates have four digits for the year, which limits these rows.
 struct InvoiceCount {
+    static constexpr std::int64_t test_offset =
+        10'000; ///< added to the year for orders of Stripe's test mode
+
     std::int64_t year = 0, count = 0;
     static constexpr auto fields() {
-        return list(field("year", &InvoiceCount::year, {.min = 0, .max = 9'999}),
+        return list(field("year", &InvoiceCount::year, {.min = 0, .max = 2 * test_offset - 1}),
                     field("count", &InvoiceCount::count, {.min = 1, .max = change_number_max}));
     }
 };
@@ -53,6 +56,9 @@ struct Catalog {
     bool is_open() const { return shop.open != ShopRow::Open::no; }
     bool is_waiting() const { return shop.open == ShopRow::Open::waiting; }
     bool may_be_outdated() const { return is_waiting() && (shop.journal || shop.orders != OrderNumber{}); }
+
+    /// Both groups have release_0_3_level, whose rules apply to the next entry.
+    bool has_release_0_3() const { return holdings.packs_orders(); }
 
     /// Limits of remembered outcomes: see CatalogState::memory_max().
     std::uint64_t refusals_bytes_max() const { return shop.memory_max() / 16; }
@@ -93,6 +99,8 @@ struct Catalog {
     record::Table<Versioned<PageEntry>> pages{tables, {pages_table, "pages", release_0_2_level}};
     record::Table<InvoiceCount> invoice_counts{tables,
                                                {invoice_counts_table, "invoice_counts", release_0_3_level}};
+    record::Table<Versioned<Tariff>> file_tariff{tables,
+                                                 {plain_tariff_table, "plain_tariff", release_0_3_level}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
 };
 
@@ -135,6 +143,16 @@ bool is_remembered(const Catalog& catalog, const std::string& key);
 /// counts.
 Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff,
                 std::vector<LineFacts>* facts);
+/// The rates of a purchase or a reservation without a checkout; nothing: it records none.
+std::optional<Tariff> plain_tariff(const Catalog& catalog);
+/// The part of `expected` that is for the books at their present prices.
+std::int64_t expected_for_books(const Catalog& catalog, const std::vector<Line>& lines, std::int64_t expected,
+                                const Tariff& tariff, const std::vector<AgreedCost>& costs = {});
+/// Sets TotalChanged::total where the lines and the shipping do not tell it.
+CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff,
+                          const std::vector<AgreedCost>& costs = {});
+/// The rates of `lines`, whose books exist.
+Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff);
 bool decides_checkouts(const Catalog& catalog);
 /// Adds the delta to `entry`. A stock cannot grow beyond amount_max.
 void put_back(const Catalog& catalog, Entry& entry, ItemId item, std::int64_t copies);
@@ -149,6 +167,11 @@ CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
 CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry);
 /// Issues the invoice that the checkout of a published entry asks for, if the entry has placed its order.
 void invoice_new_order(Catalog& catalog, const Entry& placed);
+
+// ---- invoices.cpp ----
+
+inline constexpr std::string_view test_series = "TEST-";
+std::string next_invoice_number(Catalog& catalog, base::WallTime local_time, bool is_test);
 
 // ---- checkout_entries.cpp ----
 
@@ -188,8 +211,6 @@ void undo_settings(Catalog& catalog, const Entry& entry);
 /// Copies settings and staff into `entry`, for an order group that has missed their entries.
 void restate_settings(const Catalog& catalog, Entry& entry);
 std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const NewCheckout& checkout);
-/// At the present prices of the books.
-std::int64_t shipping_of(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff);
 
 // ---- page_rules.cpp ----
 

@@ -8,6 +8,7 @@
 
 #include <bookstore/shop/quoted_key.hpp>
 
+#include "shop/accounts.hpp"
 #include "shop/catalog.hpp"
 
 namespace bookstore::shop {
@@ -121,7 +122,10 @@ CatalogOutcome decide(Catalog& catalog, const CountInvoicesByYear&) {
     return Done{};
 }
 
-CatalogOutcome decide(Catalog& catalog, const PackOrders&) {
+CatalogOutcome decide(Catalog& catalog, const PackOrders& command) {
+    if (record::check(command)) return InvalidCommand{};
+    if (!catalog.file_tariff.empty()) catalog.file_tariff.erase(EntryNumber{1});
+    if (command.plain_tariff) catalog.file_tariff.put({EntryNumber{1}, *command.plain_tariff});
     if (!catalog.holdings.packs_orders())
         catalog.shop.packed_from = EntryNumber{number(catalog.journal.head().number) + 1};
     return Done{};
@@ -201,7 +205,8 @@ std::optional<CatalogOutcome> refuse_again(Catalog& catalog, const std::string& 
     return with_books(catalog, std::move(remembered->outcome));
 }
 
-CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total) {
+CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total,
+                        const std::optional<Tariff>& tariff) {
     PricedLines priced = price_or_refuse(catalog, sell, total);
     if (auto* refusal = std::get_if<CatalogOutcome>(&priced)) return std::move(*refusal);
     Order sale{OrderNumber{number(catalog.shop.orders) + 1}, sell.key, sell.at,
@@ -211,6 +216,10 @@ CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total)
 
     if (!catalog.shop.journal) catalog.sales.keep_unconfirmed(sale);
     Entry entry = entry_of(std::move(sale));
+    if (tariff) {
+        entry.taxed = taxation_of(catalog, entry.lines, *tariff);
+        entry.total = total_of(entry.lines) + sum_of(entry.taxed->added_tax);
+    }
     entry.stock.reserve(sell.lines.size());
     for (const Line& line : sell.lines)
         entry.stock.push_back({line.item, -line.quantity});
@@ -242,8 +251,11 @@ CatalogOutcome decide(Catalog& catalog, const Sell& sell, ExpectedTotal total = 
     // Sold would let the caller record the order under its own form of the key.
     if (const auto number = catalog.sales.find(key))
         return other ? AlreadySold{*number} : sell_again(catalog, sell, total, *number);
-    if (auto refusal = refuse_again(catalog, key, sell, total)) return std::move(*refusal);
-    return sell_new(catalog, sell, total);
+    const std::optional<Tariff> tariff = plain_tariff(catalog);
+    if (total && tariff) total = expected_for_books(catalog, sell.lines, *total, *tariff);
+    auto refusal = refuse_again(catalog, key, sell, total);
+    CatalogOutcome outcome = refusal ? std::move(*refusal) : sell_new(catalog, sell, total, tariff);
+    return tariff ? with_total(catalog, std::move(outcome), *tariff) : std::move(outcome);
 }
 
 CatalogOutcome decide(Catalog& catalog, const SellAtTotal& sale) {

@@ -290,6 +290,12 @@ bool CatalogState::counts_invoices_by_year() const {
     return impl_->shop.invoices_by_year;
 }
 
+bool CatalogState::has_invoices() const {
+    const auto& counts = impl_->invoice_counts;
+    return impl_->shop.invoice_count > 0 ||
+           (!counts.empty() && counts.front().year < InvoiceCount::test_offset);
+}
+
 bool CatalogState::packs_orders() const {
     return impl_->holdings.packs_orders();
 }

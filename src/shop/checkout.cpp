@@ -18,7 +18,18 @@ void add_facts(std::vector<OrderLine>& lines, const SaleFacts& sale) {
     }
 }
 
+void set_taxation(OrderView& order, const Taxation& taxation) {
+    order.country = taxation.country.empty() ? std::nullopt : std::optional(taxation.country);
+    order.tax = taxation.tax;
+    for (std::size_t i = 0; i < std::min(order.lines.size(), taxation.rates.size()); ++i)
+        order.lines[i].tax_rate = taxation.rates[i];
+    order.tax_area = taxation.area;
+    order.added_tax = taxation.added_tax;
+    order.unrated = taxation.unrated;
+}
+
 void place(OrderView& order, const Entry& entry) {
+    if (entry.taxed) set_taxation(order, *entry.taxed);
     if (!entry.checkout) return;
     order.status = order_status::open;
     order.payment = entry.payment_id.empty() ? payment_status::unpaid : payment_status::paid;
@@ -38,6 +49,9 @@ void place(OrderView& order, const Entry& entry) {
         add_facts(order.lines, *sale);
         order.country = sale->country;
         order.test = sale->test;
+        order.by_totals = sale->by_totals;
+        order.tax_area = sale->tax_area;
+        order.added_tax = sale->added_tax;
         open_account(order);
     }
     order.derive();
@@ -56,6 +70,7 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
     if (entry.refund == 0 && entry.type != entry_type::order_returned) return;
     const std::string id = entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
     const auto known = std::ranges::find(order.refunds, id, &Refund::id);
+    if (entry.type == entry_type::refund_undone) forwards = !forwards;
     if (entry.type == entry_type::refund_failed) {
         if (known != order.refunds.end()) known->failed = forwards;
     } else if (entry.type == entry_type::refund_covered) {
@@ -67,6 +82,7 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
     } else if (forwards && entry.refund > 0) {
         order.refunds.push_back(
             {.id = id, .amount = entry.refund, .lost = entry.booking && entry.booking->unexplained > 0});
+        if (order.by_totals) order.refunds.back().method = method_of(order, entry);
     }
     std::uint64_t sum = 0; // wraps around only for a damaged entry
     for (const Refund& refund : order.refunds)
@@ -90,13 +106,6 @@ void set_dispute(OrderView& order, Dispute dispute, const std::string& status) {
     order.dispute = order.disputes.empty() ? "" : order.disputes.back().status;
 }
 
-void set_taxation(OrderView& order, const Taxation& taxation) {
-    order.country = taxation.country.empty() ? std::nullopt : std::optional(taxation.country);
-    order.tax = taxation.tax;
-    for (std::size_t i = 0; i < std::min(order.lines.size(), taxation.rates.size()); ++i)
-        order.lines[i].tax_rate = taxation.rates[i];
-}
-
 /// The changes that only an account has.
 void book(OrderView& order, const Entry& entry, const Booking& booking, bool forwards) {
     using namespace entry_type;
@@ -105,9 +114,12 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     const auto at = forwards ? std::optional(entry.at) : std::nullopt;
     order.charges = plus(std::move(order.charges), booking.charges, sign);
     order.unexplained += sign * booking.unexplained;
+    order.unsent += sign * booking.unsent;
+    if (entry.adjustment) push_or_pop(order.adjustments, forwards, *entry.adjustment);
     if (entry.expires_at) order.pay_by = entry.expires_at;
     if (type == order_paid || type == order_unpaid)
-        push_or_pop(order.payments, forwards == (type == order_paid), {entry.total, booking.method});
+        push_or_pop(order.payments, forwards == (type == order_paid),
+                    booking.payment.value_or(Payment{entry.total, booking.method}));
     if (type == order_reopened) {
         order.status = forwards ? order_status::open : order_status::cancelled;
         order.lapsed = !forwards;
@@ -138,10 +150,9 @@ std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, cons
 record::Problem OrderView::problem() const {
     if (!has_account()) return std::nullopt;
     if (charges.size() != lines.size() + 1) return "charges are not those of the lines";
+    const Charges prices = ordered_prices(*this);
     for (std::size_t i = 0; i < charges.size(); ++i)
-        if (charges[i] < 0 ||
-            charges[i] > (i < lines.size() ? lines[i].quantity * lines[i].cost : amount_max))
-            return "a charge is negative, or above its price";
+        if (charges[i] < 0 || charges[i] > prices[i]) return "a charge is negative, or above its price";
     return std::nullopt;
 }
 
@@ -181,8 +192,12 @@ void OrderView::derive() {
     balance = balance_of(*this);
     test = test.value_or(false);
     if (!invoices) invoices.emplace();
+    // An order must not lapse for tax that a corrected address has added to the total that was shown.
+    const std::int64_t further_tax =
+        added_tax.empty() ? 0 : std::max<std::int64_t>(sum_of(ordered_prices(*this)) - total, 0);
     if (has_account() && !is_cancelled())
-        payment = payment_id.empty() && balance > 0 ? payment_status::unpaid : payment_status::paid;
+        payment = payment_id.empty() && balance > (received() > 0 ? further_tax : 0) ? payment_status::unpaid
+                                                                                     : payment_status::paid;
 }
 
 void open_account(OrderView& order) {
@@ -206,8 +221,9 @@ OrderView OrderView::of(const Order& order) {
 void advance(OrderView& order, const Entry& entry) {
     if (entry.type == entry_type::order_placed) return place(order, entry);
     if (entry.booking && !order.has_account()) open_account(order);
+    if (entry.booking && entry.booking->by_totals) order.by_totals = true;
     ++order.version;
-    if (entry.type == entry_type::order_paid) order.payment = payment_status::paid;
+    if (entry.type == entry_type::order_paid && !order.is_cancelled()) order.payment = payment_status::paid;
     if (entry.type == entry_type::order_cancelled) {
         order.status = order_status::cancelled;
         order.lapsed = order.is_unpaid() && entry.reason == "unpaid";
@@ -225,7 +241,7 @@ void advance(OrderView& order, const Entry& entry) {
 
 void retreat(OrderView& order, const Entry& entry) {
     --order.version;
-    if (entry.type == entry_type::order_paid) order.payment = payment_status::unpaid;
+    if (entry.type == entry_type::order_paid && !order.is_cancelled()) order.payment = payment_status::unpaid;
     if (entry.type == entry_type::order_returned) count_returns(order, entry, -1);
     if (entry.type == entry_type::order_shipped || entry.type == entry_type::order_cancelled) {
         order.status = order_status::open;
@@ -235,6 +251,7 @@ void retreat(OrderView& order, const Entry& entry) {
     count_refund(order, entry, false);
     if (entry.booking) book(order, entry, *entry.booking, false);
     order.derive();
+    if (entry.booking && entry.booking->by_totals) order.by_totals = false;
     if (!entry.booking || !entry.booking->opens) return;
     order.charges.clear();
     order.payments.clear();
@@ -297,8 +314,24 @@ Refusal Refused::refusal() const {
     case Reason::last_copies:
         return {409, "order-state", "No copy would be left in the order. Cancel it instead."};
     case Reason::too_many_records:
-        return {409, "order-state",
-                "The order would exceed its limit of money, payments, disputes or credit notes."};
+        return {
+            409, "order-state",
+            "The order would exceed its limit of money, payments, disputes, adjustments or credit notes."};
+    case Reason::above_price:
+        return {409, "too-much-money",
+                "The adjustments of a line or of the shipping would exceed its price."};
+    case Reason::nothing_owed:
+        return {409, "order-state", "The customer owes nothing that could be written off."};
+    case Reason::no_refund:
+        return {404, "unknown-refund", "The order has no refund with this id."};
+    case Reason::refund_at_stripe:
+        return {409, "order-state", "Stripe has this refund, so it cannot be taken back."};
+    case Reason::method_off:
+        return {400, "method-off",
+                "The setting staff_payments does not have this method; nothing was changed."};
+    case Reason::cost_above_price:
+        return {400, "cost-above-price",
+                "The cost of a line must not be above the book's price; nothing was ordered."};
     }
     return {404, "", "There is no such reservation or payment, or the shop has forgotten it."};
 }

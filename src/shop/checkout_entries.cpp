@@ -130,6 +130,7 @@ Reservation reservation_of(const Entry& made) {
                      made.lines,       made.total.value_or(0),
                      made.checkout,    std::string(reservation_status::open)};
     open.request = made.request;
+    open.taxed = made.taxed;
     return open;
 }
 

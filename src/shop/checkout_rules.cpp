@@ -50,6 +50,7 @@ void place_order(Catalog& catalog, const Reservation& reservation, const std::st
     entry.total = reservation.total;
     entry.reservation = reservation.id;
     entry.checkout = reservation.checkout;
+    entry.taxed = reservation.taxed;
     entry.payment_id = payment_id;
     if (MUTANT("reprices-reservation")) {
         for (SoldLine& line : entry.lines)
@@ -75,14 +76,33 @@ std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout&
 bool is_valid(const Reserve& command) {
     const auto& checkout = command.checkout;
     return is_idempotency_key(command.key) && !record::check(command) &&
-           (!checkout || std::ranges::count(payment_method::words, checkout->method, &Word::text) > 0);
+           (!checkout || std::ranges::count(payment_method::words, checkout->method, &Word::text) > 0) &&
+           (!checkout || !record::check(checkout->costs));
 }
 
-/// The part of Reserve::expected_total that is not for shipping.
-std::optional<std::int64_t> expected_for_books(const Catalog& catalog, const Reserve& command,
-                                               const Tariff& tariff) {
+std::vector<SoldLine> at_agreed_costs(std::vector<SoldLine> lines, const std::vector<AgreedCost>& costs) {
+    for (SoldLine& line : lines)
+        if (const auto agreed = std::ranges::find(costs, line.item, &AgreedCost::item); agreed != costs.end())
+            line.cost = agreed->cost;
+    return lines;
+}
+
+bool raises_a_price(const std::vector<SoldLine>& lines, const std::vector<AgreedCost>& costs) {
+    return !std::ranges::equal(at_agreed_costs(lines, costs), lines, std::less_equal(), &SoldLine::cost,
+                               &SoldLine::cost);
+}
+
+std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff,
+                       const std::vector<AgreedCost>& costs) {
+    if (!tariff.on_top && costs.empty()) return total_of(lines) + tariff.shipping_for(lines);
+    std::vector<LineFacts> facts;
+    return quote_for(catalog, at_agreed_costs(lines, costs), tariff, &facts).total;
+}
+
+std::optional<std::int64_t> expected_in(const Catalog& catalog, const Reserve& command, const Tariff& tariff,
+                                        const std::vector<AgreedCost>& costs) {
     if (!command.expected_total || MUTANT("ignores-expected-total")) return std::nullopt;
-    return *command.expected_total - shipping_of(catalog, command.lines, tariff);
+    return expected_for_books(catalog, command.lines, *command.expected_total, tariff, costs);
 }
 
 bool lacks_room(const Catalog& catalog) {
@@ -91,8 +111,19 @@ bool lacks_room(const Catalog& catalog) {
 }
 
 /// Publishes the entry that takes the copies.
-Reservation reserve(Catalog& catalog, const Reserve& command, Quote quote, std::optional<SaleFacts> sale) {
+Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLine> lines,
+                    const Tariff& tariff) {
+    std::optional<SaleFacts> sale = command.checkout ? command.checkout->sale : std::nullopt;
     Entry entry = entry_by(command.author, entry_type::reservation_created);
+    if (!command.checkout && !tariff.rates.empty()) entry.taxed = taxation_of(catalog, lines, tariff);
+    std::vector<LineFacts> facts;
+    Quote quote = quote_for(catalog, std::move(lines), tariff, sale || entry.taxed ? &facts : nullptr);
+    if (sale) {
+        sale->lines = std::move(facts);
+        sale->by_totals = catalog.has_release_0_3() || tariff.on_top;
+        sale->tax_area = tariff.area;
+        sale->added_tax = std::move(quote.added_tax);
+    }
     entry.key = command.key;
     entry.request = request_hash(command);
     entry.lines = std::move(quote.lines);
@@ -189,6 +220,38 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
     return make_quote(std::move(lines), classes, tariff);
 }
 
+std::optional<Tariff> plain_tariff(const Catalog& catalog) {
+    if (!catalog.has_release_0_3() || !catalog.shop.journal) return std::nullopt;
+    if (const Settings* saved = catalog.settings()) return tariff_at_counter(*saved);
+    return catalog.file_tariff.empty() ? std::nullopt : std::optional(catalog.file_tariff.front().value);
+}
+
+std::int64_t expected_for_books(const Catalog& catalog, const std::vector<Line>& lines, std::int64_t expected,
+                                const Tariff& tariff, const std::vector<AgreedCost>& costs) {
+    std::vector<SoldLine> priced;
+    for (const Line& line : lines)
+        if (const StoredBook* book = catalog.inventory.find(line.item))
+            priced.push_back({line.item, "", line.quantity, book->cost});
+    return expected - (total_for(catalog, priced, tariff, costs) - total_of(priced));
+}
+
+CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff,
+                          const std::vector<AgreedCost>& costs) {
+    if (auto* changed = std::get_if<TotalChanged>(&refusal);
+        changed != nullptr && (tariff.on_top || !costs.empty()))
+        changed->total = total_for(catalog, changed->lines, tariff, costs);
+    return refusal;
+}
+
+Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff) {
+    std::vector<LineFacts> facts;
+    Quote quote = quote_for(catalog, lines, tariff, &facts);
+    Taxation taxation{"", std::vector<std::string>(facts.size()), std::move(quote.tax), tariff.area,
+                      std::move(quote.added_tax)};
+    std::ranges::transform(facts, taxation.rates.begin(), &LineFacts::tax_rate);
+    return taxation;
+}
+
 bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     if (!decides_checkouts(catalog) || !is_valid(command) || !command.checkout) return false;
     const NewCheckout& checkout = *command.checkout;
@@ -198,9 +261,9 @@ bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     const PricedLines priced = price_lines(catalog, command.lines);
     const auto* lines = std::get_if<std::vector<SoldLine>>(&priced);
     if (lines == nullptr) return MUTANT("asks-without-stock");
-    const auto expected = expected_for_books(catalog, command, checkout.tariff);
-    return (!expected || expected == total_of(*lines)) && !lacks_room(catalog) &&
-           !exceeded_quota(catalog, checkout);
+    const auto expected = expected_in(catalog, command, checkout.tariff, checkout.costs);
+    return (!expected || expected == total_of(*lines)) && !raises_a_price(*lines, checkout.costs) &&
+           !lacks_room(catalog) && !exceeded_quota(catalog, checkout);
 }
 
 CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
@@ -214,20 +277,21 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
 
     if (checkout != nullptr)
         if (auto refusal = refuse_by_settings(catalog, *checkout)) return std::move(*refusal);
-    const Tariff tariff = checkout != nullptr ? checkout->tariff : Tariff();
+    const Tariff tariff = checkout != nullptr ? checkout->tariff : plain_tariff(catalog).value_or(Tariff());
+    const auto costs = checkout != nullptr ? checkout->costs : std::vector<AgreedCost>();
     auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at},
-                                   expected_for_books(catalog, command, tariff));
-    if (auto* refusal = std::get_if<CatalogOutcome>(&lines)) return std::move(*refusal);
+                                   expected_in(catalog, command, tariff, costs));
+    if (auto* refusal = std::get_if<CatalogOutcome>(&lines))
+        return with_total(catalog, std::move(*refusal), tariff, costs);
+    auto& priced = std::get<std::vector<SoldLine>>(lines);
+    if (!costs.empty() && raises_a_price(priced, costs)) return Refused{Reason::cost_above_price};
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
     if (checkout != nullptr) {
         if (const auto refusal = exceeded_quota(catalog, *checkout)) return *refusal;
         if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
     }
-    std::optional<SaleFacts> sale = checkout != nullptr ? checkout->sale : std::nullopt;
-    Quote quote = quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(lines)), tariff,
-                            sale ? &sale->lines : nullptr);
-    return Reserved{reserve(catalog, command, std::move(quote), std::move(sale))};
+    return Reserved{reserve(catalog, command, at_agreed_costs(std::move(priced), costs), tariff)};
 }
 
 // A full journal stops neither a release nor a payment: the number of reservations limits their entries.

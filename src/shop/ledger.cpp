@@ -9,16 +9,8 @@ namespace bookstore::shop {
 namespace {
 
 std::int64_t kept_copies(const OrderView& order, const OrderLine& line, Basis basis = Basis::charged) {
-    return order.is_cancelled() || (basis == Basis::paid && order.is_unpaid()) ? 0 : line.left();
-}
-
-Charges ordered_prices(const OrderView& order) {
-    Charges prices;
-    prices.reserve(order.lines.size() + 1);
-    for (const OrderLine& line : order.lines)
-        prices.push_back(line.quantity * line.cost);
-    prices.push_back(order.shipping.value_or(0));
-    return prices;
+    const bool needs_payment = basis == Basis::paid || (basis == Basis::supplied && order.is_open());
+    return order.is_cancelled() || (needs_payment && order.is_unpaid()) ? 0 : line.left();
 }
 
 /// An order without an account does not record what a refund was for. Its refunds go to the returned copies,
@@ -35,13 +27,16 @@ Charges prices_after(const OrderView& order, std::int64_t refunded) {
 
 /// Leaves out money beyond the charges, except that of failed refunds.
 Charges amounts_on(const OrderView& order, Basis basis) {
-    if (basis == Basis::charged) return charges_of(order);
+    if (basis == Basis::charged || (basis == Basis::supplied && order.status == order_status::completed))
+        return charges_of(order);
     const std::int64_t money = order.refundable(), charged = sum_of(order.charges);
-    if (!order.has_account()) return prices_after(order, order.total - money);
+    if (!order.has_account()) return prices_after(order, sum_of(ordered_prices(order)) - money);
+    // A dispute may take money that was refunded already. Its tax has come back then.
+    if (money < 0 && order.by_totals) return Charges(order.charges.size());
     if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : order.charges);
     std::int64_t failed = 0;
     for (const Refund& refund : order.refunds)
-        if (refund.failed) failed = std::min(failed + refund.amount, order.total - charged);
+        if (refund.failed) failed = std::min(failed + refund.amount, sum_of(ordered_prices(order)) - charged);
     return plus(order.charges,
                 apportion(std::min(money - charged, failed), plus(ordered_prices(order), order.charges, -1)));
 }
@@ -54,6 +49,7 @@ std::vector<Share> by_recorded_rate(const OrderView& order, const std::vector<Ta
                                     const Charges& amounts, Basis basis) {
     std::vector<Share> shares(parts.size());
     Charges shipping(parts.size());
+    const Charges ordered = ordered_prices(order);
     for (std::size_t r = 0; r < parts.size(); ++r) {
         shipping[r] = parts[r].gross;
         for (std::size_t i = 0; i < order.lines.size(); ++i) {
@@ -61,7 +57,7 @@ std::vector<Share> by_recorded_rate(const OrderView& order, const std::vector<Ta
             if (line.tax_rate != parts[r].rate) continue;
             shares[r].copies += kept_copies(order, line, basis);
             shares[r].gross += amounts[i];
-            shipping[r] = std::max<std::int64_t>(shipping[r] - line.quantity * line.cost, 0);
+            shipping[r] = std::max<std::int64_t>(shipping[r] - ordered[i], 0);
         }
     }
     shipping = apportion(amounts.back(), shipping);
@@ -93,9 +89,13 @@ std::vector<Share> by_estimated_rate(const OrderView& order, const std::vector<T
 using Accounts = std::map<std::string, std::int64_t>;
 
 std::string subaccount(const OrderView& order, const std::string& rate) {
-    const std::string country = order.country.value_or("");
+    const std::string country = order.tax_place().value_or("");
     if (rate.empty()) return country.empty() ? "" : ":" + country;
-    return ":" + (!order.country ? "unknown" : country.empty() ? "home" : country) + ":" + rate;
+    return ":" +
+           (!order.country && order.is_checkout() ? "unknown"
+            : country.empty()                     ? "home"
+                                                  : country) +
+           ":" + rate;
 }
 
 /// Adds the order's position, whose amounts add up to 0.
@@ -138,14 +138,6 @@ Charges plus(Charges amounts, const Charges& more, std::int64_t sign) {
     for (std::size_t i = 0; i < std::min(amounts.size(), more.size()); ++i)
         amounts[i] += sign * more[i];
     return amounts;
-}
-
-Charges prices_of_rest(const OrderView& order) {
-    Charges prices(order.lines.size() + 1, order.shipping.value_or(0));
-    std::ranges::transform(order.lines, prices.begin(), [](const OrderLine& line) {
-        return std::clamp<std::int64_t>(line.left(), 0, line.quantity) * line.cost;
-    });
-    return prices;
 }
 
 Charges charges_of(const OrderView& order) {
@@ -229,26 +221,6 @@ std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool f
     return found;
 }
 
-Invoice invoice_between(const OrderView& before, const OrderView& after) {
-    Invoice invoice;
-    auto former = by_line(before, Basis::charged), present = by_line(after, Basis::charged);
-    for (std::size_t i = 0; i + 1 < present.size(); ++i) {
-        const InvoiceLine line{present[i].item, present[i].copies - former[i].copies,
-                               present[i].gross - former[i].gross, present[i].rate};
-        if (line.quantity != 0 || line.amount != 0) invoice.lines.push_back(line);
-    }
-    invoice.shipping = present.back().gross - former.back().gross;
-    former = by_rate(before, Basis::charged);
-    present = by_rate(after, Basis::charged);
-    for (std::size_t r = 0; r < present.size(); ++r) {
-        const std::int64_t gross = present[r].gross - former[r].gross, tax = present[r].tax - former[r].tax;
-        if (gross != 0 && !present[r].rate.empty())
-            invoice.tax.push_back({present[r].rate, gross - tax, tax, gross});
-        invoice.total += gross;
-    }
-    return invoice;
-}
-
 bool is_closed_dispute(std::string_view status) {
     constexpr std::array<std::string_view, 4> closed{"won", "lost", "warning_closed", "prevented"};
     return std::ranges::count(closed, status) > 0;
@@ -277,10 +249,16 @@ std::vector<std::string> flags_of(const OrderView& order) {
     if (order.unexplained > 0) flags.emplace_back("refund_unexplained");
     if (order.is_open() && std::ranges::any_of(order.refunds, is_from_dashboard))
         flags.emplace_back("refunded_open");
-    if (order.withdrawn_at && !order.is_cancelled() && order.returns_since_withdrawal == 0 &&
-        has_copies(order))
-        flags.emplace_back("withdrawn");
-    if (owes && !failed) flags.emplace_back("overpaid");
+    const bool is_repaid = order.by_totals ? sum_of(order.charges) <= order.charged_back() &&
+                                                 (order.total > 0 || !has_copies(order))
+                                           : order.returns_since_withdrawal > 0 || !has_copies(order);
+    if (order.withdrawn_at && !order.is_cancelled() && !is_repaid) flags.emplace_back("withdrawn");
+    const bool is_due = order.by_totals && order.is_cancelled() && !order.lapsed;
+    if (owes && !failed) flags.emplace_back(is_due ? "refund_due" : "overpaid");
+    if (!order.is_unpaid() && sum_of(ordered_prices(order)) > order.total &&
+        balance_of(order) > order.unexplained)
+        flags.emplace_back("underpaid");
+    if (order.unrated && !order.is_cancelled()) flags.emplace_back("no_tax_rate");
     return flags;
 }
 

@@ -71,9 +71,16 @@ std::optional<std::string> problem_with(const std::vector<Line>& lines) {
     return std::nullopt;
 }
 
+Order Order::of(OrderNumber number, std::string key, base::WallTime at, std::vector<SoldLine> lines,
+                std::int64_t total, std::int64_t shipping) {
+    const std::int64_t tax = std::max<std::int64_t>(total, 0) - shipping - total_of(lines);
+    return {number, std::move(key), at, std::move(lines), total, shipping, std::max<std::int64_t>(tax, 0)};
+}
+
 record::Problem Order::problem() const {
     if (!is_idempotency_key(key)) return "key is not an idempotency key";
-    if (total != total_of(lines) + shipping) return "total is not that of the lines";
+    if (total < 0 || total - tax_on_top != total_of(lines) + shipping)
+        return "total is not that of the lines";
     return lines.size() == 1 ? std::nullopt : problem_with(lines_asked(lines));
 }
 

@@ -1,5 +1,6 @@
 // The decisions about an order that exists (docs/design/checkout.md). checkout.cpp makes their changes.
-// An order without an account keeps the rules from below release_0_2_level, because logs have such commands.
+// Logs have commands of earlier releases. So an order without an account keeps the rules from below
+// release_0_2_level, and one without OrderView::by_totals keeps the charges from below release_0_3_level.
 
 #include "shop/accounts.hpp"
 #include "shop/catalog.hpp"
@@ -21,13 +22,17 @@ std::optional<Reason> refuse_if(bool condition, Reason reason) {
     return condition ? std::optional(reason) : std::nullopt;
 }
 
-/// `names_amount`: money that has really arrived is booked even when the order is paid.
-std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bool names_amount = false) {
+/// `names_amount`: money that has really arrived is booked even when the order is paid, and with
+/// `in_any_state` also when it is cancelled or was paid at Stripe.
+std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bool names_amount = false,
+                                  bool in_any_state = false) {
     using enum OrderAction;
     if (action >= undo_payment && !order.has_account()) return Reason::no_checkout;
     const bool is_full = order.issued().size() >= Invoice::count_max;
     switch (action) {
     case pay:
+        if (names_amount && in_any_state && order.has_account())
+            return refuse_if(order.payments.size() >= Payment::count_max, Reason::too_many_records);
         if (order.is_cancelled() && !(order.has_account() && order.lapsed)) return Reason::not_unpaid;
         if (!order.is_unpaid() &&
             !(names_amount && order.has_account() && order.method == payment_method::later))
@@ -35,7 +40,8 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
         return refuse_if(order.payments.size() >= Payment::count_max || (order.is_cancelled() && is_full),
                          Reason::too_many_records);
     case undo_payment:
-        if (order.payments.empty() || !order.payment_id.empty()) return Reason::no_payment;
+        if (order.payments.empty() || order.payments.back().method == money_method::stripe)
+            return Reason::no_payment;
         return refuse_if(order.payments.back().amount > order.refundable(), Reason::payment_refunded);
     case ship:
     case cancel:
@@ -50,8 +56,14 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
         return refuse_if(order.is_cancelled() && !order.withdrawn_at, Reason::cancelled);
     case invoice:
         return refuse_if(order.is_cancelled() && order.invoice() == nullptr, Reason::cancelled);
+    case adjust:
+    case replace_invoice:
+        if (order.is_cancelled()) return Reason::cancelled;
+        return refuse_if(is_full || (action == adjust && order.adjustments.size() >= Adjustment::count_max),
+                         Reason::too_many_records);
     case take_back:
     case change_tax:
+    case undo_refund:
         return refuse_if(is_full && !order.is_cancelled(), Reason::too_many_records);
     default:
         return std::nullopt;
@@ -72,8 +84,14 @@ std::int64_t shop_debt(const OrderView& order) {
     return std::max<std::int64_t>(order.unexplained - balance_of(order), 0);
 }
 
-/// The charges after a return. In a paid order they fall by the refund: first those of the returned copies,
-/// then the shipping, then all in proportion. Money that the shop owed already lowers none.
+/// The money that the customer owes, apart from lost refunds.
+std::int64_t customer_debt(const OrderView& order) {
+    return std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
+}
+
+/// The charges after a return, without OrderView::by_totals. In a paid order they fall by the refund: first
+/// those of the returned copies, then the shipping, then all in proportion. Money that the shop owed already
+/// lowers none.
 Charges charges_after(const OrderView& order, const std::vector<Line>& returned, std::int64_t refund) {
     Charges charges = order.charges, prices(charges.size()), shipping(charges.size());
     for (std::size_t i = 0; i < order.lines.size(); ++i)
@@ -92,7 +110,7 @@ Charges charges_after(const OrderView& order, const std::vector<Line>& returned,
         charges = plus(charges, apportion(part, limits), -1);
         refund -= part;
     };
-    if (!MUTANT("refunds-at-average-rate")) lower(prices);
+    lower(prices);
     refund -= std::min(refund, shop_debt(order));
     shipping.back() = returned.empty() ? 0 : charges.back();
     lower(shipping);
@@ -106,44 +124,6 @@ OrderView without_charges(OrderView order) {
     return order;
 }
 
-// ---- Invoice numbers ----
-
-/// Takes the next number of the year.
-std::int64_t count_invoice(Catalog& catalog, std::int64_t year) {
-    if (year == catalog.shop.invoice_year) return ++catalog.shop.invoice_count;
-    const InvoiceCount* last = catalog.invoice_counts.find(year);
-    return catalog.invoice_counts.put({year, last == nullptr ? 1 : last->count + 1}).count;
-}
-
-/// Each year and each shop.restored begins a series. A takeover ends with that entry, so the counters need
-/// not follow from entries. The entry's number is its time in microseconds, at least a second after the last.
-std::string next_invoice_number(Catalog& catalog, base::WallTime local_time) {
-    ShopRow& shop = catalog.shop;
-    if (std::exchange(shop.invoice_restore, shop.restored) != shop.restored) {
-        shop.invoice_year = shop.invoice_count = 0;
-        while (!catalog.invoice_counts.empty())
-            catalog.invoice_counts.erase(catalog.invoice_counts.front().year);
-    }
-    std::int64_t year = std::stoi(base::to_iso8601(local_time));
-    if (!shop.invoices_by_year || MUTANT("keeps-later-year")) {
-        if (year > shop.invoice_year) shop.invoice_count = 0;
-        year = shop.invoice_year = std::max(year, shop.invoice_year);
-    }
-
-    std::string series = std::to_string(year) + "-";
-    if (shop.restored != EntryNumber{}) {
-        std::string time = base::to_iso8601(base::WallTime{static_cast<std::int64_t>(shop.restored) / 1'000});
-        time.erase(time.find('.'));
-        std::erase_if(time, [](char c) { return c < '0' || c > '9'; });
-        series += "R" + time + "-";
-    }
-    // The single counter has forgotten the numbers of earlier years, so those get a second series.
-    if (year < shop.invoice_year) series += "B-";
-    constexpr std::size_t digits_min = 4;
-    const std::string count = std::to_string(count_invoice(catalog, year));
-    return series + std::string(digits_min - std::min(count.size(), digits_min), '0') + count;
-}
-
 // ---- Decisions ----
 
 /// Decides one command. It may publish several entries, but none before a refusal.
@@ -152,16 +132,44 @@ public:
     /// `terms` has the author and the key for all entries.
     OrderDecision(Catalog& catalog, OrderView order, Entry terms, bool opens_account)
         : catalog_(catalog), order_(std::move(order)), terms_(std::move(terms)) {
-        if (!opens_account || order_.has_account() || !order_.is_checkout()) return;
-        without_account_ = order_;
-        open_account(order_);
+        if (opens_account && !order_.has_account() && order_.is_checkout()) {
+            without_account_ = order_;
+            open_account(order_);
+        }
+        is_0_3_ = order_.has_account() && (order_.by_totals || catalog.has_release_0_3());
+        by_totals_ = order_.by_totals || (is_0_3_ && order_.charges == charges_by_totals(order_));
     }
 
     CatalogOutcome decide(const ChangeOrder& command) {
-        if (const auto reason =
-                obstacle_to(command.action, order_, command.payment && command.payment->amount))
+        const Payment payment = command.payment.value_or(Payment());
+        const bool needs_0_3 =
+            command.action >= OrderAction::adjust || command.refunds_later || !payment.date.empty();
+        if (needs_0_3 && order_.has_account() && !is_0_3_) return NotReady{};
+        if (const auto reason = obstacle_to(command.action, order_, payment.amount.has_value(), is_0_3_))
             return Refused{*reason};
+        const Settings* settings = catalog_.settings();
+        if (settings != nullptr && (command.action == OrderAction::pay || !payment.method.empty()) &&
+            !settings->lets_staff_take(payment.method.empty() ? money_method::bank : payment.method))
+            return Refused{Reason::method_off};
         issuer_ = command.issuer;
+        shipped_at_ = command.shipped_at;
+        const Charges before = order_.charges;
+        const CatalogOutcome outcome = act(command);
+        if (!is_0_3_ || order_.charges == before) return outcome;
+        const Invoice change = missing_figures(order_);
+        if (change.total != 0 || !change.tax.empty()) credit(change);
+        return done();
+    }
+
+    /// The order's papers add up to 0.
+    CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing) {
+        issue(is_0_3_ ? missing_figures(order_) : invoice_between(without_charges(order_), order_), issuer,
+              billing);
+        return done();
+    }
+
+private:
+    CatalogOutcome act(const ChangeOrder& command) {
         switch (command.action) {
         case OrderAction::pay:
             return pay(command.payment.value_or(Payment()));
@@ -178,10 +186,10 @@ public:
             return order_.withdrawn_at ? done() : commit(entry(entry_type::order_withdrawn));
         case OrderAction::cancel:
             return cancel(command.text, command.returned.restock || !order_.has_account(),
-                          order_.refundable());
+                          order_.refundable(), command.refunds_later);
         case OrderAction::expire: // nobody is there to pay a part payment back
             if (!order_.is_unpaid() || !order_.pay_by || terms_.at < *order_.pay_by) return done();
-            return order_.is_open() ? cancel("unpaid", true, 0) : Refused{Reason::not_open};
+            return order_.is_open() ? cancel("unpaid", true, 0, false) : Refused{Reason::not_open};
         case OrderAction::take_back:
             return take_back(command.returned, command.payment.value_or(Payment()).method);
         case OrderAction::note_refund:
@@ -195,18 +203,21 @@ public:
             return order_.invoice() != nullptr ? done()
                                                : invoice(command.issuer.value_or(Issuer()), command.billing);
         case OrderAction::change_tax:
-            return command.text.size() == 2 ? change_tax(command.text, command.rates, command.billing)
-                                            : InvalidCommand{};
+            return command.text.size() == 2 ? change_tax(command) : InvalidCommand{};
+        case OrderAction::adjust:
+            return command.adjustment ? adjust(*command.adjustment) : InvalidCommand{};
+        case OrderAction::undo_refund:
+            return undo_refund(command.text);
+        case OrderAction::replace_invoice:
+            if (order_.invoice() == nullptr)
+                return invoice(command.issuer.value_or(Issuer()), command.billing);
+            credit(missing_figures(without_charges(order_)));
+            invoice_again(command.billing);
+            return done();
         }
         return InvalidCommand{};
     }
 
-    CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing) {
-        issue(invoice_between(without_charges(order_), order_), issuer, billing);
-        return done();
-    }
-
-private:
     Entry entry(std::string_view type) const {
         Entry made = terms_;
         made.type = type;
@@ -221,7 +232,18 @@ private:
         return charges == order_.charges ? Charges() : plus(charges, order_.charges, -1);
     }
 
-    /// Publishes the entry, and the credit note that it needs.
+    /// Replaces the change of the charges that `made` has by the one that follows from the totals.
+    void book_by_totals(Entry& made, Booking& booking) const {
+        booking.by_totals = !order_.by_totals;
+        made.booking = booking;
+        OrderView after = order_;
+        advance(after, made);
+        after.unsent = unsent_after(order_, after);
+        booking.unsent = after.unsent - order_.unsent;
+        booking.charges = change_to(charges_by_totals(after));
+    }
+
+    /// Publishes the entry. Below release_0_3_level, its credit note follows at once.
     CatalogOutcome commit(Entry made, Booking booking = {}) {
         const OrderView before = order_;
         if (!catalog_.holdings.has_order(order_.number))
@@ -232,28 +254,52 @@ private:
             booking.method = method_of(order_, made);
         }
         booking.opens = std::exchange(without_account_, {}).has_value();
+        if (by_totals_) book_by_totals(made, booking);
         if (order_.has_account()) made.booking = std::move(booking);
         publish(catalog_, made);
         advance(order_, made);
         last_ = made.number;
-        if (sum_of(order_.charges) < sum_of(before.charges)) credit(before, order_);
+        if (!is_0_3_ && sum_of(order_.charges) < sum_of(before.charges))
+            credit(invoice_between(before, order_));
+        return done();
+    }
+
+    /// Each method by which the refund of `made` goes back has an entry. `only_stripe`: the rest stays a
+    /// debt.
+    CatalogOutcome commit_refund(Entry made, Booking booking, bool only_stripe = false) {
+        if (only_stripe && order_.payment_id.empty()) made.refund = 0;
+        if (!by_totals_ || made.refund == 0 || !booking.method.empty())
+            return commit(std::move(made), std::move(booking));
+        std::vector<Payment> ways = ways_back(order_, std::exchange(made.refund, 0));
+        if (only_stripe)
+            std::erase_if(ways, [](const Payment& way) { return way.method != money_method::stripe; });
+        if (ways.empty()) ways.emplace_back();
+        for (const Payment& way : ways) {
+            made.refund = way.amount.value_or(0);
+            if (way.method != money_method::stripe) booking.method = way.method;
+            commit(std::exchange(made, entry(entry_type::order_returned)), std::exchange(booking, {}));
+            if (!has_room_for_refund(order_)) break;
+        }
         return done();
     }
 
     void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing) {
-        paper.number = next_invoice_number(catalog_, later_by(terms_.at, issuer.utc_offset_seconds));
+        const bool is_test = order_.issued().empty()
+                                 ? is_0_3_ && order_.test.value_or(false)
+                                 : order_.issued().front().number.starts_with(test_series);
+        paper.number = next_invoice_number(catalog_, later_by(terms_.at, issuer.utc_offset_seconds), is_test);
         paper.at = terms_.at;
         paper.issuer = issuer;
         paper.billing = billing;
+        if (is_0_3_) complete_invoice(paper, order_, shipped_at_);
         Entry made = entry(entry_type::invoice_issued);
         made.invoice = std::move(paper);
         commit(std::move(made));
     }
 
-    void credit(const OrderView& before, const OrderView& after) {
+    void credit(Invoice note) {
         const Invoice* corrected = order_.invoice();
         if (corrected == nullptr) return;
-        Invoice note = invoice_between(before, after);
         note.corrects = corrected->number;
         issue(std::move(note), corrected->issuer, corrected->billing);
     }
@@ -270,18 +316,28 @@ private:
         return order_.pay_by && later > pay_by ? std::optional(later) : std::nullopt;
     }
 
-    CatalogOutcome pay(const Payment& payment) {
+    CatalogOutcome pay(Payment payment) {
         if (payment.method == money_method::stripe) return InvalidCommand{};
         if (payment.amount > order_.total + amount_max - order_.received())
             return Refused{Reason::too_many_records};
-        if (order_.is_cancelled())
-            if (OutOfStock missing = reopen(); !missing.items.empty()) return missing;
+        const bool was_cancelled = order_.is_cancelled();
+        if (was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max)
+            if (OutOfStock missing = reopen(); !missing.items.empty() && !(is_0_3_ && payment.amount))
+                return missing;
         Entry made = entry(entry_type::order_paid);
         made.total = order_.has_account()
                          ? payment.amount.value_or(std::max<std::int64_t>(balance_of(order_), 0))
                          : order_.total;
-        return commit(std::move(made),
-                      {.method = payment.method.empty() ? std::string(money_method::bank) : payment.method});
+        Booking booking{.method = payment.method.empty() ? std::string(money_method::bank) : payment.method};
+        if (is_0_3_) {
+            payment = {made.total, booking.method, payment.date,
+                       payment.date.empty() ? terms_.at : payment.at};
+            note_state_before(payment, order_);
+            booking.payment = std::move(payment);
+        }
+        commit(std::move(made), std::move(booking));
+        if (is_0_3_ && was_cancelled && order_.is_open()) invoice_again(); // it says that the order is paid
+        return done();
     }
 
     /// Changes nothing when copies are missing.
@@ -307,7 +363,7 @@ private:
         std::string former = record::to_json(without_account_.value_or(order_), record::Hidden::written);
         if (former.size() > JournalPage::bytes_max) former.clear();
         commit(std::move(made), {.charges = change_to(prices_of_rest(order_)), .former = std::move(former)});
-        invoice_again();
+        if (!is_0_3_) invoice_again();
         return missing;
     }
 
@@ -321,7 +377,9 @@ private:
             if (copies_left(order_) == 0) charges.back() = 0;
             if (order_.is_open()) made.expires_at = later_deadline();
         }
-        return commit(std::move(made), {change_to(charges), order_.payments.back().method});
+        Booking booking{change_to(charges), order_.payments.back().method};
+        if (is_0_3_) booking.payment = order_.payments.back();
+        return commit(std::move(made), std::move(booking));
     }
 
     CatalogOutcome track(std::string_view type, const std::string& tracking) {
@@ -330,7 +388,7 @@ private:
         return commit(std::move(made), {.former = order_.tracking});
     }
 
-    CatalogOutcome cancel(const std::string& reason, bool restock, std::int64_t refund) {
+    CatalogOutcome cancel(const std::string& reason, bool restock, std::int64_t refund, bool later) {
         Entry made = entry(entry_type::order_cancelled);
         made.reason = reason;
         made.refund = std::max<std::int64_t>(refund, 0);
@@ -338,8 +396,12 @@ private:
             if (restock && line.left() > 0) put_back(catalog_, made, line.item, line.left());
         // Money that has gone back twice belongs to an earlier refund, which cover_refund() will lower.
         const std::int64_t twice = std::min(made.refund - refund, order_.unexplained);
-        return commit(std::move(made), {.charges = change_to(Charges(order_.charges.size())),
-                                        .unexplained = twice - order_.unexplained});
+        // Without charges, an order of any age follows its totals.
+        by_totals_ = is_0_3_;
+        return commit_refund(
+            std::move(made),
+            {.charges = change_to(Charges(order_.charges.size())), .unexplained = twice - order_.unexplained},
+            later);
     }
 
     /// Enters the copies of a return into `made`.
@@ -378,7 +440,31 @@ private:
         if (made.refund > 0 && !has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
         if (order_.has_account())
             booking.charges = change_to(charges_after(order_, made.returned, wanted.refund));
-        return commit(std::move(made), std::move(booking));
+        return commit_refund(std::move(made), std::move(booking));
+    }
+
+    CatalogOutcome adjust(Adjustment adjustment) {
+        if (adjustment.write_off)
+            adjustment.amount = -std::min(customer_debt(order_), sum_of(order_.charges));
+        if (adjustment.amount == 0) return Refused{Reason::nothing_owed};
+        if (!adjustment.write_off && !adjustment.shipping &&
+            std::ranges::count(order_.lines, adjustment.item, &SoldLine::item) == 0)
+            return Refused{Reason::not_in_order};
+        adjustment.lowers = lowered_by(adjustment, order_);
+        const Charges charges = plus(order_.charges, adjustment.lowers, -1);
+        if (adjustment.lowers.empty() || (!by_totals_ && std::ranges::min(charges) < 0))
+            return Refused{Reason::above_price};
+        Entry made = entry(entry_type::order_adjusted);
+        made.adjustment = std::move(adjustment);
+        return commit(std::move(made), {.charges = change_to(charges)});
+    }
+
+    CatalogOutcome undo_refund(const std::string& id) {
+        const auto known = std::ranges::find(order_.refunds, id, &Refund::id);
+        if (known == order_.refunds.end()) return Refused{Reason::no_refund};
+        const std::string method = method_of(order_, *known);
+        if (method == money_method::stripe) return Refused{Reason::refund_at_stripe};
+        return commit(refund_entry(entry_type::refund_undone, id, known->amount), {.method = method});
     }
 
     Entry refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const {
@@ -435,27 +521,35 @@ private:
         return commit(std::move(made), {.former = std::move(former)});
     }
 
-    CatalogOutcome change_tax(const std::string& country, const std::vector<TaxRate>& rates,
-                              std::uint64_t billing) {
-        if (order_.country == country || order_.country == "") return done();
+    /// The order keeps the way in which it was priced. So only tax on top changes its charges.
+    CatalogOutcome change_tax(const ChangeOrder& command) {
+        const Tariff given = command.tariff.value_or(Tariff{.rates = command.rates, .area = order_.tax_area});
+        const bool stays = order_.country == command.text && order_.tax_area == given.area;
+        if ((stays && order_.unrated == command.unrated) || order_.country == "") return done();
         const std::vector<SoldLine> lines(order_.lines.begin(), order_.lines.end());
         for (const SoldLine& line : lines)
             if (catalog_.inventory.find(line.item) == nullptr) return UnknownItem{line.item};
-        std::vector<LineFacts> facts;
-        TaxChange change{
-            {order_.country.value_or(""), {}, order_.tax.value_or(std::vector<TaxPart>())},
-            {country, {}, quote_for(catalog_, lines, {order_.shipping.value_or(0), rates}, &facts).tax}};
-        for (std::size_t i = 0; i < lines.size(); ++i) {
-            change.from.rates.push_back(order_.lines[i].tax_rate);
-            change.to.rates.push_back(facts[i].tax_rate);
-        }
+        const Tariff tariff{order_.shipping.value_or(0), given.rates, 0, 0,
+                            !order_.added_tax.empty(),   given.area};
+        TaxChange change{{order_.country.value_or(""),
+                          {},
+                          order_.tax.value_or(std::vector<TaxPart>()),
+                          order_.tax_area,
+                          order_.added_tax,
+                          order_.unrated},
+                         taxation_of(catalog_, lines, tariff)};
+        change.to.country = command.text;
+        change.to.unrated = command.unrated;
+        for (const OrderLine& line : order_.lines)
+            change.from.rates.push_back(line.tax_rate);
         Entry made = entry(entry_type::tax_changed);
         made.tax_change = std::move(change);
         const OrderView before = order_;
         commit(std::move(made));
-        if (sum_of(order_.charges) == 0) return done();
-        credit(before, without_charges(before));
-        invoice_again(billing);
+        if (sum_of(before.charges) == 0 && sum_of(order_.charges) == 0) return done();
+        credit(is_0_3_ ? missing_figures(without_charges(before))
+                       : invoice_between(before, without_charges(before)));
+        invoice_again(command.billing);
         return done();
     }
 
@@ -464,6 +558,9 @@ private:
     const Entry terms_;
     std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
     std::optional<Issuer> issuer_;             ///< of a new invoice
+    std::optional<base::WallTime> shipped_at_;
+    bool is_0_3_ = false;    ///< the rules of release_0_3_level apply
+    bool by_totals_ = false; ///< the order has OrderView::by_totals, or gets it with the next entry
     EntryNumber last_{};
 };
 
@@ -473,12 +570,12 @@ std::int64_t refund_max(const OrderView& order) {
     return std::max<std::int64_t>(order.refundable() + order.unexplained, 0);
 }
 
-std::vector<std::string> actions_of(const OrderView& order, bool accounts) {
+std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool totals) {
     using enum OrderAction;
     if (accounts && order.is_checkout() && !order.has_account()) {
         OrderView opened = order;
         open_account(opened);
-        return actions_of(opened, accounts);
+        return actions_of(opened, accounts, totals);
     }
     const bool takes_returns = order.has_account() || !order.is_open();
     std::vector<std::string> actions;
@@ -486,7 +583,7 @@ std::vector<std::string> actions_of(const OrderView& order, bool accounts) {
         if (useful && !obstacle_to(action, order)) actions.emplace_back(name);
     };
     offer("pay", pay);
-    if (obstacle_to(pay, order) && !obstacle_to(pay, order, true)) actions.emplace_back("pay_more");
+    if (obstacle_to(pay, order) && !obstacle_to(pay, order, true, totals)) actions.emplace_back("pay_more");
     offer("undo_payment", undo_payment);
     offer("ship", ship);
     offer("correct_tracking", correct_tracking);
@@ -497,6 +594,14 @@ std::vector<std::string> actions_of(const OrderView& order, bool accounts) {
     offer("refund", take_back, takes_returns && refund_max(order) > 0 && has_room_for_refund(order));
     offer("invoice", invoice, order.invoice() == nullptr);
     offer("withdraw", withdraw, !order.withdrawn_at);
+    if (!totals) return actions;
+    const auto by_staff = [&](const Refund& refund) {
+        return method_of(order, refund) != money_method::stripe;
+    };
+    offer("adjust", adjust, sum_of(order.charges) > 0);
+    offer("write_off", adjust, customer_debt(order) > 0);
+    offer("undo_refund", undo_refund, std::ranges::any_of(order.refunds, by_staff));
+    offer("replace_invoice", replace_invoice, order.invoice() != nullptr);
     return actions;
 }
 

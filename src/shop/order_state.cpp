@@ -217,9 +217,9 @@ struct OrderState::Impl {
     /// Records the order of an entry, and sets what the catalog could not know.
     void complete(Entry& entry, base::WallTime now) {
         if (entry.type == entry_type::order_placed) {
-            apply(RecordOrder{{entry.order, std::exchange(entry.key, {}), entry.at,
-                               std::exchange(entry.lines, {}), entry.total.value_or(0),
-                               entry.checkout ? entry.checkout->shipping : 0}});
+            apply(RecordOrder{Order::of(entry.order, std::exchange(entry.key, {}), entry.at,
+                                        std::exchange(entry.lines, {}), entry.total.value_or(0),
+                                        entry.checkout ? entry.checkout->shipping : 0)});
         } else if (entry.type == entry_type::stock_opened) {
             // After a gap the journal explains a part of the stock already.
             for (StockDelta& change : entry.stock)
@@ -255,7 +255,7 @@ struct OrderState::Impl {
         const bool has_money = places ? !entry.payment_id.empty() : entry.subject() == Subject::payment;
         const bool changes = entry.subject() == Subject::order;
         if (changes) order_changes.put({entry.number, entry.order});
-        if ((entry.checkout || has_money || changes) && cursor.first_checkout == EntryNumber{})
+        if ((entry.checkout || entry.taxed || has_money || changes) && cursor.first_checkout == EntryNumber{})
             cursor.first_checkout = entry.number;
         if (has_money) payments.put({entry.number, positive_hash(entry.payment_id)});
         const bool opens = places || entry.type == entry_type::order_reopened;

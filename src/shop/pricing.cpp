@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <map>
 #include <numeric>
+#include <set>
+
+#include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
@@ -22,6 +25,37 @@ std::int64_t rounded_tax(std::int64_t rate, std::int64_t gross) {
 
 TaxPart tax_part(std::int64_t rate, std::int64_t gross) {
     return {percent_text(rate), rounded_tax(rate, gross), gross};
+}
+
+/// The parts of a quote that have one rate.
+struct AtRate {
+    std::vector<std::int64_t> prices; ///< of each line, and then of the shipping
+    std::set<std::string> notes;
+};
+
+std::map<std::int64_t, AtRate> divide_by_rate(const Quote& quote, const std::vector<std::string>& classes,
+                                              const std::vector<TaxRate>& rates) {
+    std::map<std::int64_t, AtRate> parts;
+    const auto part = [&](std::int64_t rate) -> AtRate& {
+        parts[rate].prices.resize(quote.lines.size() + 1);
+        return parts[rate];
+    };
+    std::map<std::int64_t, std::int64_t> books; // by the rate of their shipping
+    for (std::size_t i = 0; i < quote.lines.size(); ++i) {
+        const auto named = std::ranges::find(rates, classes.at(i), &TaxRate::tax_class);
+        const TaxRate& own = named == rates.end() ? rates.front() : *named;
+        books[own.spares_shipping ? 0 : own.rate] += part(own.rate).prices[i] =
+            quote.lines[i].quantity * quote.lines[i].cost;
+        if (!own.note.empty()) part(own.rate).notes.insert(own.note);
+    }
+    std::vector<std::int64_t> weights;
+    weights.reserve(books.size());
+    for (const auto& [rate, amount] : books)
+        weights.push_back(amount);
+    auto rate = books.begin();
+    for (const std::int64_t shipping : apportion(quote.shipping, weights))
+        if (const std::int64_t own = rate++->first; shipping > 0) part(own).prices.back() = shipping;
+    return parts;
 }
 
 } // namespace
@@ -77,21 +111,20 @@ Quote make_quote(std::vector<SoldLine> lines, const std::vector<std::string>& cl
     Quote quote{std::move(lines)};
     quote.shipping = tariff.shipping_for(quote.lines);
     quote.total = total_of(quote.lines) + quote.shipping;
+    if (tariff.on_top) quote.added_tax.resize(quote.lines.size() + 1);
     if (tariff.rates.empty()) return quote;
-
-    std::map<std::int64_t, std::int64_t> books; // by rate
-    for (std::size_t i = 0; i < quote.lines.size(); ++i) {
-        const auto own = std::ranges::find(tariff.rates, classes.at(i), &TaxRate::tax_class);
-        books[(own == tariff.rates.end() ? tariff.rates.front() : *own).rate] +=
-            quote.lines[i].quantity * quote.lines[i].cost;
+    for (const auto& [rate, part] : divide_by_rate(quote, classes, tariff.rates)) {
+        const std::int64_t price = std::reduce(part.prices.begin(), part.prices.end());
+        const auto added =
+            static_cast<std::int64_t>(tariff.on_top ? (Wide{price} * rate + whole_rate / 2) / whole_rate : 0);
+        // The tax in this sum, rounded, is exactly the added one. So all later steps need only sums with tax.
+        quote.tax.push_back(tax_part(rate, price + added));
+        quote.tax.back().note = boost::join(part.notes, "; ");
+        quote.total += added;
+        if (added > 0)
+            std::ranges::transform(quote.added_tax, apportion(added, part.prices), quote.added_tax.begin(),
+                                   std::plus());
     }
-    std::vector<std::int64_t> weights;
-    weights.reserve(books.size());
-    for (const auto& [rate, amount] : books)
-        weights.push_back(amount);
-    const auto shipping = apportion(quote.shipping, weights);
-    for (const auto& [rate, amount] : books)
-        quote.tax.push_back(tax_part(rate, amount + shipping[quote.tax.size()]));
     return quote;
 }
 

@@ -104,11 +104,13 @@ std::optional<std::vector<T>> parse_lines(std::string_view text, T (*scan)(Scann
 } // namespace
 
 SaleRow SaleRow::of(const Order& order) {
-    return {order.number, order.key, order.at, order.total, to_text(order.lines), order.shipping};
+    return {order.number,         order.key,      order.at,        order.total,
+            to_text(order.lines), order.shipping, order.tax_on_top};
 }
 
 Order SaleRow::order() const {
-    Order order{number, key, at, parse_sold_lines(lines).value_or(std::vector<SoldLine>()), total, shipping};
+    Order order{number, key,      at,        parse_sold_lines(lines).value_or(std::vector<SoldLine>()),
+                total,  shipping, tax_on_top};
     if (const auto problem = record::check(order))
         throw std::runtime_error("sale " + std::to_string(shop::number(number)) + ": " + *problem);
     return order;

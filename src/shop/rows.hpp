@@ -15,12 +15,13 @@ struct SaleRow {
     base::WallTime at{};
     std::int64_t total = 0;
     std::string lines;
-    std::int64_t shipping = 0;
+    std::int64_t shipping = 0, tax_on_top = 0;
     static constexpr auto fields() {
         return list(field("number", &SaleRow::number, {.min = 1}), field("key", &SaleRow::key),
                     field("at", &SaleRow::at), field("total", &SaleRow::total),
                     field("lines", &SaleRow::lines, {.free_text = true}),
-                    field("shipping", &SaleRow::shipping, {.since = checkout_level}));
+                    field("shipping", &SaleRow::shipping, {.since = checkout_level}),
+                    field("tax_on_top", &SaleRow::tax_on_top, {.since = release_0_3_level}));
     }
 
     static SaleRow of(const Order& order);

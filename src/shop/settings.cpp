@@ -1,77 +1,21 @@
-// Prices and rates by country, and the validation of settings.
+// The validation of settings.
 
 #include <bookstore/shop/settings.hpp>
 
 #include <set>
 #include <utility>
 
-#include <boost/algorithm/string/join.hpp>
 #include <unicode/uloc.h>
 
-#include <bookstore/base/money.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/customer.hpp>
 #include <bookstore/shop/images.hpp>
 
+#include "shop/places.hpp"
+
 namespace bookstore::shop {
 namespace {
-
-// ---- Countries ----
-
-constexpr auto eu_members = std::to_array<std::string_view>(
-    {"AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GR", "HR", "HU",
-     "IE", "IT", "LT", "LU", "LV", "MT", "NL", "PL", "PT", "RO", "SE", "SI", "SK"});
-
-const std::set<std::string, std::less<>>& all_countries() {
-    static const auto all = [] {
-        std::set<std::string, std::less<>> codes{
-            "XK"}; // Kosovo: carriers use it, and ISO has not assigned it
-        for (const char* const* code = uloc_getISOCountries(); *code != nullptr; ++code)
-            codes.emplace(*code);
-        return codes;
-    }();
-    return all;
-}
-
-bool is_country_group(std::string_view word) {
-    return word == "EU" || word == "*";
-}
-
-/// Of the lines with this name, the one that names `country` most closely. Null: none covers it.
-template <typename Line>
-const Line* line_for_country(const std::vector<Line>& lines, std::string Line::* member,
-                             std::string_view name, std::string_view country) {
-    const auto with = [&](std::string_view word) -> const Line* {
-        for (const Line& line : lines)
-            if (line.*member == name &&
-                (word.empty() ? line.countries.empty() : std::ranges::count(line.countries, word) > 0))
-                return &line;
-        return nullptr;
-    };
-    if (!all_countries().contains(country)) return with("");
-    const Line* found = with(country);
-    if (found == nullptr && std::ranges::binary_search(eu_members, country)) found = with("EU");
-    if (found == nullptr) found = with("*");
-    return found == nullptr ? with("") : found;
-}
-
-std::optional<std::int64_t> parse_tax_rate(std::string_view percent) {
-    const auto rate = base::parse_amount(percent, 3);
-    return rate && *rate >= 0 && *rate <= 100 * TaxRate::per_percent ? rate : std::nullopt;
-}
-
-std::vector<TaxRate> rates_in_country(const std::vector<Tax>& taxes, std::string_view country) {
-    std::vector<TaxRate> rates;
-    for (const Tax& tax : taxes) {
-        if (std::ranges::count(rates, tax.tax_class, &TaxRate::tax_class) > 0) continue;
-        const Tax* line = line_for_country(taxes, &Tax::tax_class, tax.tax_class, country);
-        rates.push_back({tax.tax_class, line == nullptr ? 0 : parse_tax_rate(line->rate).value_or(0)});
-    }
-    return rates;
-}
-
-// ---- Validation ----
 
 bool is_web_link(std::string_view text) {
     if (!text.starts_with("https://") && !text.starts_with("http://")) return false;
@@ -153,6 +97,8 @@ public:
             for (std::size_t i = 0; i < value.size(); ++i)
                 check_limits(value[i],
                              record::Record<typename T::value_type> ? record::Place{at.name, &at, i} : at);
+        } else if constexpr (record::is_optional<T>) {
+            if (value) check_limits(*value, at, rules);
         } else if constexpr (!std::is_same_v<T, bool>) {
             check_value(at.path(), value, rules);
         }
@@ -163,6 +109,7 @@ public:
         check_texts(settings, before);
         check_window(settings);
         check_payments(settings, has_stripe || before.offers(payment_method::stripe));
+        check_money(settings);
         check_deliveries(settings.deliveries);
         check_taxes(settings.taxes);
         if (record::to_json(settings).size() > Settings::json_bytes_max)
@@ -216,6 +163,20 @@ public:
             fail({"deliveries", "no-delivery", "must not be empty while the shop has payments"});
     }
 
+    /// Also empties the members that have their default.
+    void check_money(Settings& settings) {
+        if (settings.prices == "with-tax") settings.prices.clear();
+        if (!settings.prices.empty() && !settings.adds_tax())
+            fail({"prices", "choice", "must be with-tax or without-tax", {}, {}, settings.prices});
+        const auto takes = [&](std::string_view method) { return settings.lets_staff_take(method); };
+        for (const std::string& method : settings.staff_payments.value_or(std::vector<std::string>()))
+            if (std::ranges::count(Settings::staff_methods, method) == 0)
+                fail({"staff_payments", "choice", "may have only bank, cash and card", {}, {}, method});
+        if (std::ranges::none_of(Settings::staff_methods, takes))
+            fail({"staff_payments", "required", "must have bank, cash or card"});
+        if (std::ranges::all_of(Settings::staff_methods, takes)) settings.staff_payments.reset();
+    }
+
     void check_deliveries(std::vector<Delivery>& deliveries) {
         SeenCountries seen;
         for (std::size_t i = 0; i < deliveries.size(); ++i) {
@@ -237,7 +198,25 @@ public:
         SeenCountries seen;
         for (std::size_t i = 0; i < taxes.size(); ++i) {
             const std::string path = "taxes." + std::to_string(i) + ".";
-            check_countries(path, "class", taxes[i].tax_class, taxes[i].countries, seen);
+            Tax& tax = taxes[i];
+            if (tax.shipping == true) tax.shipping.reset();
+            if (tax.postal_codes.empty())
+                check_countries(path, "class", tax.tax_class, tax.countries, seen);
+            else if (tax.countries.empty())
+                fail({path + "countries", "required", "must be given in a line with postal codes"});
+            for (std::string& code : tax.postal_codes) {
+                code = plain_postal_code(code);
+                const std::size_t end =
+                    std::min(code.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-"), code.size());
+                if (end == 0 || end > 12 || (end < code.size() && code.substr(end) != "*"))
+                    fail({path + "postal_codes",
+                          "postal-code",
+                          "has " + code + "; allowed are codes such as 35001, or 35* for all that begin so",
+                          {},
+                          {},
+                          code});
+                check_countries(path, "class", tax.tax_class + "\n" + code, tax.countries, seen);
+            }
             if (const auto rate = parse_tax_rate(taxes[i].rate))
                 taxes[i].rate = percent_text(*rate);
             else
@@ -256,7 +235,7 @@ public:
         for (const Tax& tax : settings.taxes) {
             if (!classes.insert(tax.tax_class).second) continue;
             for (const std::string& country : served)
-                if (line_for_country(settings.taxes, &Tax::tax_class, tax.tax_class, country) == nullptr)
+                if (!has_rate(settings.taxes, tax.tax_class, country))
                     return fail({"taxes",
                                  "no-rate",
                                  "has no rate of " + tax.tax_class + " for " +
@@ -285,10 +264,12 @@ private:
         for (std::string& code : countries) {
             for (char& c : code)
                 if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-            if (!is_country_group(code) && !all_countries().contains(code))
+            const bool of_tax = name_field == "class";
+            if (!is_country_group(code) && !all_countries().contains(code) && !(of_tax && is_region(code)))
                 fail({path,
                       "country",
-                      "has " + code + "; allowed are EU, * and codes such as DE or GB",
+                      "has " + code + "; allowed are EU, * and codes such as DE or " +
+                          (of_tax ? "US-MA" : "GB"),
                       {},
                       {},
                       code});
@@ -310,48 +291,6 @@ void reset_nulls(Settings& settings, const boost::json::object& patch, SettingsF
 }
 
 } // namespace
-
-const Delivery* Settings::find_delivery(std::string_view delivery, std::string_view country) const {
-    return line_for_country(deliveries, &Delivery::name, delivery, country);
-}
-
-record::Parsed<Tariff> tariff_for(const Settings& settings, const std::string& delivery,
-                                  std::string country) {
-    if (delivery.empty()) return {Tariff{0, rates_in_country(settings.taxes, country)}, {}};
-    if (const Delivery* line = settings.find_delivery(delivery, country)) {
-        if (line->countries.empty()) country.clear();
-        return {Tariff{line->price, rates_in_country(settings.taxes, country), line->per_further_copy,
-                       line->free_from},
-                {}};
-    }
-    std::set<std::string> names, countries;
-    for (const Delivery& line : settings.deliveries) {
-        names.insert(line.name);
-        if (line.name == delivery) countries.insert(line.countries.begin(), line.countries.end());
-    }
-    if (countries.empty())
-        return {std::nullopt, names.empty() ? "this shop has no deliveries"
-                                            : "delivery must be one of " + boost::join(names, ", ")};
-    return {std::nullopt,
-            "the delivery " + delivery + " needs an address " +
-                (countries.contains("*") ? "with a country of ISO 3166"
-                                         : "in one of these countries: " + boost::join(countries, ", "))};
-}
-
-std::vector<Delivery> expanded_deliveries(const Settings& settings) {
-    std::vector<Delivery> expanded;
-    for (const Delivery& line : settings.deliveries) {
-        Delivery shown = line;
-        if (std::erase_if(shown.countries, is_country_group) > 0)
-            for (const std::string& code : all_countries())
-                if (settings.find_delivery(line.name, code) == &line &&
-                    std::ranges::count(line.countries, code) == 0)
-                    shown.countries.push_back(code);
-        // Other lines may have taken all its countries.
-        if (shown.countries.empty() == line.countries.empty()) expanded.push_back(std::move(shown));
-    }
-    return expanded;
-}
 
 std::vector<FieldError> patch_settings(Settings& settings, std::string_view patch, bool has_stripe) {
     SettingsForm form;

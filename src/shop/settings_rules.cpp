@@ -148,15 +148,6 @@ std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const N
     return std::nullopt;
 }
 
-std::int64_t shipping_of(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff) {
-    if (tariff.per_further_copy == 0 && tariff.free_from == 0) return tariff.shipping;
-    std::vector<SoldLine> priced;
-    for (const Line& line : lines)
-        if (const StoredBook* book = catalog.inventory.find(line.item))
-            priced.push_back({line.item, "", line.quantity, book->cost});
-    return tariff.shipping_for(priced);
-}
-
 Refusal Denied::refusal() const {
     switch (reason) {
     case Reason::paused:

@@ -169,7 +169,9 @@ void add_checkout(Places& places) {
             places.request<Body>("/v1/orders/{number}/" + std::string(row.part) + " " +
                                  base::lower_ascii(to_string(row.verb)));
     });
+    places.response<json::SuggestedRefund>("/v1/orders/{number}/suggested-refund get");
     places.response<roles::LedgerPage>("/v1/ledger get");
+    places.response<roles::InvoicePage>("/v1/invoices get");
     places.response<roles::FoundStrayPayments>("/v1/payments get");
     places.response<roles::Overdue>("/v1/overdue get");
     places.response<roles::UnsentMails>("/v1/mails get");

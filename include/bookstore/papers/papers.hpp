@@ -56,9 +56,11 @@ private:
 outside::Letter write_letter(const Shop& settings, const std::string& name,
                              const boost::json::object& values);
 /// For an entry that outside::may_concern_customer(). Nothing for a payment that leaves no debt.
+/// `billing` is the recipient of the entry's invoice.
 std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
                                                   const roles::ShownOrder& order,
-                                                  std::span<const shop::OwnerPage> enclosures = {});
+                                                  std::span<const shop::OwnerPage> enclosures = {},
+                                                  const std::optional<shop::Billing>& billing = {});
 /// For an entry that outside::concerns_staff(); it has no personal data. A stray payment has no `order`.
 outside::Letter letter_to_staff(const Shop& settings, const shop::Entry& entry,
                                 const std::optional<shop::OrderView>& order);

@@ -84,11 +84,13 @@ struct ReadOrder {
     bool with_customer = false;
     bool with_mails = false;   ///< only with `with_customer`
     bool with_account = false; ///< without it, see OrderView::strip_derived()
+    bool with_shipment = false;
     static constexpr auto fields() {
         using R = ReadOrder;
         return list(&R::number, &R::payment_id, &R::until, &R::with_customer,
                     field(&R::with_mails, {.since = shop::release_0_2_level}),
-                    field(&R::with_account, {.since = shop::release_0_2_level}));
+                    field(&R::with_account, {.since = shop::release_0_2_level}),
+                    field(&R::with_shipment, shop::rules_0_3));
     }
 };
 struct ReadOrderAnswer {
@@ -97,10 +99,12 @@ struct ReadOrderAnswer {
     bool payment_known = false; ///< an entry has the payment; without `order` it is a stray one
     shop::EntryNumber seen{};   ///< the answer has all entries up to here
     std::vector<shop::UnsentMail> unsent_mails = {};
+    std::optional<base::WallTime> shipped_at = {};
     static constexpr auto fields() {
         using A = ReadOrderAnswer;
         return list(&A::order, &A::customer, &A::payment_known, &A::seen,
-                    field(&A::unsent_mails, {.since = shop::release_0_2_level}));
+                    field(&A::unsent_mails, {.since = shop::release_0_2_level}),
+                    field(&A::shipped_at, shop::rules_0_3));
     }
 };
 
@@ -135,8 +139,8 @@ struct ShownOrder : shop::OrderView {
                     field("reduced_total", &S::reduced_total, added));
     }
 
-    /// Adds what follows from the account. `accounts`: the shop's feature level has them.
-    void complete(const std::string& shop_currency, bool for_staff, bool accounts) {
+    /// Adds what follows from the account. See shop::actions_of() for the last two.
+    void complete(const std::string& shop_currency, bool for_staff, bool accounts, bool totals = false) {
         if (!is_checkout()) return;
         derive();
         if (currency.empty()) currency = shop_currency;
@@ -144,9 +148,11 @@ struct ShownOrder : shop::OrderView {
         paid = received();
         const auto present = shop::charges_of(*this);
         if (const auto sum = std::reduce(present.begin(), present.end()); sum != total) reduced_total = sum;
+        for (shop::Adjustment& one : adjustments)
+            if (!for_staff) one.reason.clear();
         if (!for_staff) return;
         refund_max = shop::refund_max(*this);
-        actions = shop::actions_of(*this, accounts);
+        actions = shop::actions_of(*this, accounts, totals);
         flags = shop::flags_of(*this);
     }
 

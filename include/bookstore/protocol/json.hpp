@@ -95,8 +95,12 @@ struct CheckoutChoices {
     bool test_mode = false; ///< payments with Stripe move no money
     std::vector<std::string> seller = {}, bank_details = {}, pickup = {};
     std::string tax_number = {}, terms_url = {}, privacy_url = {}, url = {};
-    std::vector<std::string> tax_classes = {}; ///< the first one is the default
-    bool accounts = false;                     ///< orders have accounts and invoices
+    std::vector<std::string> tax_classes = {};    ///< the first one is the default
+    bool accounts = false;                        ///< orders have accounts and invoices
+    std::string prices = {};                      ///< "without-tax", or empty
+    bool tax_by_address = false;                  ///< a quote needs `state` and `postal_code`
+    std::vector<shop::Region> regions = {};       ///< of the countries whose addresses need one
+    std::vector<std::string> staff_payments = {}; ///< empty below shop::release_0_3_level
     static constexpr auto fields() {
         using C = CheckoutChoices;
         constexpr record::Rules optional{.optional = true};
@@ -107,7 +111,9 @@ struct CheckoutChoices {
             field("pickup", &C::pickup, optional), field("tax_number", &C::tax_number, optional),
             field("terms_url", &C::terms_url, optional), field("privacy_url", &C::privacy_url, optional),
             field("url", &C::url, optional), field("tax_classes", &C::tax_classes, optional),
-            field("accounts", &C::accounts, optional));
+            field("accounts", &C::accounts, optional), field("prices", &C::prices, optional),
+            field("tax_by_address", &C::tax_by_address, optional), field("regions", &C::regions, optional),
+            field("staff_payments", &C::staff_payments, optional));
     }
 };
 

@@ -149,6 +149,8 @@ inline constexpr Method<shop::NoteStripeAccount, shop::OrderOutcome> note_stripe
 /// These two need shop::release_0_2_level. The second takes a customer's id.
 inline constexpr Method<ReadLedger, LedgerPage> read_ledger{0x2068, Callee::orders};
 inline constexpr Method<std::uint64_t, std::optional<shop::Billing>> read_billing{0x206f, Callee::orders};
+/// Needs shop::release_0_3_level.
+inline constexpr Method<ReadInvoices, InvoicePage> read_invoices{0x2069, Callee::orders};
 /// Takes shop::StoreImage or shop::RemoveImages.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> change_images{0x2080, Callee::order_leader};
 /// Takes a hash. Answers the file, or no bytes if there is none.

@@ -21,9 +21,11 @@ struct NoMembers {
 struct Payment {
     std::optional<std::int64_t> amount;
     std::string method{shop::money_method::bank};
+    std::string date = {};
     static constexpr auto fields() {
         return list(field("amount", &Payment::amount, {.min = 1, .optional = true}),
-                    field("method", &Payment::method, {.optional = true}));
+                    field("method", &Payment::method, {.optional = true}),
+                    field("date", &Payment::date, {.min = 10, .max = 10, .optional = true}));
     }
     record::Problem problem() const {
         using namespace shop::money_method;
@@ -31,7 +33,8 @@ struct Payment {
                                                                   : "method must be bank, cash or card";
     }
     void fill(shop::ChangeOrder& command) const {
-        if (amount || method != shop::money_method::bank) command.payment = shop::Payment{amount, method};
+        if (amount || method != shop::money_method::bank || !date.empty())
+            command.payment = shop::Payment{amount, method, date};
     }
 };
 
@@ -53,10 +56,30 @@ struct NewReturn : shop::Return {
 
 struct NewInvoice {
     std::optional<shop::Billing> billing;
+    bool replace = false;
     static constexpr auto fields() {
-        return list(field("billing", &NewInvoice::billing, {.optional = true}));
+        return list(field("billing", &NewInvoice::billing, {.optional = true}),
+                    field("replace", &NewInvoice::replace, {.optional = true}));
     }
 };
+
+struct NewAdjustment : shop::Adjustment {
+    static constexpr auto fields() { return record::slice<0, 5>(Adjustment::fields()); }
+    record::Problem problem() const {
+        if (std::ranges::count(std::array{item != shop::ItemId{}, shipping, write_off}, true) != 1)
+            return "exactly one of item, shipping and write_off must be given";
+        if (write_off)
+            return amount == 0 ? record::Problem()
+                               : "write_off forgives the whole balance, and takes no amount";
+        return amount < 0 ? record::Problem() : "amount must be given, and below 0";
+    }
+    void fill(shop::ChangeOrder& command) const {
+        command.adjustment = static_cast<const Adjustment&>(*this);
+    }
+};
+
+/// The path has its id.
+struct OneRefund : NoMembers {};
 
 struct Tracking {
     std::string tracking; ///< empty: none
@@ -75,15 +98,27 @@ struct Shipment {
 struct Cancellation {
     std::string reason;
     bool restock = true;
+    std::string refund = {};
     static constexpr auto fields() {
         return list(field("reason", &Cancellation::reason, {.max = 200, .optional = true}),
-                    field("restock", &Cancellation::restock, {.optional = true}));
+                    field("restock", &Cancellation::restock, {.optional = true}),
+                    field("refund", &Cancellation::refund, {.optional = true}));
+    }
+    record::Problem problem() const {
+        return refund.empty() || refund == "later" ? record::Problem() : "refund must be later, or left out";
     }
     void fill(shop::ChangeOrder& command) const {
         command.text = reason;
         command.returned.restock = restock;
         command.opens_account = !restock;
+        command.refunds_later = !refund.empty();
     }
+};
+
+/// GET /v1/orders/{number}/suggested-refund.
+struct SuggestedRefund {
+    std::int64_t refund = 0;
+    static constexpr auto fields() { return list(field("refund", &SuggestedRefund::refund)); }
 };
 
 } // namespace json
@@ -109,7 +144,9 @@ void for_each_order_route(const auto& visit) {
     visit(OrderRoute<json::NewReturn>{take_back, post, "returns", "return refund", 201});
     visit(OrderRoute<json::NoMembers>{ready, post, "ready", "ready"});
     visit(OrderRoute<json::NoMembers>{withdraw, post, "withdrawal", "", 201, http::Access::open});
-    visit(OrderRoute<json::NewInvoice>{invoice, post, "invoices", "invoice", 201});
+    visit(OrderRoute<json::NewInvoice>{invoice, post, "invoices", "invoice replace_invoice", 201});
+    visit(OrderRoute<json::NewAdjustment>{adjust, post, "adjustments", "adjust write_off", 201});
+    visit(OrderRoute<json::OneRefund>{undo_refund, delete_, "refunds/{id}", ""});
 }
 
 } // namespace bookstore::roles

@@ -23,7 +23,7 @@ struct ListOrders {
     shop::OrderNumber after{}; ///< 0: from the start
     std::uint64_t limit = 0;   ///< 1 to limits::page_orders_max
     bool with_mails = false;   ///< an unsent mail then flags its order, too
-    std::string needs = {};    ///< payment or packing
+    std::string needs = {};    ///< payment or packing; frontends also know overdue and refund
     static constexpr auto fields() {
         using L = ListOrders;
         return list(&L::status, &L::payment, &L::email, &L::flagged, &L::newest, &L::after, &L::limit,
@@ -35,7 +35,8 @@ struct ListOrders {
 /// The filter ListOrders::needs.
 inline bool has_need(const shop::OrderView& order, const std::optional<shop::Customer>& customer,
                      std::string_view need) {
-    if (need == "payment") return order.is_unpaid() && !order.is_cancelled();
+    if (need == "payment" || need == "overdue") return order.is_unpaid() && !order.is_cancelled();
+    if (need == "refund") return shop::balance_of(order) < 0;
     const bool is_collected = order.country ? order.country->empty() : !customer || !customer->address;
     return need.empty() || (order.is_open() && (!order.is_unpaid() || is_collected));
 }
@@ -69,10 +70,14 @@ struct ReadSales {
     std::optional<SalesSpans> rest = {}; ///< nothing in the first call
     /// day, book, tax, country or method. Empty: the answer has no field of shop::release_0_2_level.
     std::string by = {};
-    shop::ItemId first{}; ///< leaves out lower items
+    shop::ItemId first{};      ///< leaves out lower items
+    bool by_supply = false;    ///< shop::Basis::supplied
+    bool with_country = false; ///< also where `by` does not ask for it
     static constexpr auto fields() {
         return list(&ReadSales::scope, &ReadSales::rest, field(&ReadSales::by, shop::account_rules),
-                    field(&ReadSales::first, shop::account_rules));
+                    field(&ReadSales::first, shop::account_rules),
+                    field(&ReadSales::by_supply, shop::rules_0_3),
+                    field(&ReadSales::with_country, shop::rules_0_3));
     }
 };
 
@@ -110,13 +115,16 @@ struct LedgerTransaction {
     std::int64_t decimals = 0;
     bool test = false;
     std::vector<LedgerPosting> postings = {};
+    /// The numbers of the papers that its change has caused, or else of those that the staff has asked for.
+    std::vector<std::string> invoices = {};
     static constexpr auto fields() {
         using T = LedgerTransaction;
         constexpr record::Rules optional{.optional = true};
         return list(field("id", &T::id), field("at", &T::at), field("day", &T::day), field("type", &T::type),
                     field("order", &T::order, optional), field("payment_id", &T::payment_id, optional),
                     field("currency", &T::currency), field("decimals", &T::decimals),
-                    field("test", &T::test, optional), field("postings", &T::postings));
+                    field("test", &T::test, optional), field("postings", &T::postings),
+                    field("invoices", &T::invoices, shop::rules_0_3));
     }
 };
 
@@ -137,6 +145,50 @@ struct LedgerPage {
         {}; ///< ReadLedger::after; unchanged while the replica builds its ledger
     static constexpr auto fields() {
         return list(field("transactions", &LedgerPage::transactions), field("next", &LedgerPage::next));
+    }
+};
+
+struct ReadInvoices {
+    ReadLedger span;         ///< `after` is a ListedInvoice::id
+    std::string number = {}; ///< empty: all
+    std::uint64_t limit = 0; ///< 1 to limits::page_orders_max
+    static constexpr auto fields() {
+        return list(&ReadInvoices::span, &ReadInvoices::number, &ReadInvoices::limit);
+    }
+};
+
+/// An invoice or a credit note, without its lines.
+struct ListedInvoice {
+    std::int64_t id = 0; ///< the number of its entry
+    std::string number = {}, corrects = {};
+    base::WallTime at{};
+    shop::OrderNumber order{};
+    std::string country = {}, currency = {};
+    std::vector<shop::InvoiceTax> tax = {};
+    std::int64_t total = 0;
+    bool test = false;
+    std::uint64_t billing_id = 0;
+    std::optional<shop::Billing> billing = {}; ///< not stored, because it may be erased
+    std::string day = {};                      ///< as it is printed
+    std::int64_t decimals = 0;
+    static constexpr auto fields() {
+        using L = ListedInvoice;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("id", &L::id), field("number", &L::number),
+                    field("corrects", &L::corrects, optional), field("at", &L::at), field("day", &L::day),
+                    field("order", &L::order), field("billing", &L::billing, optional),
+                    field("country", &L::country, optional), field("currency", &L::currency),
+                    field("decimals", &L::decimals), field("tax", &L::tax), field("total", &L::total),
+                    field("test", &L::test, optional), &L::billing_id);
+    }
+};
+
+/// Also the document of GET /v1/invoices.
+struct InvoicePage {
+    std::vector<ListedInvoice> invoices;
+    std::optional<std::int64_t> next = {}; ///< as in LedgerPage
+    static constexpr auto fields() {
+        return list(field("invoices", &InvoicePage::invoices), field("next", &InvoicePage::next));
     }
 };
 

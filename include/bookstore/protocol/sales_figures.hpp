@@ -72,7 +72,8 @@ struct SalesPart {
 
 /// The sales of `entry`, which turns `before` into `after`; their day is 0. A stray payment needs neither.
 std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry& entry,
-                                const shop::OrderView& after, bool by_book);
+                                const shop::OrderView& after, bool by_book,
+                                shop::Basis basis = shop::Basis::paid);
 
 class SalesSum {
 public:

@@ -28,11 +28,44 @@ struct Payment {
 
     std::optional<std::int64_t> amount = {}; ///< only a request may lack it, and then means the balance
     std::string method = {};                 ///< a money_method
+    // A payment that the staff has entered from release_0_3_level on has these.
+    std::string date = {}; ///< as the staff has given it: "2026-12-28"
+    base::WallTime at{};   ///< noon of that day, or else the time of its entry
+    /// If it was the first to pay the order in full: the copies of each line that had come back before.
+    std::optional<std::vector<std::int64_t>> removed = {};
+    std::int64_t reduced = 0; ///< the amount by which refunds had lowered the charges
     static constexpr auto fields() {
-        return list(field("amount", &Payment::amount, {.min = 0, .optional = true}),
-                    field("method", &Payment::method, money_method::rules));
+        return list(
+            field("amount", &Payment::amount, {.min = 0, .optional = true}),
+            field("method", &Payment::method, money_method::rules), field("date", &Payment::date, rules_0_3),
+            field("at", &Payment::at, {.since = release_0_3_level, .optional = true, .read_only = true}),
+            field("removed", &Payment::removed, hidden_rules_0_3),
+            field("reduced", &Payment::reduced, hidden_rules_0_3));
     }
     bool operator==(const Payment&) const = default;
+};
+
+/// Lowers the charge of one line or of the shipping, or forgives the balance.
+struct Adjustment {
+    static constexpr std::size_t count_max = 100; ///< of one order
+
+    ItemId item{};
+    bool shipping = false, write_off = false;
+    std::int64_t amount =
+        0; ///< below 0; with or without tax, like the order's prices. A write-off's has tax.
+    std::string reason = {};
+    std::vector<std::int64_t> lowers = {}; ///< each charge by so much
+    static constexpr auto fields() {
+        using A = Adjustment;
+        constexpr record::Rules optional{.optional = true};
+        return list(
+            field("item", &A::item, {.min = 1, .optional = true}), field("shipping", &A::shipping, optional),
+            field("write_off", &A::write_off, optional),
+            field("amount", &A::amount, {.min = -INT64_MAX, .max = -1, .optional = true}),
+            field("reason", &A::reason, {.max = 200, .optional = true}),
+            field("lowers", &A::lowers, {.max = lines_rules.max + 1, .optional = true, .read_only = true}));
+    }
+    bool operator==(const Adjustment&) const = default;
 };
 
 struct Dispute {
@@ -73,10 +106,11 @@ struct InvoiceLine {
     std::int64_t quantity = 0; ///< 0: only the price is reduced
     std::int64_t amount = 0;   ///< of all these copies, with tax
     std::string tax_rate = {}; ///< empty: there is no tax, or the order does not record the rate
+    bool kept = false;         ///< money that the shop keeps for returned copies
     static constexpr auto fields() {
         using L = InvoiceLine;
         return list(field("item", &L::item), field("quantity", &L::quantity), field("amount", &L::amount),
-                    field("tax_rate", &L::tax_rate, {.optional = true}));
+                    field("tax_rate", &L::tax_rate, {.optional = true}), field("kept", &L::kept, rules_0_3));
     }
     bool operator==(const InvoiceLine&) const = default;
 };
@@ -84,16 +118,17 @@ struct InvoiceLine {
 struct InvoiceTax {
     std::string rate;
     std::int64_t net = 0, amount = 0, gross = 0;
+    std::string note = {};
     static constexpr auto fields() {
         using T = InvoiceTax;
         return list(field("rate", &T::rate), field("net", &T::net), field("amount", &T::amount),
-                    field("gross", &T::gross));
+                    field("gross", &T::gross), field("note", &T::note, rules_0_3));
     }
     bool operator==(const InvoiceTax&) const = default;
 };
 
-/// An invoice or a credit note. It never changes. The figures of a credit note are negative, so those of an
-/// order add up to its charges.
+/// An invoice or a credit note. It never changes. A credit note has the change of the figures, which is
+/// negative for a reduction. So the papers of an order add up to its charges.
 struct Invoice {
     static constexpr std::size_t count_max = 100; ///< with so many, an order takes no more returns
 
@@ -106,13 +141,20 @@ struct Invoice {
     std::int64_t total = 0;
     Issuer issuer = {};
     std::uint64_t billing = 0; ///< the id of its address in the order group; 0: it has none
+    bool whole = false;        ///< issued from release_0_3_level on: it shows net prices and these facts
+    std::optional<base::WallTime> supplied_at = {}, paid_at = {}, due_at = {};
+    std::int64_t due = 0; ///< the part of an invoice that was not paid yet
     static constexpr auto fields() {
         using I = Invoice;
         return list(field("number", &I::number), field("at", &I::at),
                     field("corrects", &I::corrects, {.optional = true}),
-                    field("lines", &I::lines, {.max = lines_rules.max}), field("shipping", &I::shipping),
+                    field("lines", &I::lines, {.max = 3 * lines_rules.max}), field("shipping", &I::shipping),
                     field("tax", &I::tax), field("total", &I::total), field("issuer", &I::issuer),
-                    field("billing", &I::billing, {.optional = true, .hidden = true}));
+                    field("billing", &I::billing, {.optional = true, .hidden = true}),
+                    field("whole", &I::whole, hidden_rules_0_3),
+                    field("supplied_at", &I::supplied_at, rules_0_3),
+                    field("paid_at", &I::paid_at, rules_0_3), field("due_at", &I::due_at, rules_0_3),
+                    field("due", &I::due, rules_0_3));
     }
     bool operator==(const Invoice&) const = default;
     bool is_credit_note() const { return !corrects.empty(); }
@@ -120,16 +162,21 @@ struct Invoice {
 
 /// The facts of a checkout that its account needs.
 struct SaleFacts {
-    std::string country = {};           ///< of tax; empty: the customer collects the books
-    bool test = false;                  ///< paid in Stripe's test mode
-    std::optional<Issuer> invoice = {}; ///< the order gets an invoice when it is placed
-    std::vector<LineFacts> lines = {};  ///< one for each line; the catalog sets them
+    std::string country = {};                 ///< of tax; empty: the customer collects the books
+    bool test = false;                        ///< paid in Stripe's test mode
+    std::optional<Issuer> invoice = {};       ///< the order gets an invoice when it is placed
+    std::vector<LineFacts> lines = {};        ///< one for each line; the catalog sets these and the rest
+    bool by_totals = false;                   ///< see OrderView
+    std::string tax_area = {};                ///< see Tariff
+    std::vector<std::int64_t> added_tax = {}; ///< see Quote
     static constexpr auto fields() {
         using S = SaleFacts;
         return list(field("country", &S::country, {.max = 2, .optional = true}),
                     field("test", &S::test, {.optional = true}),
                     field("invoice", &S::invoice, {.optional = true, .hidden = true}),
-                    field("lines", &S::lines, {.max = lines_rules.max}));
+                    field("lines", &S::lines, {.max = lines_rules.max}),
+                    field("by_totals", &S::by_totals, rules_0_3), field("tax_area", &S::tax_area, rules_0_3),
+                    field("added_tax", &S::added_tax, rules_0_3));
     }
     bool operator==(const SaleFacts&) const = default;
 };
@@ -142,24 +189,33 @@ struct Booking {
     std::int64_t unexplained = 0; ///< added to OrderView::unexplained
     bool opens = false;           ///< the order had only entries from below release_0_2_level
     std::string former = {};      ///< the replaced tracking number or dispute status; a reopened order's JSON
+    bool by_totals = false;       ///< sets OrderView::by_totals of an order from below release_0_3_level
+    std::int64_t unsent = 0;      ///< added to OrderView::unsent
+    std::optional<Payment> payment = {}; ///< that the staff enters or takes back
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
         return list(field("charges", &B::charges, {.max = lines_rules.max + 1, .optional = true}),
                     field("method", &B::method, money_method::rules),
                     field("unexplained", &B::unexplained, optional), field("opens", &B::opens, hidden),
-                    field("former", &B::former, hidden));
+                    field("former", &B::former, hidden), field("by_totals", &B::by_totals, rules_0_3),
+                    field("unsent", &B::unsent, hidden_rules_0_3), field("payment", &B::payment, rules_0_3));
     }
     bool operator==(const Booking&) const = default;
 };
 
 struct Taxation {
     std::string country;
-    std::vector<std::string> rates = {}; ///< of the lines
-    std::vector<TaxPart> tax = {};       ///< of the total
+    std::vector<std::string> rates = {};      ///< of the lines
+    std::vector<TaxPart> tax = {};            ///< of the total
+    std::string area = {};                    ///< see Tariff
+    std::vector<std::int64_t> added_tax = {}; ///< see Quote
+    bool unrated = false;                     ///< the settings lack a rate for this place
     static constexpr auto fields() {
         return list(field("country", &Taxation::country), field("rates", &Taxation::rates),
-                    field("tax", &Taxation::tax));
+                    field("tax", &Taxation::tax), field("tax_area", &Taxation::area, rules_0_3),
+                    field("added_tax", &Taxation::added_tax, rules_0_3),
+                    field("unrated", &Taxation::unrated, rules_0_3));
     }
     bool operator==(const Taxation&) const = default;
 };

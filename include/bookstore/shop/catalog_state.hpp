@@ -53,6 +53,7 @@ enum CatalogTable : std::uint8_t {
     pages_table,
     invoice_counts_table,
     packed_orders_table,
+    plain_tariff_table,
 };
 
 /// A limit of the whole shop refuses requests when `used` reaches `max`. A `max` of 0 means no limit.
@@ -117,6 +118,8 @@ struct Catalog;
 ///   held_orders(number, entry, client, state), packed_orders(number, entry, client, state)
 ///       open orders, and those with a recent change. `state` is JSON in the first table. The second has the
 ///       orders that were placed or changed after PackOrders, encoded and without their key and settings.
+///   plain_tariff(entry, value)
+///       at most one row, with the key 1: PackOrders::plain_tariff
 ///   stray_payments(id, at, payment_id, amount, currency, status, reason, refund, entry)
 ///       payments without an order: the unmatched ones, and the last 1,000 others
 ///   imports(id, at, by, added, updated, reverted, kept, last, pending, undone)
@@ -236,6 +239,7 @@ public:
     bool hashes_keys() const;              ///< HashKeys was applied
     bool matches_quoted_keys() const;      ///< MatchQuotedKeys was applied
     bool counts_invoices_by_year() const;  ///< CountInvoicesByYear was applied
+    bool has_invoices() const;             ///< of the present series, apart from tests
     bool packs_orders() const;             ///< PackOrders was applied
     /// `in_force` has the limits for strangers.
     std::vector<LimitUse> limits(const Settings& in_force) const;

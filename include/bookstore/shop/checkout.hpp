@@ -105,8 +105,9 @@ struct Reservation {
     OrderNumber order{};
     EntryNumber closed{}; ///< the entry that ordered or released it
     base::WallTime closed_at{};
-    std::uint64_t request = 0; ///< hash of the request
-    std::uint32_t client = 0;  ///< Quota::client, while it is open
+    std::uint64_t request = 0;          ///< hash of the request
+    std::uint32_t client = 0;           ///< Quota::client, while it is open
+    std::optional<Taxation> taxed = {}; ///< see EntryDetails
 
     static constexpr auto fields() {
         using R = Reservation;
@@ -117,7 +118,7 @@ struct Reservation {
                     field("session", &R::session), field("payment_url", &R::payment_url),
                     field("order_number", &R::order), field("closed", &R::closed),
                     field("closed_at", &R::closed_at), field("request", &R::request),
-                    field("client", &R::client));
+                    field("client", &R::client), field("taxed", &R::taxed, rules_0_3));
     }
     bool operator==(const Reservation&) const = default;
     bool is_open() const { return status == reservation_status::open; }
@@ -160,14 +161,16 @@ struct Refund {
     /// The number of the entry that decided it, or Stripe's id for one that was made there.
     std::string id;
     std::int64_t amount = 0;
-    bool failed = false;  ///< the money did not reach the customer
-    bool pending = false; ///< it waits at Stripe
-    bool lost = false;    ///< the shop has made it, but a restore has lost its entry
+    bool failed = false;     ///< the money did not reach the customer
+    bool pending = false;    ///< it waits at Stripe
+    bool lost = false;       ///< the shop has made it, but a restore has lost its entry
+    std::string method = {}; ///< a money_method; only with OrderView::by_totals
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
                     field("failed", &Refund::failed, {.optional = true}),
                     field("pending", &Refund::pending, account_rules),
-                    field("lost", &Refund::lost, hidden_account_rules));
+                    field("lost", &Refund::lost, hidden_account_rules),
+                    field("method", &Refund::method, rules_0_3));
     }
     bool operator==(const Refund&) const = default;
 };
@@ -203,7 +206,8 @@ struct OrderView {
     bool lapsed = false; ///< cancelled for lack of payment
 
     // The account. An order has one from its first entry of release_0_2_level on.
-    std::vector<std::int64_t> charges = {}; ///< the present price of each line, and then of the shipping
+    std::vector<std::int64_t> charges =
+        {}; ///< the present price of each line, and then of the shipping; with tax
     std::vector<Payment> payments = {};
     std::vector<Dispute> disputes = {};
     /// The part of the lost refunds that no return or cancellation has used yet.
@@ -211,6 +215,15 @@ struct OrderView {
     std::optional<std::string> country = {}; ///< of tax; empty for a collection; nothing: not recorded
     std::optional<base::WallTime> ready_at = {}, withdrawn_at = {};
     std::int64_t returns_since_withdrawal = 0;
+
+    // From release_0_3_level on.
+    /// The charges are those of charges_by_totals(). An earlier order gets it when that changes no charge.
+    bool by_totals = false;
+    std::int64_t unsent = 0; ///< of failed refunds, which were not sent again
+    std::vector<Adjustment> adjustments = {};
+    std::string tax_area = {}; ///< see Taxation for these three
+    std::vector<std::int64_t> added_tax = {};
+    bool unrated = false;
 
     static constexpr auto fields() {
         using O = OrderView;
@@ -240,7 +253,11 @@ struct OrderView {
             field("country", &O::country, account_rules), field("ready_at", &O::ready_at, account_rules),
             field("withdrawn_at", &O::withdrawn_at, account_rules),
             field("returns_since_withdrawal", &O::returns_since_withdrawal, hidden_account_rules),
-            field("settings", &O::settings, PlacedUnder::rules));
+            field("settings", &O::settings, PlacedUnder::rules),
+            field("by_totals", &O::by_totals, hidden_rules_0_3),
+            field("unsent", &O::unsent, hidden_rules_0_3), field("adjustments", &O::adjustments, rules_0_3),
+            field("tax_area", &O::tax_area, rules_0_3), field("added_tax", &O::added_tax, rules_0_3),
+            field("unrated", &O::unrated, hidden_rules_0_3));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;
@@ -252,6 +269,10 @@ struct OrderView {
     bool has_account() const { return !charges.empty(); }
     std::span<const Invoice> issued() const {
         return invoices ? std::span(*invoices) : std::span<const Invoice>();
+    }
+    /// The region of tax, such as "US-MA", or else `country`.
+    std::optional<std::string> tax_place() const {
+        return tax_area.empty() ? country : tax_area.substr(0, tax_area.find(' '));
     }
     /// The last one that is no credit note, or null.
     const Invoice* invoice() const;

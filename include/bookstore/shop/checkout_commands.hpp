@@ -16,6 +16,16 @@ struct Quota {
     bool operator==(const Quota&) const = default;
 };
 
+/// A price for one copy that the staff has given.
+struct AgreedCost {
+    ItemId item{};
+    std::int64_t cost = 0;
+    static constexpr auto fields() {
+        return list(&AgreedCost::item, field("cost", &AgreedCost::cost, amount_rules));
+    }
+    bool operator==(const AgreedCost&) const = default;
+};
+
 /// Read-only members follow from the configuration, so they may differ when a request is repeated.
 struct NewCheckout {
     static constexpr std::int64_t seconds_max = std::int64_t{366} * 86'400;
@@ -31,6 +41,7 @@ struct NewCheckout {
     std::optional<SaleFacts> sale = {}; ///< the order gets an account
     bool anonymous = false;             ///< it needs no `customer`
     PlacedUnder settings = {};          ///< the outcome is NotReady unless the catalog has this version
+    std::vector<AgreedCost> costs = {};
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
@@ -41,7 +52,8 @@ struct NewCheckout {
             field("seconds", &C::seconds, {.min = 1, .max = seconds_max, .read_only = true}),
             field(&C::quota, own), field("sale", &C::sale, {.since = release_0_2_level, .read_only = true}),
             field(&C::anonymous, {.since = release_0_2_level}),
-            field("settings", &C::settings, {.since = release_0_2_level, .read_only = true}));
+            field("settings", &C::settings, {.since = release_0_2_level, .read_only = true}),
+            field("costs", &C::costs, {.max = lines_rules.max, .since = release_0_3_level}));
     }
     bool operator==(const NewCheckout&) const = default;
 };
@@ -185,12 +197,15 @@ struct ChangeOrder {
         ready,
         withdraw,
         invoice,      ///< by `issuer`
-        change_tax,   ///< `text` is the country, and `rates` has its rates
+        change_tax,   ///< `text` is the country; `tariff` or else `rates` has its rates
         cover_refund, ///< OrderView::unexplained replaces the refund with the id `text`, which is not paid
                       ///< out yet
+        adjust,
+        undo_refund,     ///< `text` is its id
+        replace_invoice, ///< without `billing` the recipient stays
     };
     friend constexpr auto levels_of(Action) {
-        return std::array{8u, 8u, 8u, 8u, 8u, 8u, 8u, 10u, 10u, 10u, 10u, 10u, 10u, 10u};
+        return std::array{8u, 8u, 8u, 8u, 8u, 8u, 8u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u};
     }
 
     Action action = Action::pay;
@@ -208,15 +223,24 @@ struct ChangeOrder {
     std::optional<Issuer> issuer = {};
     std::vector<TaxRate> rates = {};
     std::uint64_t billing = 0; ///< see Invoice
+    std::optional<Adjustment> adjustment = {};
+    bool refunds_later = false; ///< a cancellation leaves the money that the staff has to send as a debt
+    std::optional<base::WallTime> shipped_at = {}; ///< of `known`
+    std::optional<Tariff> tariff = {};
+    bool unrated = false; ///< see Taxation
     static constexpr auto fields() {
         using C = ChangeOrder;
         constexpr record::Rules read{.read_only = true}, own{.since = release_0_2_level, .read_only = true};
+        constexpr record::Rules own_0_3{.since = release_0_3_level, .read_only = true};
         return list(&C::action, &C::order, field("text", &C::text, {.max = 200}),
                     field("returned", &C::returned), field("refund", &C::refund),
                     field("known", &C::known, read), field(&C::seen, read), &C::terms,
                     field(&C::opens_account, own), field("payment", &C::payment, account_rules),
                     field("dispute", &C::dispute, account_rules), field("issuer", &C::issuer, own),
-                    field("rates", &C::rates, own), field(&C::billing, own));
+                    field("rates", &C::rates, own), field(&C::billing, own),
+                    field("adjustment", &C::adjustment, rules_0_3), field(&C::refunds_later, rules_0_3),
+                    field(&C::shipped_at, own_0_3), field("tariff", &C::tariff, own_0_3),
+                    field(&C::unrated, own_0_3));
     }
     bool operator==(const ChangeOrder&) const = default;
 

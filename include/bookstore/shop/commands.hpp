@@ -339,10 +339,13 @@ struct CountInvoicesByYear {
 };
 
 /// From now on, the catalog forgets a reservation that has become an order, but for its key, and holds orders
-/// in packed rows.
+/// in packed rows. Orders get the other rules of this level, too. Each new leader of the order group proposes
+/// it.
 struct PackOrders {
     static constexpr std::uint64_t feature_level = release_0_3_level;
-    static constexpr auto fields() { return list(); }
+
+    std::optional<Tariff> plain_tariff = {}; ///< of the leader's file; it counts until settings are saved
+    static constexpr auto fields() { return list(field("plain_tariff", &PackOrders::plain_tariff)); }
 
     bool operator==(const PackOrders&) const = default;
 };

@@ -44,7 +44,7 @@ struct Customer {
     std::string name, email; ///< only the staff may leave out `email`
     std::optional<Address> address = {};
     std::string phone = {}, note = {};
-    std::optional<Billing> billing = {}; ///< for an invoice that names this customer's id; never corrected
+    std::optional<Billing> billing = {}; ///< never corrected, because an invoice may name this customer's id
 
     static std::uint64_t level_of_email(std::string_view text) {
         return text.empty() ? release_0_2_level : 1;
@@ -58,14 +58,14 @@ struct Customer {
             field("address", &Customer::address, {.optional = true}),
             field("phone", &Customer::phone, {.max = 40, .since = added, .optional = true}),
             field("note", &Customer::note, {.max = 1'000, .since = added, .optional = true, .lines = true}),
-            field("billing", &Customer::billing, {.since = added, .optional = true, .hidden = true}));
+            field("billing", &Customer::billing, {.since = added, .optional = true}));
     }
     bool operator==(const Customer&) const = default;
     /// Has no more than an invoice needs.
     static Customer of(const Billing& billing) {
         return {.name = billing.name, .email = "", .billing = billing};
     }
-    Billing as_billing() const { return {name, address}; }
+    Billing as_billing() const { return billing.value_or(Billing{name, address}); }
     void tidy() { email = ascii_email(std::move(email)); }
     /// The e-mail address is one plain mailbox, which is safe in a mail's header and envelope.
     record::Problem problem() const;

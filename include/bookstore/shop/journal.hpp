@@ -63,6 +63,8 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"staff.removed", 10}, Subject::settings},
     {{"page.changed", 10}, Subject::settings},
     {{"page.removed", 10}, Subject::settings},
+    {{"order.adjusted", 11}, Subject::order},
+    {{"refund.undone", 11}, Subject::order},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -101,6 +103,8 @@ inline constexpr std::string_view staff_signed_out = word(words, "staff.signed_o
 inline constexpr std::string_view staff_removed = word(words, "staff.removed");
 inline constexpr std::string_view page_changed = word(words, "page.changed");
 inline constexpr std::string_view page_removed = word(words, "page.removed");
+inline constexpr std::string_view order_adjusted = word(words, "order.adjusted");
+inline constexpr std::string_view refund_undone = word(words, "refund.undone");
 } // namespace entry_type
 
 struct StockDelta {
@@ -151,6 +155,8 @@ struct EntryDetails {
     std::optional<StaffEntry> staff;
     std::optional<ImportMark> import;
     std::optional<PageEntry> page;
+    std::optional<Adjustment> adjustment; ///< of order.adjusted
+    std::optional<Taxation> taxed;        ///< of a plain purchase or reservation in a shop with tax rates
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -180,7 +186,8 @@ struct EntryDetails {
             field("settings", &E::settings, {.since = release_0_2_level, .optional = true}),
             field("staff", &E::staff, {.since = release_0_2_level, .optional = true}),
             field("import", &E::import, {.since = release_0_2_level, .optional = true}),
-            field("page", &E::page, {.since = release_0_2_level, .optional = true}));
+            field("page", &E::page, {.since = release_0_2_level, .optional = true}),
+            field("adjustment", &E::adjustment, rules_0_3), field("taxed", &E::taxed, rules_0_3));
     }
     bool operator==(const EntryDetails&) const = default;
 };
@@ -205,7 +212,11 @@ struct Entry : EntryDetails {
     std::vector<ItemId> items() const;
     /// The order that an entry of the type order.placed makes, while it has its key and lines.
     Order placed() const {
-        return {order, key, at, lines, total.value_or(0), checkout ? checkout->shipping : 0};
+        return Order::of(order, key, at, lines, total.value_or(0), checkout ? checkout->shipping : 0);
+    }
+    /// The time at which it counts in reports and in the ledger.
+    base::WallTime booked_at() const {
+        return booking && booking->payment && !booking->payment->date.empty() ? booking->payment->at : at;
     }
 };
 

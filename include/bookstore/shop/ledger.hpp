@@ -8,9 +8,10 @@
 
 namespace bookstore::shop {
 
-enum class Basis : bool {
-    charged, ///< the present charges, as in the ledger and on invoices
-    paid,    ///< the money that the shop has, as in reports
+enum class Basis : std::uint8_t {
+    charged,  ///< the present charges, as in the ledger and on invoices
+    paid,     ///< the money that the shop has, as in reports
+    supplied, ///< the charges of a completed order, and else the money that the shop has for them
 };
 
 /// A part of an order.
@@ -33,10 +34,19 @@ std::vector<Share> by_line(const OrderView& order, Basis basis);
 
 /// OrderView::charges, also for an order without an account.
 std::vector<std::int64_t> charges_of(const OrderView& order);
+/// The price of each line as it was ordered, and then of the shipping, with tax.
+std::vector<std::int64_t> ordered_prices(const OrderView& order);
+/// The same for the copies that are not returned.
+std::vector<std::int64_t> prices_of_rest(const OrderView& order);
+/// The amount by which adjustments lower each of those prices.
+std::vector<std::int64_t> adjusted_amounts(const OrderView& order);
 /// Above 0: the customer owes. Below 0: the shop owes. A lost dispute is the shop's loss, not a debt.
 std::int64_t balance_of(const OrderView& order);
 /// The most that a return can refund.
 std::int64_t refund_max(const OrderView& order);
+/// The refund that leaves the shop no money for returned copies, once `returned` have come back, too. It
+/// includes the shop's debt, and the shipping of a withdrawn order that is back whole.
+std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned);
 /// The money_method of the money that `entry` moves. Orders that record none count as paid to the bank.
 std::string method_of(const OrderView& order, const Entry& entry);
 
@@ -51,12 +61,11 @@ struct Posting {
 /// stray payment.
 std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first = true);
 
-/// The changes that the rules allow now: pay, undo_payment, ship, correct_tracking, ready, cancel, return,
-/// refund, invoice, withdraw. `accounts`: the shop has release_0_2_level.
-std::vector<std::string> actions_of(const OrderView& order, bool accounts);
+/// The names of the changes that the rules allow now, such as "ship". `accounts`: the shop has
+/// release_0_2_level. `totals`: it has release_0_3_level.
+std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool totals = false);
 
-/// The reasons why the order needs the staff now: disputed, refund_failed, refund_waiting,
-/// refund_unexplained, refunded_open, withdrawn, overpaid.
+/// The reasons why the order needs the staff now, such as "disputed". docs/design/checkout.md lists them.
 std::vector<std::string> flags_of(const OrderView& order);
 
 bool is_closed_dispute(std::string_view status);

@@ -89,13 +89,17 @@ struct UnknownItem {
 /// Nothing was taken: the lines cost another total than SellAtTotal named. Remembered like OutOfStock,
 /// because the price may change back before a late attempt arrives.
 struct TotalChanged {
-    std::vector<SoldLine> lines; ///< with the prices at that time
-    static constexpr auto fields() { return list(field("lines", &TotalChanged::lines, lines_rules)); }
+    std::vector<SoldLine> lines;            ///< with the prices at that time
+    std::optional<std::int64_t> total = {}; ///< only with tax on top, or with agreed prices
+    static constexpr auto fields() {
+        return list(field("lines", &TotalChanged::lines, lines_rules),
+                    field(&TotalChanged::total, rules_0_3));
+    }
 
     bool operator==(const TotalChanged&) const = default;
     Refusal refusal() const {
         return {409, "total-changed",
-                "The total is " + std::to_string(total_of(lines)) +
+                "The total is " + std::to_string(total.value_or(total_of(lines))) +
                     ", not the expected one; nothing was bought. To buy at this total, use a new "
                     "Idempotency-Key."};
     }
@@ -322,10 +326,16 @@ struct Refused {
         ready_already,
         last_copies,
         too_many_records,
+        above_price,
+        nothing_owed,
+        no_refund,
+        refund_at_stripe,
+        method_off,
+        cost_above_price,
     };
     friend constexpr auto levels_of(Reason) {
-        return std::array{8u, 8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u, 8u,
-                          8u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u};
+        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u,
+                          10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }

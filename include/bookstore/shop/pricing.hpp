@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// Shipping and tax. Prices include tax, so tax never changes a total.
+/// Shipping and tax. Prices include the tax, unless Tariff::on_top adds it.
 
 #include <bookstore/shop/order.hpp>
 
@@ -11,15 +11,19 @@ struct TaxRate {
     static constexpr std::int64_t per_percent = 1'000;
 
     std::string tax_class;
-    std::int64_t rate = 0; ///< 7 % is 7'000
+    std::int64_t rate = 0;        ///< 7 % is 7'000
+    bool spares_shipping = false; ///< the shipping of such books has the rate 0
+    std::string note = {};        ///< for invoices
     static constexpr auto fields() {
         return list(field("class", &TaxRate::tax_class),
-                    field("rate", &TaxRate::rate, {.min = 0, .max = 100 * per_percent}));
+                    field("rate", &TaxRate::rate, {.min = 0, .max = 100 * per_percent}),
+                    field("spares_shipping", &TaxRate::spares_shipping, rules_0_3),
+                    field("note", &TaxRate::note, rules_0_3));
     }
     bool operator==(const TaxRate&) const = default;
 };
 
-/// The shop's settings for one kind of delivery to one country.
+/// The shop's settings for one kind of delivery to one place.
 struct Tariff {
     static constexpr std::int64_t price_max = 1'000'000'000;
 
@@ -28,12 +32,17 @@ struct Tariff {
     std::vector<TaxRate> rates = {};
     std::int64_t per_further_copy = 0;
     std::int64_t free_from = 0; ///< the price of the books; 0: never
+    bool on_top = false;
+    /// Where rates differ within the country: its region or code, and the matching postal codes after a
+    /// blank, such as "US-MA" or "ES 35*".
+    std::string area = {};
     static constexpr auto fields() {
         constexpr record::Rules added{.min = 0, .max = price_max, .since = release_0_2_level};
         return list(field("shipping", &Tariff::shipping, amount_rules),
                     field("rates", &Tariff::rates, {.max = 100}),
                     field("per_further_copy", &Tariff::per_further_copy, added),
-                    field("free_from", &Tariff::free_from, added));
+                    field("free_from", &Tariff::free_from, added),
+                    field("on_top", &Tariff::on_top, rules_0_3), field("area", &Tariff::area, rules_0_3));
     }
     bool operator==(const Tariff&) const = default;
 
@@ -45,9 +54,11 @@ struct TaxPart {
     std::string rate;        ///< in percent: "7", "5.5"
     std::int64_t amount = 0; ///< of tax, rounded half up
     std::int64_t gross = 0;  ///< books and their share of the shipping, with the tax
+    std::string note = {};
     static constexpr auto fields() {
         return list(field("rate", &TaxPart::rate), field("amount", &TaxPart::amount, {.min = 0}),
-                    field("gross", &TaxPart::gross, {.min = 0, .optional = true, .hidden = true}));
+                    field("gross", &TaxPart::gross, {.min = 0, .optional = true, .hidden = true}),
+                    field("note", &TaxPart::note, rules_0_3));
     }
     bool operator==(const TaxPart&) const = default;
 };
@@ -70,9 +81,12 @@ struct Quote {
     std::int64_t shipping = 0;
     std::vector<TaxPart> tax = {}; ///< by rising rate; their `gross` adds up to `total`
     std::int64_t total = 0;
+    /// For each line, and then for the shipping. Empty: the prices include the tax.
+    std::vector<std::int64_t> added_tax = {};
     static constexpr auto fields() {
         return list(field("lines", &Quote::lines, lines_rules), field("shipping", &Quote::shipping),
-                    field("tax", &Quote::tax), field("total", &Quote::total));
+                    field("tax", &Quote::tax), field("total", &Quote::total),
+                    field("added_tax", &Quote::added_tax, rules_0_3));
     }
     bool operator==(const Quote&) const = default;
 };

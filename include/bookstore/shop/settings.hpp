@@ -40,12 +40,20 @@ struct Delivery {
 
 struct Tax {
     std::string tax_class;
-    std::string rate;         ///< in percent: "7", "5.5"
-    Countries countries = {}; ///< empty: for all others, and without an address
+    std::string rate; ///< in percent: "7", "5.5"
+    /// Also regions such as "US-MA". Empty: for all others, and without an address.
+    Countries countries = {};
+    std::vector<std::string> postal_codes = {}; ///< within those countries; may end in *
+    std::optional<bool> shipping = {};          ///< false: the shipping is not taxed
+    std::string note = {};                      ///< for invoices
     static constexpr auto fields() {
         return list(field("class", &Tax::tax_class, {.min = 1, .max = 50}),
                     field("rate", &Tax::rate, {.min = 1, .max = 20}),
-                    field("countries", &Tax::countries, countries_rules));
+                    field("countries", &Tax::countries, countries_rules),
+                    field("postal_codes", &Tax::postal_codes,
+                          {.max = 1'000, .since = release_0_3_level, .optional = true}),
+                    field("shipping", &Tax::shipping, rules_0_3),
+                    field("note", &Tax::note, {.max = 200, .since = release_0_3_level, .optional = true}));
     }
     bool operator==(const Tax&) const = default;
 };
@@ -76,6 +84,11 @@ struct Settings : Seller {
     std::string welcome = {};             ///< Markdown
     std::vector<std::int64_t> picks = {}; ///< ids of books
     std::int64_t new_arrivals = 0;        ///< how many of the newest books the home page shows
+    // These stay empty while they have their default, which earlier releases then can read.
+    std::string prices = {};                                     ///< or "without-tax"
+    std::optional<std::vector<std::string>> staff_payments = {}; ///< some of staff_methods
+
+    static constexpr std::array staff_methods{money_method::bank, money_method::cash, money_method::card};
 
     static constexpr auto fields() {
         using S = Settings;
@@ -101,13 +114,22 @@ struct Settings : Seller {
                     field("welcome", &S::welcome, {.max = 4'000, .since = release_0_2_level, .lines = true}),
                     field("picks", &S::picks, {.max = featured_max, .since = release_0_2_level}),
                     field("new_arrivals", &S::new_arrivals,
-                          {.min = 0, .max = featured_max, .since = release_0_2_level}));
+                          {.min = 0, .max = featured_max, .since = release_0_2_level}),
+                    field("prices", &S::prices, {.max = 20, .since = release_0_3_level, .optional = true}),
+                    field("staff_payments", &S::staff_payments,
+                          {.max = 10, .since = release_0_3_level, .optional = true}));
     }
     bool operator==(const Settings&) const = default;
 
     bool is_saved() const { return version != EntryNumber{}; }
     bool has_checkout() const { return !payments.empty(); }
     bool always_invoices() const { return invoices == "always"; }
+    bool adds_tax() const { return prices == "without-tax"; }
+    bool lets_staff_take(std::string_view method) const {
+        return !staff_payments || std::ranges::count(*staff_payments, method) > 0;
+    }
+    /// Whether invoices would lack the seller's address, or a tax number. Shops with tax on top need none.
+    bool lacks_seller() const { return seller.empty() || (tax_number.empty() && !adds_tax()); }
     /// Whether the delivery needs an address, whose country then decides the tax.
     bool is_shipped(std::string_view delivery) const {
         const auto line = std::ranges::find(deliveries, delivery, &Delivery::name);
@@ -118,9 +140,30 @@ struct Settings : Seller {
     const Delivery* find_delivery(std::string_view delivery, std::string_view country) const;
 };
 
-/// `country`: capital letters, or empty. It counts only for a delivery that has countries. Without a
-/// `delivery` there is no shipping.
-record::Parsed<Tariff> tariff_for(const Settings& settings, const std::string& delivery, std::string country);
+/// The part of an address that decides shipping and tax.
+struct Destination {
+    std::string country = {}; ///< capital letters, or empty
+    std::string state = {}, postal_code = {};
+};
+
+/// `to` counts only for a delivery that has countries. Without a `delivery` there is no shipping.
+record::Parsed<Tariff> tariff_for(const Settings& settings, const std::string& delivery, Destination to);
+/// For a sale without an address; nothing in a shop without tax rates. State machines may call it.
+std::optional<Tariff> tariff_at_counter(const Settings& settings);
+/// Whether a tax class has no line for this place.
+bool lacks_tax_rate(const Settings& settings, const Destination& to);
+
+struct Region {
+    std::string code, name; ///< "US-MA", "Massachusetts"
+    static constexpr auto fields() {
+        return list(field("code", &Region::code), field("name", &Region::name));
+    }
+};
+/// Whether a line of `taxes` names a region of `country`, or with an empty one, of any.
+bool has_regional_tax(const Settings& settings, std::string_view country = "");
+/// Those of the United States and of Canada.
+const std::vector<Region>& known_regions();
+
 /// The deliveries with the codes that each line serves in place of "EU" and "*".
 std::vector<Delivery> expanded_deliveries(const Settings& settings);
 

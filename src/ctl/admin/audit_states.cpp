@@ -17,9 +17,8 @@ std::string entry_label(const shop::Entry& entry) {
 
 /// The row of an order: the part that never changes.
 shop::Order row_of_order(const shop::OrderView& order) {
-    shop::Order row{order.number, order.key, order.at, {order.lines.begin(), order.lines.end()}, order.total};
-    row.shipping = order.total - shop::total_of(row.lines);
-    return row;
+    return shop::Order::of(order.number, order.key, order.at, {order.lines.begin(), order.lines.end()},
+                           order.total, order.shipping.value_or(0));
 }
 
 /// Whether `deltas` put back no item that `lines` lack, and no more copies than they have. They put back
@@ -39,10 +38,43 @@ std::vector<shop::Line> lines_left(const shop::OrderView& order) {
     return lines;
 }
 
+/// Promise 10, for the state of an order whose charges follow from its totals.
+std::string_view broken_totals_rule(const shop::OrderView& order) {
+    const std::vector<std::int64_t> ordered = shop::ordered_prices(order), rest = shop::prices_of_rest(order);
+    const std::vector<std::int64_t> adjusted = shop::adjusted_amounts(order);
+    std::int64_t refunds = -order.unexplained, reductions = 0;
+    for (const shop::Refund& refund : order.refunds)
+        refunds += refund.amount;
+    bool keeps_money = false; // for returned copies
+    const bool has_copies = std::ranges::any_of(order.lines, &shop::OrderLine::left);
+    for (std::size_t i = 0; i < std::min(order.charges.size(), rest.size()); ++i) {
+        const std::int64_t charge = order.charges[i];
+        if (charge < 0 || charge > ordered[i]) return "a charge is below 0 or above its price";
+        if (order.is_cancelled() && charge != 0) return "charges remain";
+        const std::int64_t price = (has_copies ? rest[i] : 0) - adjusted[i];
+        reductions += std::max<std::int64_t>(price - charge, 0);
+        keeps_money = keeps_money || (charge > rest[i]);
+    }
+    if (order.is_cancelled()) return {};
+    if (keeps_money && reductions > 0) return "the returned lines keep their charges and their tax";
+    return reductions <= std::max<std::int64_t>(refunds, 0) ? "" : "the charges fall by more than the refund";
+}
+
 /// As broken_rule(), for the charges: promise 10.
 std::string_view broken_account_rule(const shop::OrderView& order, const shop::Entry& entry,
                                      const shop::Booking& booking) {
     namespace type = shop::entry_type;
+    if (entry.type == type::order_reopened && !(order.is_cancelled() && order.is_unpaid()))
+        return "it was not cancelled for lack of payment";
+    if (entry.type == type::order_unpaid && entry.total > order.refundable())
+        return "more money is taken back than is left";
+    if (entry.type == type::order_returned && entry.refund > 0 && order.unexplained + booking.unexplained > 0)
+        return "it pays a refund again that a restore has lost";
+    if (order.by_totals || booking.by_totals) {
+        shop::OrderView after = order;
+        shop::advance(after, entry);
+        return broken_totals_rule(after);
+    }
     const std::vector<std::int64_t> charges = shop::charges_of(order);
     std::int64_t fall = 0, rest = 0, returned_prices = 0, returned_fall = 0;
     for (std::size_t i = 0; i < charges.size(); ++i) {
@@ -60,10 +92,8 @@ std::string_view broken_account_rule(const shop::OrderView& order, const shop::E
         }
     }
     if (entry.type == type::order_cancelled) return rest == 0 ? "" : "charges remain";
-    if (entry.type == type::order_reopened)
-        return order.is_cancelled() && order.is_unpaid() ? "" : "it was not cancelled for lack of payment";
-    if (entry.type == type::order_unpaid)
-        return entry.total <= order.refundable() ? "" : "more money is taken back than is left";
+    if (entry.type == type::order_reopened || entry.type == type::order_unpaid) return {};
+    if (entry.adjustment) fall += entry.adjustment->amount;
     if (entry.type != type::order_returned && entry.type != type::order_refunded)
         return fall == 0 ? "" : "it changes the charges";
     if (order.is_unpaid() && !entry.returned.empty() &&
@@ -72,18 +102,22 @@ std::string_view broken_account_rule(const shop::OrderView& order, const shop::E
     const std::int64_t due = order.is_unpaid() ? returned_prices : entry.refund - booking.unexplained;
     if (returned_fall < std::min(due, returned_prices))
         return "the returned lines keep their charges and their tax";
-    if (entry.type == type::order_returned && entry.refund > 0 && order.unexplained + booking.unexplained > 0)
-        return "it pays a refund again that a restore has lost";
     return fall <= due ? "" : "the charges fall by more than the refund";
 }
 
 /// The rule that an entry of `order` breaks; empty: none.
 std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& entry) {
     namespace type = shop::entry_type;
-    if (entry.type == type::order_placed && entry.checkout &&
-        entry.checkout->shipping != order.shipping.value_or(0))
-        return "lines and shipping do not add up to the total";
-    if (entry.type == type::order_paid && ((!order.is_unpaid() && !entry.booking) || order.is_cancelled()))
+    if (entry.type == type::order_placed) {
+        shop::OrderView placed = order;
+        shop::advance(placed, entry);
+        const std::vector<std::int64_t> prices = shop::ordered_prices(placed);
+        if (std::reduce(prices.begin(), prices.end()) != order.total)
+            return "lines and shipping do not add up to the total";
+    }
+    const bool in_any_state = entry.booking && entry.booking->payment;
+    if (entry.type == type::order_paid && !in_any_state &&
+        ((!order.is_unpaid() && !entry.booking) || order.is_cancelled()))
         return "it is paid or cancelled already";
     if ((entry.type == type::order_shipped || entry.type == type::order_cancelled) && !order.is_open())
         return "it is not open";
@@ -96,8 +130,12 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
         const bool may_pay_nothing =
             entry.booking &&
             (order.has_account() ? order.is_unpaid() && entry.reason == "unpaid" : order.dispute == "lost");
-        if (entry.refund != std::max<std::int64_t>(order.refundable(), 0) &&
-            !(may_pay_nothing && entry.refund == 0))
+        // Each further method has an entry of its own, or stays a debt. Stripe's money never waits.
+        const std::int64_t money = std::max<std::int64_t>(order.refundable(), 0);
+        const bool may_pay_less = entry.booking && (order.by_totals || entry.booking->by_totals) &&
+                                  (order.payment_id.empty() || order.payments.size() > 1);
+        if (entry.refund != money && !(may_pay_nothing && entry.refund == 0) &&
+            !(may_pay_less && entry.refund < money))
             return "the refund is not the money that is left";
     }
     if (entry.type != type::order_returned) return {};
@@ -146,7 +184,7 @@ std::vector<shop::StockDelta> StateAudit::add_entry(const shop::Entry& entry) {
         if (entry.order != shop::OrderNumber{}) add_change(entry);
         return {};
     }
-    if (entry.checkout) add_change(entry);
+    if (entry.checkout || entry.taxed) add_change(entry);
     // A checkout with payment later, and a late payment, take their copies from the stock.
     if (entry.reservation == shop::EntryNumber{} || !entry.stock.empty()) return entry.stock;
     return close_reservation(entry);

@@ -32,6 +32,7 @@ struct SetupQuestion {
 constexpr SetupQuestion setup_questions[] = {
     {"domain", "checkout.url", "Domain of the shop, such as books.example", "", true},
     {"currency", "shop.currency", "Currency, such as EUR", "", true},
+    {"prices", "checkout.prices", "Prices are with-tax, or without-tax if the checkout adds it"},
     {"mail-server", "mail.server", "Mail server, such as smtp://mail.example:587"},
     {"mail-from", "mail.from", "Address that sends the mails", "mail.server", true},
     {"mail-user", "mail.user", "User at the mail server", "mail.server"},
@@ -85,10 +86,24 @@ void ask_setup_question(Context& context, SetupFiles& files, const SetupQuestion
     }
 }
 
+/// Shops in the US and Canada add the tax at the checkout. Returns whether to ask about that.
+bool propose_prices(Context& context, SetupFiles& files, bool asks) {
+    const std::string currency = base::lower_ascii(files.value("shop.currency"));
+    if (files.is_new() && files.value("checkout.prices").empty() &&
+        (currency == "usd" || currency == "cad")) {
+        files.set("checkout.prices", "without-tax");
+        if (!asks)
+            context.err
+                << "Prices are without-tax: the checkout adds your rates. --prices=with-tax changes that.\n";
+    }
+    return !files.value("checkout.prices").empty();
+}
+
 void take_setup_answers(Context& context, SetupFiles& files, bool asks) {
     for (const SetupQuestion& question : setup_questions) {
         const auto given = context.options.setting(question.option);
         const std::string option = "--" + std::string(question.option);
+        if (question.option == "prices" && !given && !propose_prices(context, files, asks)) continue;
         if (!question.needs.empty() && files.value(question.needs).empty()) {
             const auto* needed = std::ranges::find(setup_questions, question.needs, &SetupQuestion::key);
             if (given) throw UsageError(option + ": allowed only with --" + std::string(needed->option));
@@ -244,6 +259,7 @@ boost::asio::awaitable<int> set_up_shop(Context& context) {
 constexpr CommandOption setup_options[] = {
     {"domain", "NAME", "The shop's name for customers, such as books.example."},
     {"currency", "CODE", "Of all prices, such as EUR."},
+    {"prices", "HOW", "with-tax, or without-tax: for a new shop in USD or CAD."},
     {"mail-server", "URL", "Such as smtp://mail.example:587, or none."},
     {"mail-from", "ADDRESS", "The sender of all mails."},
     {"mail-user", "NAME", "The user at the mail server, or none."},

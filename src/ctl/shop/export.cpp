@@ -101,7 +101,7 @@ private:
 
 awaitable<int> export_books(Context& context) {
     if (context.options.setting("from") || context.options.setting("to"))
-        throw UsageError("--from and --to are allowed only for the ledger");
+        throw UsageError("--from and --to are allowed only for the ledger and the invoices");
     const std::string format = context.options.setting("format").value_or(context.json() ? "jsonl" : "csv");
     if (format != "csv" && format != "jsonl")
         throw UsageError("--format=" + format + ": allowed is csv or jsonl");
@@ -125,31 +125,34 @@ awaitable<int> export_books(Context& context) {
 
 awaitable<int> export_subject(Context& context) {
     const std::string& subject = context.options.arguments.front();
-    if (subject != "books" && subject != "ledger")
-        throw UsageError("'" + subject + "': allowed is books or ledger");
-    auto task = subject == "books" ? export_books(context) : export_ledger(context);
+    if (subject != "books" && subject != "ledger" && subject != "invoices")
+        throw UsageError("'" + subject + "': allowed is books, ledger or invoices");
+    auto task = subject == "books"    ? export_books(context)
+                : subject == "ledger" ? export_ledger(context)
+                                      : export_invoices(context);
     co_return co_await std::move(task);
 }
 
 constexpr CommandOption export_options[] = {
     {"format", "csv|jsonl|hledger",
      "For a spreadsheet, a JSON object on each line, or\nhledger. Default: csv, and for the ledger hledger."},
-    {"from", "DAY", "The ledger's first day, such as 2026-12-01."},
-    {"to", "DAY", "Its last day."},
+    {"from", "DAY", "The first day, such as 2026-12-01."},
+    {"to", "DAY", "The last day."},
 };
 
 } // namespace
 
 const Command export_command{
     .name = "export",
-    .synopsis = "books|ledger [OPTIONS]",
-    .summary = "Writes all books, or the ledger.",
+    .synopsis = "books|ledger|invoices",
+    .summary = "Writes all books, the ledger, or the invoices.",
     .details =
         "Writes every book with all its details, unlisted ones too, by rising id. `import` reads the\n"
         "output back unchanged. The shop stays open meanwhile, so the books are not all of one moment;\n"
         "`backup` makes such a copy. Needs the admin credential when the shop has one.\n"
         "\n`export ledger` writes the postings of every charge, payment and refund. Days are those of the\n"
-        "shop's time zone. The output has no personal data.\n",
+        "shop's time zone. The output has no personal data.\n"
+        "\n`export invoices` writes invoices and credit notes with their recipients, a line for each rate.\n",
     .options = export_options,
     .arguments_min = 1,
     .run = &export_subject,

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// `bookstorectl export ledger`.
+/// `bookstorectl export ledger` and `export invoices`.
 
 #include <set>
 
@@ -22,5 +22,6 @@ private:
 };
 
 boost::asio::awaitable<int> export_ledger(Context& context);
+boost::asio::awaitable<int> export_invoices(Context& context);
 
 } // namespace bookstore::ctl

@@ -38,6 +38,7 @@ void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std:
     if (!entry.payment_id.empty()) parts.push_back(entry.payment_id);
     if (!entry.tracking.empty()) parts.push_back("tracking \"" + entry.tracking + "\"");
     if (entry.booking && !entry.booking->method.empty()) parts.push_back(entry.booking->method);
+    if (entry.adjustment) parts.push_back("by " + amount(entry.adjustment->amount, decimals));
     if (entry.invoice) parts.push_back("number " + entry.invoice->number);
     if (entry.tax_change) parts.push_back("country " + entry.tax_change->to.country);
     if (!entry.dispute.empty()) parts.push_back("dispute " + entry.dispute);

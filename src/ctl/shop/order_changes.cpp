@@ -24,8 +24,9 @@ using Action = shop::ChangeOrder::Action;
 http::ClientRequest order_change(Context& context, Action action) {
     http::ClientRequest request;
     roles::for_each_order_route([&](const auto& row) {
-        if (row.action == action)
-            request = request_to(row.verb, order_path(context) + "/" + std::string(row.part));
+        if (row.action == action) // the caller adds an id
+            request = request_to(row.verb, order_path(context) + "/" +
+                                               std::string(row.part.substr(0, row.part.find('{'))));
     });
     request.headers.emplace_back("Idempotency-Key", purchase_key(context));
     return request;
@@ -60,9 +61,10 @@ awaitable<int> change_and_print(Context& context, http::ClientRequest request, s
 /// The members of a body that options give as they are.
 boost::json::object option_members(const Options& options) {
     boost::json::object body;
-    for (const char* name : {"tracking", "reason", "method", "delivery"})
+    for (const char* name : {"tracking", "reason", "method", "delivery", "date"})
         if (const auto value = options.setting(name)) body[name] = *value;
     if (options.has("no-restock")) body["restock"] = false;
+    if (options.has("refund-later")) body["refund"] = "later";
     return body;
 }
 
@@ -106,38 +108,95 @@ std::int64_t parse_money(const std::string& option, const std::string& text, int
                      " decimals, e.g. " + amount(950, decimals));
 }
 
-/// Adds the amount in `option`, if it is given, to `body`. It is in the order's currency.
+/// Adds `sign` times the amount in `option`, if it is given, to `body`. It is in the order's currency.
 awaitable<int> send_with_money(Context& context, http::ClientRequest request, boost::json::object body,
-                               std::string option) {
-    if (const auto text = context.options.setting(option)) {
+                               std::string option, int sign = 1) {
+    if (const auto text = context.options.setting(option); text && !body.contains(option)) {
         const int shop_decimals = co_await fetch_decimals(context.shop);
         const roles::ShownOrder order = co_await fetch_shown_order(context);
-        body[option] = parse_money(option, *text, order_decimals(order, shop_decimals));
+        body[option] = sign * parse_money(option, *text, order_decimals(order, shop_decimals));
     }
     if (request.verb == http::Verb::post) request.body = boost::json::serialize(body);
-    std::string remedy = remedy_by_key(request);
+    std::string remedy = context.options.setting(option) == "suggested" ? "" : remedy_by_key(request);
     co_return co_await change_and_print(context, std::move(request), std::move(remedy));
 }
 
 awaitable<int> book_payment(Context& context) {
     const Options& options = context.options;
-    if (options.has("undo") && (options.has("amount") || options.has("method")))
-        throw UsageError("--undo: allowed without --amount and --method; it takes back the last payment");
+    if (options.has("undo") && (options.has("amount") || options.has("method") || options.has("date")))
+        throw UsageError(
+            "--undo: allowed without --amount, --method and --date; it takes back the last payment");
     const Action action = options.has("undo") ? Action::undo_payment : Action::pay;
     return send_with_money(context, order_change(context, action), option_members(options), "amount");
 }
 
+awaitable<http::Response> ask_for_refund(Context& context, const std::string& query) {
+    return context.shop.send(request_to(http::Verb::get, order_path(context) + "/suggested-refund" + query),
+                             Repeat::always);
+}
+
+/// After a return, which is made whatever happens here.
+awaitable<void> suggest_further_refund(Context& context) {
+    const std::string no_copies = "?lines=";
+    try {
+        const http::Response response = co_await ask_for_refund(context, no_copies);
+        const std::int64_t refund =
+            response.status == 200 ? parse<roles::json::SuggestedRefund>(response).refund : 0;
+        if (refund == 0) co_return;
+        const int decimals = co_await fetch_decimals(context.shop);
+        const roles::ShownOrder order = co_await fetch_shown_order(context);
+        context.err << "To repay the customer in full: bookstorectl return " << decimal(order.number)
+                    << " --money-only --refund=" << amount(refund, order_decimals(order, decimals)) << "\n";
+    } catch (const CommandFailed&) {
+        context.warn("cannot tell whether a further refund is due");
+    }
+}
+
 awaitable<int> take_back(Context& context) {
     const Options& options = context.options;
+    if (const auto id = options.setting("undo-refund")) {
+        if (options.arguments.size() > 1 || options.has("refund"))
+            throw UsageError("--undo-refund: allowed without items and --refund");
+        http::ClientRequest request = order_change(context, Action::undo_refund);
+        request.target += http::percent_encode(*id);
+        co_return co_await change_and_print(context, std::move(request), "");
+    }
     http::ClientRequest request = order_change(context, Action::take_back);
     boost::json::array lines;
-    for (const std::string& argument : std::span(options.arguments).subspan(1))
-        lines.push_back(wanted_line(argument));
+    std::string query;
+    for (const std::string& argument : std::span(options.arguments).subspan(1)) {
+        const boost::json::value& line = lines.emplace_back(wanted_line(argument));
+        query.append(query.empty() ? "?lines=" : ",").append(serialize(line.at("item"))).append(":") +=
+            serialize(line.at("quantity"));
+    }
     if (options.has("money-only") && (!lines.empty() || !options.has("refund")))
         throw UsageError("--money-only: allowed with --refund, and without items");
+    if (options.has("money-only")) query = "?lines=";
     boost::json::object body = option_members(options);
-    if (!lines.empty() || options.has("money-only")) body["lines"] = std::move(lines);
-    return send_with_money(context, std::move(request), std::move(body), "refund");
+    if (!query.empty()) body["lines"] = std::move(lines);
+    if (options.setting("refund") == "suggested") {
+        if (options.has("key"))
+            throw UsageError("--key: allowed with an amount, because the suggestion changes with the return");
+        const http::Response response = co_await ask_for_refund(context, query);
+        body["refund"] = parse<roles::json::SuggestedRefund>(response).refund;
+    }
+    const std::string option = "refund";
+    co_await send_with_money(context, std::move(request), std::move(body), option);
+    if (!context.json()) co_await suggest_further_refund(context);
+    co_return 0;
+}
+
+awaitable<int> adjust_charge(Context& context) {
+    const Options& options = context.options;
+    const std::string& what = options.arguments.at(1);
+    if ((what == "write-off") == options.has("amount"))
+        throw UsageError("adjust: allowed is an item or shipping with --amount, or write-off without it");
+    boost::json::object body = option_members(options);
+    if (what == "write-off" || what == "shipping")
+        body[what == "shipping" ? "shipping" : "write_off"] = true;
+    else
+        body["item"] = number(parse_item(what));
+    return send_with_money(context, order_change(context, Action::adjust), std::move(body), "amount", -1);
 }
 
 // ---- Personal data ----
@@ -180,6 +239,8 @@ awaitable<int> correct_customer(Context& context) {
 
 awaitable<int> erase_customer(Context& context) {
     http::ClientRequest request = request_to(http::Verb::delete_, order_path(context) + "/customer");
+    const bool keeps = context.options.has("keep-invoices");
+    if (keeps) request.target += "?keep=invoices";
     roles::ShownOrder order;
     bool is_read = true;
     try {
@@ -194,11 +255,12 @@ awaitable<int> erase_customer(Context& context) {
         if (order.is_open()) context.warn("the order is still open, and no longer says who gets the books");
         if (order.balance.value_or(0) != 0)
             context.warn("money is still owed, and the order no longer names the customer");
-        if (!order.issued().empty()) context.warn("the order's invoice has lost its address, too");
+        if (!order.issued().empty() && !keeps) context.warn("the order's invoice has lost its address, too");
     }
     if (!context.json())
         context.out << "Order " << context.options.arguments.front()
-                    << " has no name, e-mail or address any more. Earlier backups still have them.\n";
+                    << " has no name, e-mail or address any more" << (keeps ? ", except on its invoices" : "")
+                    << ". Earlier backups still have them.\n";
     co_return 0;
 }
 
@@ -208,10 +270,17 @@ awaitable<int> enter_order(Context& context) {
     boost::json::array lines;
     std::vector<std::string> fields;
     for (const std::string& argument : context.options.arguments) {
-        if (argument.find('=') == std::string::npos)
-            lines.push_back(wanted_line(argument));
-        else
+        if (argument.find('=') != std::string::npos) {
             fields.push_back(argument);
+            continue;
+        }
+        const std::size_t at = argument.find('@');
+        boost::json::object line = wanted_line(argument.substr(0, at));
+        if (at != std::string::npos) {
+            const int decimals = co_await fetch_decimals(context.shop);
+            line["cost"] = parse_money("cost", argument.substr(at + 1), decimals);
+        }
+        lines.push_back(std::move(line));
     }
     if (lines.empty()) throw UsageError("sell: a book is missing; allowed is ITEM[xN]");
     boost::json::object body = option_members(context.options);
@@ -246,11 +315,15 @@ awaitable<int> issue_invoice(Context& context) {
         throw UsageError("--show: allowed without fields, and not with --output=json");
     if (!name) {
         boost::json::object body;
+        if (context.options.has("replace")) body["replace"] = true;
         if (!fields.empty())
             body["billing"] = person_members(fields, {"name", "tax_number"}, EmptyField::left_out);
         http::ClientRequest request = order_change(context, Action::invoice);
         request.body = boost::json::serialize(body);
         const http::Response response = co_await send_order_change(context, std::move(request), "");
+        if (response.status == 409 && record::has_member(response.body, "replace"))
+            throw CommandFailed(
+                "the order has an invoice for another recipient; --replace credits it, and issues a new one");
         require_success(response);
         if (context.json()) {
             context.out << response.body << "\n";
@@ -270,11 +343,13 @@ constexpr CommandOption sell_options[] = {
 constexpr CommandOption paid_options[] = {
     {"amount", "AMOUNT", "The money that came, with all decimals: what is owed."},
     {"method", "METHOD", "bank, cash, or card for the shop's terminal: bank."},
+    {"date", "DAY", "When it came, such as 2026-12-28: today."},
     {"undo", "", "Takes back the last payment that the staff entered."},
     {"key", "K", "The same key again is the same payment."},
 };
 
 constexpr CommandOption invoice_options[] = {
+    {"replace", "", "Credits the order's invoice, and issues a new one."},
     {"show", "NUMBER", "Only shows this invoice or credit note of the order."},
     paper_format_option,
 };
@@ -287,10 +362,22 @@ constexpr CommandOption ship_options[] = {
 constexpr CommandOption cancel_options[] = {
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
     {"no-restock", "", "The copies are missing, or cannot be sold again."},
+    {"refund-later", "",
+     "Money that you must send stays a debt, until you book it\nwith `return --money-only`."},
 };
 
+constexpr CommandOption adjust_options[] = {
+    {"amount", "AMOUNT",
+     "The reduction, with all decimals. It is with or without\ntax, like the order's prices."},
+    {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
+    {"key", "K", "The same key again is the same adjustment."},
+};
+
+constexpr CommandOption erase_options[] = {{"keep-invoices", "", "The recipients of invoices stay."}};
+
 constexpr CommandOption return_options[] = {
-    {"refund", "AMOUNT", "The money that goes back, with all decimals: none."},
+    {"refund", "AMOUNT", "The money that goes back, with all decimals, or\n`suggested`: none."},
+    {"undo-refund", "ID", "Takes back a refund that the staff entered."},
     {"no-restock", "", "The copies cannot be sold again."},
     {"method", "METHOD", "You pay the refund yourself: bank, cash or card."},
     {"money-only", "", "Refunds, and takes no copies back."},
@@ -304,6 +391,7 @@ const Command sell_command{
     .details =
         "For the telephone and the counter: `sell 3x2 5 name=Ann phone=0123 --delivery=pickup`. The\n"
         "fields are those of `customer`. A collection needs none, and no order needs an e-mail address.\n"
+        "`3x2@8.50` gives each of the two copies a lower price.\n"
         "The order is unpaid: continue with `paid` and `ship`.\n"
         "Needs a checkout, and the admin credential when the shop has one.\n",
     .options = sell_options,
@@ -319,7 +407,8 @@ const Command paid_command{
     .details =
         "For money that came by transfer or at the counter, also after the shipment. Too little leaves\n"
         "the order unpaid; give too much back with `return --money-only`. An order that was cancelled\n"
-        "for lack of payment opens again if its copies are free.\n"
+        "for lack of payment opens again if its copies are free. With --amount the money is booked in\n"
+        "every state of the order, and what is not owed becomes the shop's debt.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = paid_options,
     .arguments_min = 1,
@@ -388,14 +477,27 @@ const Command return_command{
     .run = &take_back,
 };
 
+const Command adjust_command{
+    .name = "adjust",
+    .synopsis = "NUMBER ITEM|shipping|write-off",
+    .summary = "Lowers a price, or forgives a debt.",
+    .details =
+        "`adjust 12 3 --amount=1.07` lowers the line of book 3, and `adjust 12 write-off` forgives what the\n"
+        "customer still owes. No money moves: if the order is paid, the shop then owes the amount.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = adjust_options,
+    .arguments_min = 2,
+    .arguments_max = 2,
+    .run = &adjust_charge,
+};
+
 const Command customer_command{
     .name = "customer",
     .synopsis = "NUMBER FIELD=VALUE...",
     .summary = "Corrects the name, e-mail or address of an order.",
-    .details =
-        "Fields: name, email, phone, note, line1, line2, postal_code, city, state, country. An empty\n"
-        "value removes an optional one. The tax follows the country, and the total stays. A new e-mail\n"
-        "address gets the confirmation. Needs the admin credential when the shop has one.\n",
+    .details = "Fields: name, email, phone, note, line1, line2, postal_code, city, state, country. An empty\n"
+               "value removes an optional one. The tax follows the address. A new e-mail address gets\n"
+               "the confirmation. Needs the admin credential when the shop has one.\n",
     .arguments_min = 2,
     .arguments_max = 11,
     .run = &correct_customer,
@@ -407,6 +509,7 @@ const Command erase_command{
     .summary = "Erases the name, e-mail and address of an order.",
     .details = "This cannot be undone. Books and amounts stay. `orders --email=ADDRESS` finds all orders of\n"
                "a customer. Needs the admin credential when the shop has one.\n",
+    .options = erase_options,
     .arguments_min = 1,
     .run = &erase_customer,
 };
@@ -414,9 +517,10 @@ const Command erase_command{
 } // namespace
 
 std::vector<const Command*> order_commands() {
-    return {&orders_command,   &sell_command,   &paid_command,  &ready_command,    &ship_command,
-            &cancel_command,   &return_command, &slip_command,  &receipt_command,  &invoice_command,
-            &customer_command, &erase_command,  &sales_command, &payments_command, &mails_command};
+    return {&orders_command, &sell_command,    &paid_command,     &ready_command,
+            &ship_command,   &cancel_command,  &return_command,   &adjust_command,
+            &slip_command,   &receipt_command, &invoice_command,  &customer_command,
+            &erase_command,  &sales_command,   &payments_command, &mails_command};
 }
 
 } // namespace bookstore::ctl

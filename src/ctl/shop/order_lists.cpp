@@ -30,7 +30,13 @@ std::string order_filters(const Options& options) {
         query += "&status=" + *status;
     if (const auto email = options.setting("email")) query += "&email=" + http::percent_encode(*email);
     if (options.has("unpaid")) query += "&payment=unpaid";
-    if (options.has("to-pack")) query += "&needs=packing";
+    const std::size_t before = query.size();
+    for (const auto& [option, need] :
+         {std::pair("to-pack", "packing"), {"overdue", "overdue"}, {"owed", "refund"}}) {
+        if (!options.has(option)) continue;
+        if (query.size() > before) throw UsageError("allowed is only one of --to-pack, --overdue and --owed");
+        query.append("&needs=").append(need);
+    }
     if (options.has("flagged")) query += "&flagged=true";
     return query;
 }
@@ -156,6 +162,7 @@ awaitable<int> report_sales(Context& context) {
                          "&to=" + http::percent_encode(to) + "&by=" + by;
     if (const auto currency = options.setting("currency"))
         target += "&currency=" + http::percent_encode(*currency);
+    if (const auto basis = one_of(options, "basis", {"money", "supply"})) target += "&basis=" + *basis;
     if (options.has("format")) target += "&format=csv";
     const http::Response response = co_await fetch(context.shop, std::move(target));
     if (context.json()) {
@@ -267,6 +274,8 @@ constexpr CommandOption orders_options[] = {
     {"email", "ADDRESS", "Only the orders of this customer."},
     {"unpaid", "", "Only orders that wait for their money."},
     {"to-pack", "", "Only open orders that are paid or will be collected."},
+    {"overdue", "", "Only unpaid orders whose day to pay has passed."},
+    {"owed", "", "Only orders for which the shop owes money."},
     {"flagged", "", "Only orders that need attention, e.g. after a withdrawal."},
     {"limit", "N", "Shows at most N orders: 100."},
     {"after", "N", "Begins below this order."},
@@ -276,9 +285,11 @@ constexpr CommandOption sales_options[] = {
     {"from", "YYYY-MM-DD", "The first day: the first of the month of --to."},
     {"to", "YYYY-MM-DD", "The last day: today."},
     {"by", "ROWS", "day, book, tax (by rate), country or method: day."},
+    {"basis", "BASIS",
+     "money, or supply: a sale counts when it is shipped, or\npaid before that. Default: money."},
     {"currency", "CODE", "For orders from before a change of currency."},
     {"format", "csv",
-     "For a spreadsheet. By day it has a line for each day\nand tax rate, for the accountant."},
+     "For a spreadsheet. By day it has a line for each day,\ntax rate and country, for the accountant."},
 };
 
 } // namespace

@@ -46,17 +46,21 @@ std::string bill_of(const ShownOrder& order, int decimals, const Style& style) {
                    amount(line.cost * line.quantity, decimals)});
     }
     if (order.shipping.value_or(0) > 0) add("shipping", order.shipping.value_or(0));
+    const std::vector<shop::SoldLine> sold(order.lines.begin(), order.lines.end());
+    const std::int64_t added = order.total - order.shipping.value_or(0) - shop::total_of(sold);
+    if (added > 0) add("tax", added);
     table.rule();
     table.add({"", "total", "", "", style.bold(amount(order.total, decimals))});
     if (order.reduced_total) { // `tax` is that of the first total; the receipt has the present one
-        add("reductions", *order.reduced_total - order.total);
+        add(order.reduced_total < order.total ? "reductions" : "further tax",
+            *order.reduced_total - order.total);
         add("new total", *order.reduced_total);
-    } else {
+    } else if (order.added_tax.empty()) {
         for (const shop::TaxPart& part : order.tax.value_or(std::vector<shop::TaxPart>()))
             add("includes " + part.rate + " % tax", part.amount);
     }
     for (const shop::Payment& payment : order.payments)
-        add("paid, " + payment.method, payment.amount.value_or(0));
+        add(boost::trim_copy("paid, " + payment.method + " " + payment.date), payment.amount.value_or(0));
     if (order.refunded.value_or(0) > 0) add("refunded", order.refunded.value_or(0));
     const std::int64_t balance = order.balance.value_or(0);
     if (balance > 0) add("the customer owes", balance);
@@ -77,7 +81,18 @@ std::string facts_of(const ShownOrder& order, int decimals) {
     if (order.pay_by && order.is_open() && order.is_unpaid()) add("pay by", utc_text(*order.pay_by));
     add("dispute", order.dispute);
     for (const shop::Refund& refund : order.refunds)
-        if (refund.failed) add("refund", amount(refund.amount, decimals) + " did not reach the customer");
+        if (refund.failed)
+            add("refund", amount(refund.amount, decimals) + " did not reach the customer");
+        else if (!refund.method.empty())
+            add("refund", amount(refund.amount, decimals) + ", " + refund.method + ", id " + refund.id);
+    for (const shop::Adjustment& one : order.adjustments) {
+        const std::string what = one.write_off  ? "write-off"
+                                 : one.shipping ? "shipping"
+                                                : "item " + decimal(one.item);
+        add("adjusted",
+            boost::trim_copy(
+                amount(one.amount, decimals).append(", ").append(what).append(" ").append(one.reason)));
+    }
     add("delivery", order.delivery);
     add("tracking", order.tracking);
     if (const auto& person = order.person) {
@@ -166,7 +181,7 @@ awaitable<roles::json::Shop> fetch_settings(ShopClient& shop) {
 }
 
 std::string shop_day(base::WallTime time, const roles::json::Shop& settings) {
-    return base::to_iso8601(base::local_time(time, settings.time_zone)).substr(0, 10);
+    return base::local_day(time, settings.time_zone);
 }
 
 int order_decimals(const shop::OrderView& order, int shop_decimals) {

@@ -81,6 +81,8 @@ void CatalogMaintenance::observe() {
     for (const shop::LimitUse& limit : state.limits(settings))
         limits_.measure(limit.name, limit.used, limit.max);
     check_tax_classes(settings.taxes);
+    lacks_seller_.Set(settings.lacks_seller() && (settings.always_invoices() || state.has_invoices()) ? 1
+                                                                                                      : 0);
 }
 
 /// The check stays at such a book until it is corrected. The gauge keeps its value until the round ends, so

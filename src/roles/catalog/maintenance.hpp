@@ -70,6 +70,9 @@ private:
     base::LimitGauges limits_{context_.metrics, context_.scheduler};
     prometheus::Gauge& unrated_book_ = context_.metrics.gauge(
         "bookstored_book_without_tax_rate", "The id of a listed book whose tax class has no rate, or 0.");
+    prometheus::Gauge& lacks_seller_ =
+        context_.metrics.gauge("bookstored_invoices_lack_seller",
+                               "1 if the shop issues invoices without its address or its tax number.");
     shop::ItemId checked_book_{}; ///< the last one
     std::unique_ptr<CatalogLoader> loader_;
     std::string problem_;

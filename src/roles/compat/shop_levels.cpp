@@ -62,6 +62,9 @@ Checked<void> ShopLevels::check_customer_patch(std::string_view patch) const {
 
 ListOrders ShopLevels::fitted(ListOrders wanted) const {
     wanted.with_mails = has(shop::release_0_2_level);
+    if (wanted.needs == "overdue") wanted.needs = "payment";
+    wanted.flagged = wanted.flagged || wanted.needs == "refund";
+    if (wanted.needs == "refund") wanted.needs.clear();
     if (wanted.needs == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
     if (wanted.needs == "packing" && wanted.status.empty()) wanted.status = shop::order_status::open;
     if (!has_accounts()) wanted.needs.clear(); // such replicas take only the two filters above
@@ -69,16 +72,16 @@ ListOrders ShopLevels::fitted(ListOrders wanted) const {
 }
 
 Checked<void> ShopLevels::fit(ReadSales& wanted, const std::string& by) const {
+    if (wanted.by_supply && !has_totals()) return refusal(shop::release_0_3_level);
+    wanted.with_country = wanted.with_country && has_totals();
     if (has_accounts()) wanted.by = by;
     if (has_accounts() || (by != "country" && by != "method")) return {};
     return refusal(shop::release_0_2_level);
 }
 
 Checked<void> ShopLevels::fit(shop::ChangeOrder& command, const ShopLink& link) const {
-    if (has_accounts())
-        command.opens_account = true;
-    else if (const auto level = link.missing_level(shop::encode(command)))
-        return refusal(*level);
+    if (has_accounts()) command.opens_account = true;
+    if (const auto level = link.missing_level(shop::encode(command))) return refusal(*level);
     return {};
 }
 

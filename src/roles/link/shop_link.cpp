@@ -164,7 +164,8 @@ Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline)
 
 Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
     const auto repeat = command.is_repeatable() ? cluster::Repeat::always : cluster::Repeat::if_refused;
-    const ReadOrder wanted{command.order};
+    const ReadOrder wanted{.number = command.order,
+                           .with_shipment = feature_level() >= shop::release_0_3_level};
     for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
         auto found = co_await read(wanted, deadline);
         if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
@@ -172,6 +173,8 @@ Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::Tim
         command.known = std::move(found->order).value_or(shop::OrderView());
         if (!command.opens_account) command.known.strip_derived();
         command.seen = found->seen;
+        // An order server knows only its own group's level, and never has an issuer.
+        if (command.issuer || command.known.by_totals) command.shipped_at = found->shipped_at;
         shop::CatalogCommand proposed = command;
         auto outcome = co_await propose(std::move(proposed), deadline, repeat);
         if (!outcome || !std::holds_alternative<shop::Outdated>(*outcome)) co_return outcome;

@@ -74,6 +74,7 @@ struct OrderOfCustomer {
     shop::EntryNumber placed{}; ///< 0: there is no order
     shop::OrderNumber number{};
     bool is_cancelled = false, is_owing = false;
+    bool has_invoice = false; ///< that names this customer
 };
 
 class CustomerService final : public Service {
@@ -249,7 +250,8 @@ awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t
     CO_TRY(history, co_await reader.history(rows.front(), deadline));
     const shop::OrderView order = state_after(rows.front(), history);
     if (!history.empty())
-        found = {history.front().number, order.number, order.is_cancelled(), shop::balance_of(order) > 0};
+        found = {history.front().number, order.number, order.is_cancelled(), shop::balance_of(order) > 0,
+                 std::ranges::count(order.issued(), id, &shop::Invoice::billing) > 0};
     co_return found;
 }
 
@@ -374,6 +376,7 @@ CustomerService::add_erasures(const std::map<std::uint64_t, StoredCustomer>& old
             customers().has_open_checkout(row.customer))
             continue;
         CO_TRY(order, co_await order_of(row.customer, step_deadline()));
+        if (order.placed != shop::EntryNumber{} && !order.has_invoice) rest.reset();
         if (!order.is_owing) command.changes.push_back(row.change(std::move(rest)));
     }
     co_return base::result<void>();

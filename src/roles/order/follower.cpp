@@ -101,7 +101,7 @@ awaitable<bool> Follower::step() {
     // Both groups need the level: this one answers for the reservations that the catalog then forgets.
     if (!packs_orders_ &&
         std::min(catalog->level, replica_.feature_level()) >= shop::PackOrders::feature_level) {
-        shop::CatalogCommand pack = shop::PackOrders{};
+        shop::CatalogCommand pack = shop::PackOrders{shop::tariff_at_counter(context_.config.settings)};
         packs_orders_ = co_await propose(std::move(pack));
     }
 

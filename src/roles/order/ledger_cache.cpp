@@ -6,6 +6,8 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 
+#include "roles/order/services.hpp"
+
 namespace bookstore::roles::order {
 
 using base::Errc;
@@ -82,6 +84,20 @@ Call<LedgerPage> LedgerCache::ledger(ReadLedger wanted, base::TimePoint deadline
     const Job read = [page, wanted](LedgerStore& store) { *page = store.ledger(wanted); };
     const auto asked = co_await ask(read, deadline);
     if (!asked && asked.error() != Errc::timed_out) co_return asked.error();
+    co_return std::move(*page);
+}
+
+Call<InvoicePage> LedgerCache::invoices(ReadInvoices wanted, base::TimePoint deadline) {
+    if (wanted.limit == 0 || wanted.limit > base::limits::page_orders_max) co_return Errc::invalid_argument;
+    CO_CHECK(co_await context_.journal.catch_up_with_customers(deadline));
+    const auto page = std::make_shared<InvoicePage>(InvoicePage{{}, wanted.span.after});
+    const Job read = [page, wanted](LedgerStore& store) { *page = store.invoices(wanted); };
+    const auto asked = co_await ask(read, deadline);
+    if (!asked && asked.error() != Errc::timed_out) co_return asked.error();
+    for (ListedInvoice& invoice : page->invoices) {
+        CO_TRY(customer, co_await read_customer(context_.replica, invoice.billing_id, deadline));
+        invoice.billing = customer.value_or(shop::Customer()).billing;
+    }
     co_return std::move(*page);
 }
 

@@ -21,6 +21,7 @@ public:
     // These answer their methods. Linearizable.
     Call<SalesPage> sales(ReadSales wanted, base::TimePoint deadline);
     Call<LedgerPage> ledger(ReadLedger wanted, base::TimePoint deadline);
+    Call<InvoicePage> invoices(ReadInvoices wanted, base::TimePoint deadline);
     /// As LedgerStore::orders(), with all that this replica has applied.
     Call<std::vector<shop::OrderNumber>> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
                                                 bool falling, base::TimePoint deadline);

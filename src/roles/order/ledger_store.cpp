@@ -5,6 +5,8 @@
 #include <boost/icl/interval_set.hpp>
 
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/money.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/shop/order_state.hpp>
 
 #include "roles/order/journal_reader.hpp"
@@ -18,20 +20,37 @@ using OrderSet = boost::icl::interval_set<std::uint64_t>;
 using storage::sqlite::Statement;
 
 /// Raise it when the tables, the postings, the figures or the flags change: replicas then build a new file.
-constexpr std::uint64_t ledger_format = 1;
+constexpr std::uint64_t ledger_format = 2;
 
 constexpr const char* ledger_schema = R"(
     PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
     BEGIN;
     CREATE TABLE IF NOT EXISTS position(id INTEGER PRIMARY KEY, value);
-    CREATE TABLE IF NOT EXISTS orders(number INTEGER PRIMARY KEY, state);
+    CREATE TABLE IF NOT EXISTS orders(number INTEGER PRIMARY KEY, state, shipped_at);
     CREATE TABLE IF NOT EXISTS indexes(kind, number, PRIMARY KEY(kind, number)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS strays(payment_id PRIMARY KEY) WITHOUT ROWID;
-    CREATE TABLE IF NOT EXISTS entries(id INTEGER PRIMARY KEY, at, by_rate, by_book, postings);
+    CREATE TABLE IF NOT EXISTS entries(id INTEGER PRIMARY KEY, at, postings, sales0, sales1, sales2, sales3);
     CREATE INDEX IF NOT EXISTS entries_by_time ON entries(at);
-    CREATE TABLE IF NOT EXISTS sums(id INTEGER PRIMARY KEY, by_book, until, since, parts,
-                                    UNIQUE(by_book, until, since));
+    CREATE TABLE IF NOT EXISTS sums(id INTEGER PRIMARY KEY, kind, until, since, parts,
+                                    UNIQUE(kind, until, since));
+    CREATE TABLE IF NOT EXISTS invoices(id INTEGER PRIMARY KEY, at, number, order_number, cause, value);
+    CREATE INDEX IF NOT EXISTS invoices_by_number ON invoices(number);
+    CREATE INDEX IF NOT EXISTS invoices_by_order ON invoices(order_number, cause);
     COMMIT)";
+
+/// The sales of an entry: by rate and by book, and then both by supply. The last two are missing if they are
+/// the same as the first two.
+using SalesKinds = std::array<std::optional<SalesParts>, 4>;
+
+std::size_t kind_of(const ReadSales& wanted) {
+    return (wanted.scope.by_book ? 1U : 0U) + (wanted.by_supply ? 2U : 0U);
+}
+
+SalesKinds supplies_of(const shop::OrderView& before, const shop::Entry& entry,
+                       const shop::OrderView& after) {
+    return {SalesParts(), SalesParts(), sales_of(before, entry, after, false, shop::Basis::supplied),
+            sales_of(before, entry, after, true, shop::Basis::supplied)};
+}
 
 /// Includes the format, so a value of another release counts as damaged.
 std::string ledger_checksum(std::string_view bytes) {
@@ -71,7 +90,7 @@ std::array<bool, 5> indexes_of(const shop::OrderView& order) {
 SalesPart reduced_for(const ReadSales& wanted, SalesPart part, std::size_t day) {
     if (!wanted.scope.by_book && (wanted.by.empty() || wanted.by == "day"))
         part.day = static_cast<std::uint32_t>(day);
-    if (wanted.by != "country") part.country.clear();
+    if (wanted.by != "country" && !wanted.with_country) part.country.clear();
     if (wanted.by != "method") part.method.clear();
     if (!wanted.by.empty()) return part;
     part.currency.clear();
@@ -135,9 +154,9 @@ public:
     void post_order(std::int64_t id, const shop::Entry& entry, const shop::Order& row);
     void post_stray(const shop::Entry& entry);
     /// Adds the sales that were posted since the last call to the stored sums.
-    void update_sums(bool by_book);
+    void update_sums(std::size_t kind);
     /// Stores the sum if it is missing, and counts the entries that this reads. Nothing: it is too large.
-    std::optional<SalesParts> sum(bool by_book, base::WallTime since, base::WallTime until,
+    std::optional<SalesParts> sum(std::size_t kind, base::WallTime since, base::WallTime until,
                                   std::uint64_t& rows);
     void commit(storage::sqlite::Transaction& transaction);
 
@@ -152,9 +171,12 @@ private:
     }
     void post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
               const shop::OrderView& after, bool first = true);
+    void insert(const LedgerTransaction& posted, SalesKinds sales);
+    void post_invoice(const shop::Entry& entry, const shop::Invoice& invoice, const shop::OrderView& order);
+    void move_supply(const shop::Entry& entry, shop::OrderView before, shop::OrderView after);
 
     std::map<std::string_view, Statement> statements_;
-    std::array<std::multimap<base::WallTime, SalesPart>, 2> unsummed_; ///< by rate, and by book
+    std::array<std::multimap<base::WallTime, SalesPart>, 4> unsummed_; ///< as SalesKinds
 };
 
 void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, const shop::Order& row) {
@@ -165,16 +187,65 @@ void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, co
     shop::OrderView after = before;
     shop::advance(after, entry);
     post(id, before, entry, after);
-    if (places && !entry.checkout) return; // its row says it all
+    if (places && !entry.checkout && !entry.taxed) return; // its row says it all
+    if (entry.invoice) post_invoice(entry, *entry.invoice, after);
+    if (entry.booked_at() != entry.at) move_supply(entry, before, after);
 
     after.key.clear(); // it opens personal data
-    sql("REPLACE INTO orders VALUES(?, ?)", row.number, sealed(after)).run();
+    sql("INSERT INTO orders VALUES(?1, ?2, 0) ON CONFLICT DO UPDATE SET state = ?2", row.number,
+        sealed(after))
+        .run();
+    if (entry.type == shop::entry_type::order_shipped)
+        sql("UPDATE orders SET shipped_at = ? WHERE number = ?", entry.at, row.number).run();
     const auto was = indexes_of(before), is = indexes_of(after);
     for (std::size_t kind = 0; kind < is.size(); ++kind) {
         if (is[kind] && !was[kind]) sql("INSERT INTO indexes VALUES(?, ?)", kind, row.number).run();
         if (was[kind] && !is[kind])
             sql("DELETE FROM indexes WHERE kind = ? AND number = ?", kind, row.number).run();
     }
+}
+
+/// `cause` is the transaction of the same command; 0: there is none; -1: the ledger does not name the paper,
+/// because it is from a release whose ledger did not.
+void LedgerStore::File::post_invoice(const shop::Entry& entry, const shop::Invoice& invoice,
+                                     const shop::OrderView& order) {
+    const auto last = find<LedgerTransaction>("SELECT postings FROM entries ORDER BY id DESC LIMIT 1");
+    const bool follows =
+        last && last->order == order.number && last->at == entry.at && order.issued().size() > 1;
+    ListedInvoice listed{static_cast<std::int64_t>(entry.number),
+                         invoice.number,
+                         invoice.corrects,
+                         invoice.at,
+                         order.number,
+                         order.tax_place().value_or(""),
+                         order.currency,
+                         invoice.tax,
+                         invoice.total,
+                         order.test.value_or(false),
+                         invoice.billing};
+    listed.day = base::local_day(invoice.at, invoice.issuer.time_zone);
+    listed.decimals = base::decimals_of(order.currency);
+    sql("INSERT INTO invoices VALUES(?, ?, ?, ?, ?, ?)", listed.id, listed.at, listed.number, listed.order,
+        !invoice.whole ? -1
+        : follows      ? last->id
+                       : 0,
+        sealed(listed))
+        .run();
+}
+
+/// Money from before the shipment may be entered after it. Its part of the supply then moves to its own day.
+void LedgerStore::File::move_supply(const shop::Entry& entry, shop::OrderView before, shop::OrderView after) {
+    base::WallTime shipped_at{};
+    sql("SELECT shipped_at FROM orders WHERE number = ?", entry.order).each([&](const Statement& row) {
+        shipped_at = base::WallTime{row.integer(0)};
+    });
+    if (entry.booked_at() >= shipped_at) return;
+    before.status = after.status = shop::order_status::open;
+    // No page of the ledger has these ids.
+    const std::int64_t id = LedgerTransaction::before_all - 2 * static_cast<std::int64_t>(entry.number);
+    insert({id, entry.booked_at()}, supplies_of(before, entry, after));
+    std::swap(before, after);
+    insert({id + 1, shipped_at}, supplies_of(before, entry, after));
 }
 
 void LedgerStore::File::post_stray(const shop::Entry& entry) {
@@ -188,7 +259,7 @@ void LedgerStore::File::post_stray(const shop::Entry& entry) {
 void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
                              const shop::OrderView& after, bool first) {
     LedgerTransaction posted{.id = id,
-                             .at = entry.at,
+                             .at = entry.booked_at(),
                              .type = entry.type,
                              .order = entry.order,
                              .payment_id = entry.payment_id,
@@ -196,21 +267,32 @@ void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, con
                              .test = after.test.value_or(false)};
     for (shop::Posting& posting : shop::postings(before, entry, first))
         posted.postings.push_back({std::move(posting)});
-    std::array sales{sales_of(before, entry, after, false), sales_of(before, entry, after, true)};
-    if (posted.postings.empty() && sales[0].empty() && sales[1].empty()) return;
-    sql("INSERT INTO entries VALUES(?, ?, ?, ?, ?)", id, entry.at, sealed(sales[0]), sealed(sales[1]),
-        sealed(posted))
-        .run();
-    for (std::size_t kind = 0; kind < sales.size(); ++kind)
-        for (SalesPart& part : sales[kind])
-            unsummed_[kind].emplace(entry.at, std::move(part));
+    SalesKinds sales =
+        entry.type == shop::entry_type::order_placed ? SalesKinds() : supplies_of(before, entry, after);
+    sales[0] = sales_of(before, entry, after, false);
+    sales[1] = sales_of(before, entry, after, true);
+    insert(posted, std::move(sales));
 }
 
-void LedgerStore::File::update_sums(bool by_book) {
-    const auto added = std::exchange(unsummed_[by_book ? 1 : 0], {});
+void LedgerStore::File::insert(const LedgerTransaction& posted, SalesKinds sales) {
+    const auto has_parts = [](const auto& parts) { return parts && !parts->empty(); };
+    if (posted.postings.empty() && std::ranges::none_of(sales, has_parts)) return;
+    const auto stored = [&](std::size_t kind) {
+        return sales[kind] ? sealed(sales[kind].value_or(SalesParts())) : "";
+    };
+    sql("INSERT INTO entries VALUES(?, ?, ?, ?, ?, ?, ?)", posted.id, posted.at, sealed(posted), stored(0),
+        stored(1), stored(2), stored(3))
+        .run();
+    for (std::size_t kind = 0; kind < sales.size(); ++kind)
+        for (SalesPart& part : sales[sales[kind] ? kind : kind - 2].value_or(SalesParts()))
+            unsummed_[kind].emplace(posted.at, std::move(part));
+}
+
+void LedgerStore::File::update_sums(std::size_t kind) {
+    const auto added = std::exchange(unsummed_[kind], {});
     if (added.empty()) return;
     std::vector<std::array<std::int64_t, 3>> spans;
-    sql("SELECT id, since, until FROM sums WHERE by_book = ? AND until > ? AND since <= ?", by_book,
+    sql("SELECT id, since, until FROM sums WHERE kind = ? AND until > ? AND since <= ?", kind,
         added.begin()->first, added.rbegin()->first)
         .each(
             [&](const Statement& row) { spans.push_back({row.integer(0), row.integer(1), row.integer(2)}); });
@@ -231,24 +313,27 @@ void LedgerStore::File::update_sums(bool by_book) {
     }
 }
 
-std::optional<SalesParts> LedgerStore::File::sum(bool by_book, base::WallTime since, base::WallTime until,
+std::optional<SalesParts> LedgerStore::File::sum(std::size_t kind, base::WallTime since, base::WallTime until,
                                                  std::uint64_t& rows) {
-    if (auto stored = find<SalesParts>("SELECT parts FROM sums WHERE by_book = ? AND until = ? AND since = ?",
-                                       by_book, until, since))
+    if (auto stored = find<SalesParts>("SELECT parts FROM sums WHERE kind = ? AND until = ? AND since = ?",
+                                       kind, until, since))
         return stored;
     SalesSum total;
     const std::uint64_t rows_before = rows;
-    sql("SELECT by_rate, by_book FROM entries WHERE at >= ? AND at < ? ORDER BY at, id", since, until)
+    sql("SELECT sales0, sales1, sales2, sales3 FROM entries WHERE at >= ? AND at < ? ORDER BY at, id", since,
+        until)
         .each([&](const Statement& row) {
             ++rows;
             if (total.size() > SalesSum::parts_max) return;
-            for (SalesPart& part : unsealed<SalesParts>(row.text(by_book ? 1 : 0)))
+            const auto column = static_cast<int>(kind);
+            for (SalesPart& part :
+                 unsealed<SalesParts>(row.text(row.text(column).empty() ? column % 2 : column)))
                 total.add(std::move(part));
         });
     if (total.size() > SalesSum::parts_max) return std::nullopt;
     SalesParts parts = total.parts();
     if (rows > rows_before)
-        sql("INSERT INTO sums VALUES(NULL, ?, ?, ?, ?)", by_book, until, since, sealed(parts)).run();
+        sql("INSERT INTO sums VALUES(NULL, ?, ?, ?, ?)", kind, until, since, sealed(parts)).run();
     return parts;
 }
 
@@ -310,8 +395,8 @@ void LedgerStore::add(const std::vector<base::Row>& entries, const std::vector<s
         entry.total = order.total;
         post(LedgerTransaction::before_all + static_cast<std::int64_t>(order.number), entry, order);
     }
-    file().update_sums(false);
-    file().update_sums(true);
+    for (std::size_t kind = 0; kind < SalesKinds().size(); ++kind)
+        file().update_sums(kind);
     for (const auto& range : placed)
         reached.orders.push_back(
             {shop::OrderNumber{boost::icl::first(range)}, shop::OrderNumber{boost::icl::last(range)}});
@@ -341,7 +426,7 @@ base::result<SalesPage> LedgerStore::sales(const ReadSales& wanted) {
     std::size_t day = 0;
     while (day + 1 < scope.day_starts.size() && page.rows < rows_at_once) {
         const std::size_t end = end_of_span(scope, day);
-        auto parts = file().sum(scope.by_book, scope.day_starts[day], scope.day_starts[end], page.rows);
+        auto parts = file().sum(kind_of(wanted), scope.day_starts[day], scope.day_starts[end], page.rows);
         if (!parts) return base::Errc::too_large;
         for (SalesPart& part : *parts)
             if (part.item >= wanted.first) total.add(reduced_for(wanted, std::move(part), day));
@@ -350,9 +435,9 @@ base::result<SalesPage> LedgerStore::sales(const ReadSales& wanted) {
     }
     if (page.rows > 0)
         file()
-            .sql("DELETE FROM sums WHERE id IN (SELECT id FROM sums WHERE by_book = ? ORDER BY 1 DESC LIMIT "
+            .sql("DELETE FROM sums WHERE id IN (SELECT id FROM sums WHERE kind = ? ORDER BY 1 DESC LIMIT "
                  "-1 OFFSET ?)",
-                 scope.by_book, scope.by_book ? book_sums_max : day_sums_max)
+                 kind_of(wanted), scope.by_book ? book_sums_max : day_sums_max)
             .run();
     file().commit(transaction);
     if (day + 1 < scope.day_starts.size()) return base::Errc::not_ready;
@@ -362,8 +447,8 @@ base::result<SalesPage> LedgerStore::sales(const ReadSales& wanted) {
 
 LedgerPage LedgerStore::ledger(const ReadLedger& wanted) {
     LedgerPage page;
-    Statement& rows =
-        file().sql("SELECT id, at, postings FROM entries WHERE id > ? ORDER BY 1", wanted.after);
+    Statement& rows = file().sql("SELECT id, at, postings FROM entries WHERE id > ? ORDER BY 1",
+                                 std::max(wanted.after, LedgerTransaction::before_all));
     for (std::size_t examined = 1, postings = 0; !page.next && rows.next(); ++examined) {
         if (const base::WallTime at{rows.integer(1)}; at >= wanted.since && at < wanted.until) {
             auto posted = unsealed<LedgerTransaction>(rows.text(2));
@@ -374,6 +459,31 @@ LedgerPage LedgerStore::ledger(const ReadLedger& wanted) {
             page.next = rows.integer(0);
     }
     rows.rewind();
+    for (LedgerTransaction& posted : page.transactions)
+        for (const std::int64_t cause : {posted.id, std::int64_t{0}})
+            if (posted.invoices.empty() && cause >= 0)
+                file()
+                    .sql("SELECT number FROM invoices WHERE order_number = ? AND cause = ? ORDER BY id",
+                         posted.order, cause)
+                    .each([&](const Statement& row) { posted.invoices.emplace_back(row.text(0)); });
+    return page;
+}
+
+InvoicePage LedgerStore::invoices(const ReadInvoices& wanted) {
+    InvoicePage page;
+    const char* select =
+        wanted.number.empty()
+            ? "SELECT value FROM invoices WHERE id > ?1 AND at >= ?2 AND at < ?3 ORDER BY id LIMIT ?5"
+            : "SELECT value FROM invoices WHERE id > ?1 AND at >= ?2 AND at < ?3 AND number = ?4 ORDER BY id "
+              "LIMIT ?5";
+    file()
+        .sql(select, wanted.span.after, wanted.span.since, wanted.span.until, wanted.number, wanted.limit + 1)
+        .each([&](const Statement& row) {
+            if (page.invoices.size() < wanted.limit)
+                page.invoices.push_back(unsealed<ListedInvoice>(row.text(0)));
+            else
+                page.next = page.invoices.back().id;
+        });
     return page;
 }
 

@@ -42,6 +42,8 @@ public:
     /// too_large beyond SalesSum::parts_max. not_ready: it has stored some missing sums; call it again.
     base::result<SalesPage> sales(const ReadSales& wanted);
     LedgerPage ledger(const ReadLedger& wanted);
+    /// Without their recipients.
+    InvoicePage invoices(const ReadInvoices& wanted);
 
     void close();
     /// Deletes the file; the store is empty then. Does not throw.

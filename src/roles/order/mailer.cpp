@@ -118,8 +118,12 @@ private:
                                          papers::letter_to_staff(sender, entry, found.order), std::nullopt);
         if (!found.order || !found.customer) co_return outside::Mail();
         CO_TRY(enclosures, co_await enclosures_of(entry, deadline));
+        base::result<std::optional<shop::Billing>> billing;
+        if (const std::uint64_t id = entry.invoice.value_or(shop::Invoice()).billing; id != 0)
+            billing = co_await context_.link.ask(method::read_billing, id, deadline);
+        if (!billing) co_return billing.error();
         const auto letter = papers::letter_to_customer(
-            sender, entry, ShownOrder::of(*found.order, found.customer), enclosures.pages);
+            sender, entry, ShownOrder::of(*found.order, found.customer), enclosures.pages, *billing);
         co_return letter ? outside::make_mail(config, used->name, entry, *letter, found.customer)
                          : outside::Mail();
     }
@@ -285,8 +289,13 @@ private:
             Attempt attempt = co_await sender_.send(mail, false);
             const bool is_own_fault =
                 attempt.result == MailResult::deferred || (attempt.has_message && attempt.status >= 500);
-            if (!is_own_fault || blocking_.first != mail.id) blocking_ = {mail.id, now()};
-            if (now() > blocking_.second + base::seconds(blocking_seconds_max))
+            // The time of day alone could give a mail up at once, after a jump of the clocks.
+            const bool is_old = sender_.is_older(mail, blocking_seconds_max);
+            if (is_own_fault)
+                blocked_since_ = blocked_since_.value_or(now());
+            else if (!is_old)
+                blocked_since_.reset();
+            if (is_own_fault && is_old && blocked_since_ < now() - base::seconds(blocking_seconds_max))
                 attempt.result = MailResult::refused;
             if (!attempt.is_last()) co_return attempt.reason;
             report(mail, attempt);
@@ -510,8 +519,8 @@ private:
     LeaderTask task_;       ///< it has no run, because mails are sent side by side
     Conditions conditions_; ///< at the last look
     base::TimePoint next_look_{};
-    std::uint64_t sent_directly_ = 0;                    ///< the id of the last such mail
-    std::pair<std::uint64_t, base::TimePoint> blocking_; ///< the id of the next one, and since when it fails
+    std::uint64_t sent_directly_ = 0;              ///< the id of the last such mail
+    std::optional<base::TimePoint> blocked_since_; ///< a deferred one has held up the others
     std::uint64_t applied_term_ = 0; ///< in which this replica has applied all of earlier leaders
     std::map<shop::EntryNumber, std::string> taken_; ///< the commands that add the mails of these entries
     std::map<std::uint64_t, std::string> sent_;      ///< the commands that remove the mails with these ids

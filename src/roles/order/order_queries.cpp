@@ -38,6 +38,7 @@ public:
         serve(transport, method::list_orders, std::bind_front(&OrderQueries::page, this));
         serve(transport, method::read_sales, std::bind_front(&LedgerCache::sales, &ledger_));
         serve(transport, method::read_ledger, std::bind_front(&LedgerCache::ledger, &ledger_));
+        serve(transport, method::read_invoices, std::bind_front(&LedgerCache::invoices, &ledger_));
         ledger_.start();
     }
     void stop() override { ledger_.stop(); }

@@ -78,6 +78,9 @@ Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadli
         co_return answer;
     answer.order = state_after(row.front(), entries, answer.seen);
     if (!wanted.with_account) answer.order->strip_derived();
+    for (const Entry& entry : entries)
+        if (wanted.with_shipment && entry.type == shop::entry_type::order_shipped)
+            answer.shipped_at = entry.at;
     if (wanted.with_mails) answer.unsent_mails = replica_.state().outbox().problems(wanted.number);
 
     if (wanted.with_customer && answer.order->customer != 0) {
@@ -203,7 +206,7 @@ Call<std::vector<Entry>> OrderReader::history(shop::Order row, base::TimePoint d
         for (const base::Row& stored : found) {
             Entry entry = OrderState::entry_of(stored).entry;
             after = entry.number;
-            if (after <= last && (!is_placement(entry) || entry.checkout))
+            if (after <= last && (!is_placement(entry) || entry.checkout || entry.taxed))
                 entries.push_back(std::move(entry));
         }
         more = found.size() == entries_at_once && after < last;

@@ -52,7 +52,7 @@ struct NotSold {
     Answer operator()(const shop::TotalChanged& changed) const {
         PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::total_changed);
         answer.order.lines = changed.lines;
-        answer.order.total = shop::total_of(changed.lines);
+        answer.order.total = changed.total.value_or(shop::total_of(changed.lines));
         return answer;
     }
     Answer operator()(const shop::AlreadySold& before) const {
@@ -148,8 +148,8 @@ awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
             batch.answers[i] = std::visit(NotSold{}, sale->outcomes[n]);
             continue;
         }
-        shop::Order order{sale_of->number, std::move(batch.purchases[i].key), sale_of->at,
-                          std::move(sale_of->lines), sale_of->total};
+        auto order = shop::Order::of(sale_of->number, std::move(batch.purchases[i].key), sale_of->at,
+                                     std::move(sale_of->lines), sale_of->total);
         if (sale_of->entry != shop::EntryNumber{}) {
             batch.answers[i] = bought(std::move(order));
         } else {

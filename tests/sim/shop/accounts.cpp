@@ -32,12 +32,65 @@ void check_reduction(const shop::Entry& entry, const Ledger::Order& order, const
             "lowers the charges by a wrong amount");
 }
 
+/// The charges follow from the totals of `state`, in whatever order they came.
+void check_totals(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
+    using namespace shop::entry_type;
+    const std::array changing{order_returned, order_refunded, order_adjusted, order_cancelled,
+                              order_reopened, order_paid,     order_unpaid,   refund_undone};
+    require(entry.booking->charges.empty() || std::ranges::count(changing, entry.type) > 0, entry,
+            "changes the charges");
+    if (state.status == "cancelled") return require(state.charged == 0, entry, "leaves wrong charges");
+    const auto left = order.left(state);
+    const bool has_copies = std::ranges::any_of(left, [](const auto& line) { return line.second > 0; });
+    const std::vector<shop::SoldLine>& lines = order.placed->lines;
+    std::int64_t price = 0, reduced = 0, kept = 0;
+    for (std::size_t i = 0; i <= lines.size(); ++i) {
+        const bool is_line = i < lines.size();
+        const std::int64_t shipping = order.placed->checkout->shipping;
+        const std::int64_t adjusted = state.adjusted.contains(i) ? state.adjusted.at(i) : 0;
+        const std::int64_t rest = is_line      ? left.at(lines[i].item) * lines[i].cost
+                                  : has_copies ? shipping
+                                               : 0;
+        price +=
+            std::max<std::int64_t>((is_line ? lines[i].quantity * lines[i].cost : shipping) - adjusted, 0);
+        if (state.charges.empty()) continue;
+        reduced += std::max<std::int64_t>(rest - adjusted - state.charges[i], 0);
+        kept += is_line ? std::max<std::int64_t>(state.charges[i] - rest, 0) : 0;
+    }
+    require(kept == 0 || reduced == 0, entry, "refunds at the rates of other lines");
+    require(reduced <= state.ever_refunded && state.charged <= price, entry,
+            "lowers the charges by a wrong amount");
+    // For one payment of the total, the shop charges what it has kept, but not more than the price.
+    if (!order.placed->payment_id.empty() && state.staff_money.empty() && !state.has_failed_refund)
+        require(state.charged == std::clamp<std::int64_t>(
+                                     *order.placed->total - state.refunded() + state.unexplained, 0, price),
+                entry, "lowers the charges by a wrong amount");
+}
+
+void note_adjustment(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
+    const shop::Adjustment& made = *entry.adjustment;
+    const std::vector<shop::SoldLine>& lines = order.placed->lines;
+    const auto own =
+        static_cast<std::size_t>(std::ranges::find(lines, made.item, &shop::SoldLine::item) - lines.begin());
+    require(sum_of_amounts(made.lowers) == -made.amount &&
+                -made.amount == (made.write_off ? state.balance() - state.unexplained : made.lowers.at(own)),
+            entry, "lowers other charges than it names");
+    if (!made.write_off) state.named[own] -= made.amount;
+    for (std::size_t i = 0; i < made.lowers.size(); ++i)
+        state.adjusted[i] += made.lowers[i];
+}
+
 void change_charges(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
     using namespace shop::entry_type;
     const std::vector<std::int64_t>& changes = entry.booking->charges;
     const std::int64_t charged = state.charged + sum_of_amounts(changes);
-    if (state.payment == "unpaid" && !entry.returned.empty() &&
-        std::ranges::all_of(order.left(state), [](const auto& line) { return line.second == 0; }))
+    if (entry.adjustment) note_adjustment(entry, order, state);
+    state.by_totals = state.by_totals || entry.booking->by_totals;
+    if (state.by_totals || entry.adjustment) // check_totals() follows
+        require(state.by_totals || sum_of_amounts(changes) == entry.adjustment->amount, entry,
+                "lowers the charges by a wrong amount");
+    else if (state.payment == "unpaid" && !entry.returned.empty() &&
+             std::ranges::all_of(order.left(state), [](const auto& line) { return line.second == 0; }))
         require(charged == 0, entry, "leaves a debt without a copy");
     else if (entry.type == order_returned || entry.type == order_refunded)
         check_reduction(entry, order, state);
@@ -56,32 +109,55 @@ void change_charges(const shop::Entry& entry, const Ledger::Order& order, Ledger
 void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
     using namespace shop::entry_type;
     const std::int64_t left = std::max<std::int64_t>(state.money(), 0);
+    const std::string method = entry.booking ? entry.booking->method : "";
+    // The checker of decisions adds up the entries of a cancellation that refunds by several methods.
     if (entry.type == order_cancelled)
-        require(entry.refund == (state.lapsed ? 0 : left), entry, "refunds a wrong amount");
+        require(state.by_totals && !state.lapsed ? entry.refund <= left
+                                                 : entry.refund == (state.lapsed ? 0 : left),
+                entry, "refunds a wrong amount");
     if (entry.type == order_returned)
         require(entry.refund <= (state.unexplained > 0 ? 0 : left), entry, "refunds more than is left");
     if (entry.disputed) state.charged_back = entry.dispute == "lost" ? entry.disputed->amount : 0;
 
     if (entry.type == order_paid) {
-        require(state.status != "cancelled" && order.placed->payment_id.empty() &&
-                    (entry.booking || state.payment == "unpaid"),
+        const bool in_any_state = entry.booking && entry.booking->payment;
+        require(in_any_state || (state.status != "cancelled" && order.placed->payment_id.empty() &&
+                                 (entry.booking || state.payment == "unpaid")),
                 entry, "pays an order that is not due");
         state.payments.push_back(*entry.total);
-        state.payment = "paid";
+        state.staff_money[method.empty() ? "bank" : method] += *entry.total;
+        if (state.status != "cancelled") state.payment = "paid";
     } else if (entry.type == order_unpaid) {
         require(!state.payments.empty() && entry.total == state.payments.back() && entry.total <= left &&
-                    order.placed->payment_id.empty(),
+                    (order.placed->payment_id.empty() || state.payments.size() > 1),
                 entry, "takes back no payment of the staff");
         state.payments.pop_back();
+        state.staff_money[method] -= *entry.total;
+    } else if (entry.type == refund_undone) {
+        require(state.staff_refunds.erase(entry.refund_id) == 1 &&
+                    state.refunds[entry.refund_id] == entry.refund,
+                entry, "takes back no refund of the staff");
+        state.refunds.erase(entry.refund_id);
+        state.staff_money[method] += entry.refund;
     } else if (entry.type == refund_failed || entry.type == refund_covered) {
         const std::int64_t rest = state.refunds[entry.refund_id] -= entry.refund;
         require(rest == 0 || (rest > 0 && entry.type == refund_covered), entry, "differs from its refund");
+        state.has_failed_refund = state.has_failed_refund || entry.type == refund_failed;
         if (rest == 0) state.refunds.erase(entry.refund_id);
     } else if (entry.refund > 0) {
-        require(entry.payment_id == order.placed->payment_id, entry, "refunds another payment");
+        require(entry.payment_id == order.placed->payment_id ||
+                    (entry.payment_id.empty() && state.staff_money.contains(method)),
+                entry, "refunds another payment");
         const std::string id =
             entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
         require(state.refunds.emplace(id, entry.refund).second, entry, "counts a refund again");
+        state.ever_refunded += entry.refund;
+        if (!entry.payment_id.empty()) return;
+        state.staff_refunds.insert(id);
+        const std::int64_t rest = state.staff_money[method.empty() ? "bank" : method] -= entry.refund;
+        require(rest >= 0 || !order.placed->checkout || !order.placed->checkout->sale ||
+                    !order.placed->checkout->sale->by_totals,
+                entry, "pays back by a method that has not brought so much");
     }
 }
 
@@ -109,6 +185,7 @@ void Ledger::open_account(const shop::Entry& placed, OrderState& state) {
     if (!placed.checkout || !placed.payment_id.empty()) state.payments.push_back(state.charged);
     state.has_account = placed.checkout && placed.checkout->sale;
     if (!state.has_account) return;
+    state.by_totals = placed.checkout->sale->by_totals;
     for (const shop::SoldLine& line : placed.lines)
         state.charges.push_back(line.quantity * line.cost);
     state.charges.push_back(placed.checkout->shipping);
@@ -120,6 +197,7 @@ void Ledger::book(const shop::Entry& entry, const Order& order, OrderState& stat
         state.charged_back = std::max<std::int64_t>(state.money(), 0);
     if (entry.booking) change_charges(entry, order, state);
     move_money(entry, order, state);
+    if (state.by_totals) check_totals(entry, order, state);
     if (entry.expires_at) state.pay_by = entry.expires_at;
     if (entry.invoice) issue(entry, state);
     if (state.status == "cancelled")

@@ -219,6 +219,7 @@ private:
     }
 
     bool allows_payment(const Ledger::Order& order, const Ledger::OrderState& state) const {
+        if (state.by_totals && sent_.body.contains("amount")) return true;
         if (state.status != "cancelled")
             return state.payment == "unpaid" ||
                    (!sent_.body.empty() && order.placed->checkout && order.placed->payment_id.empty());
@@ -228,13 +229,28 @@ private:
                });
     }
 
+    bool allows_adjustment(const Ledger::Order& order, const Ledger::OrderState& state) const {
+        if (!state.by_totals || state.status == "cancelled") return false;
+        if (sent_.body.contains("write_off")) return state.balance() > state.unexplained && state.charged > 0;
+        const std::vector<shop::SoldLine>& lines = order.placed->lines;
+        const bool is_line = sent_.body.contains("item"); // clients name the last one
+        const std::size_t i = lines.size() - (is_line ? 1 : 0);
+        const std::int64_t price =
+            is_line ? lines[i].quantity * lines[i].cost : order.placed->checkout->shipping;
+        return (state.named.contains(i) ? state.named.at(i) : 0) - sent_.body.at("amount").as_int64() <=
+               price;
+    }
+
     bool allows_change(const Ledger::Order& order, const Ledger::OrderState& state) const {
         using enum Exchange::Kind;
         if (sent_.kind == take_back) return allows_return(order, state);
         if (sent_.kind == pay) return allows_payment(order, state);
         if (!order.placed->checkout) return false;
+        if (sent_.kind == adjust) return allows_adjustment(order, state);
+        if (sent_.kind == undo_refund) return state.staff_refunds.contains(sent_.refund);
+        if (sent_.body.contains("replace")) return state.status != "cancelled";
         if (sent_.kind == undo_payment)
-            return order.placed->payment_id.empty() && !state.payments.empty() &&
+            return state.payments.size() > (order.placed->payment_id.empty() ? 0U : 1U) &&
                    state.payments.back() <= state.money();
         if (sent_.kind == correct_tracking) return state.status == "completed";
         if (sent_.kind == invoice) return state.status != "cancelled" || !state.invoices.empty();
@@ -255,6 +271,7 @@ private:
         if (sent_.kind == erase_customer) return sent_.status == 204;
         if (sent_.kind == correct_customer)
             return sent_.status == 409 || (sent_.status == 200 && shows_order(order, *state));
+        if (sent_.kind == undo_refund && sent_.status == 404) return !state->refunds.contains(sent_.refund);
         if (sent_.status == 409) return !allows_change(order, *state);
         if (sent_.kind == invoice)
             return sent_.status == 201 &&
@@ -262,8 +279,8 @@ private:
                        1;
         if (sent_.kind == withdraw)
             return sent_.status == 201 && state->withdrawn && shows_order(order, *state);
-        return sent_.status == (sent_.kind == take_back ? 201 : 200) && state->keys.contains(sent_.key) &&
-               shows_order(order, *state);
+        return sent_.status == (sent_.kind == take_back || sent_.kind == adjust ? 201 : 200) &&
+               state->keys.contains(sent_.key) && shows_order(order, *state);
     }
 
     // ---- Reports, the ledger and indexes ----

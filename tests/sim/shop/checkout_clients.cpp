@@ -51,6 +51,10 @@ std::pair<http::Verb, std::string> route_of(const Exchange& exchange) {
         return {post, "/v1/orders/" + id + "/ready"};
     case invoice:
         return {post, "/v1/orders/" + id + "/invoices"};
+    case adjust:
+        return {post, "/v1/orders/" + id + "/adjustments"};
+    case undo_refund:
+        return {delete_, "/v1/orders/" + id + "/refunds/" + exchange.refund};
     case withdraw:
         return {post, "/v1/orders/" + id + "/withdrawal"};
     case read_report:
@@ -83,6 +87,8 @@ http::Request request_of(const Exchange& exchange) {
     auto request =
         make_request(verb, std::move(path), {}, exchange.body.empty() ? "" : json::serialize(exchange.body));
     if (exchange.kind == force_release) request.query.emplace_back("force", "true");
+    if (exchange.kind == erase_customer && exchange.id % 2 == 0)
+        request.query.emplace_back("keep", "invoices");
     if (exchange.kind == find_orders) request.query.emplace_back("email", exchange.key);
     if (exchange.kind == list_debts) request.query.emplace_back("needs", "payment");
     if (exchange.kind == read_report)
@@ -339,10 +345,42 @@ awaitable<void> CheckoutClient::force_release() {
     co_await read_elsewhere(look);
 }
 
+Exchange CheckoutClient::random_mending(const json::object& order, std::string_view action) {
+    auto& random = context_.random;
+    Exchange change = about(Kind::adjust, order.at("order").to_number<std::uint64_t>(), new_key());
+    const std::int64_t amount = random_number(1, order.at("total").as_int64() / 2 + 1);
+    if (action == "write_off") {
+        change.body["write_off"] = true;
+    } else if (action == "adjust") {
+        change.body["amount"] = -amount;
+        if (one_in(random, 4))
+            change.body["shipping"] = true;
+        else
+            change.body["item"] = order.at("lines").as_array().back().at("item");
+    } else if (action == "undo_refund") {
+        change.kind = Kind::undo_refund;
+        change.refund = recent_of(random, order.at("refunds").as_array()).at("id").as_string();
+    } else if (action == "replace_invoice") {
+        change.kind = Kind::invoice;
+        change.body["replace"] = true;
+    } else {
+        change.kind = Kind::pay;
+        change.body = {{"amount", amount}, {"method", sim::pick(random, {"bank", "cash", "card"})}};
+        if (!context_.seen.clocks_jump && one_in(random, 2)) change.body["date"] = "2026-01-30";
+    }
+    return change;
+}
+
 /// Mostly does what the order's state allows.
 Exchange CheckoutClient::random_change(const json::object& order) {
     using enum Exchange::Kind;
     auto& random = context_.random;
+    const auto allows = [&](const char* action) {
+        const json::value* actions = order.if_contains("actions");
+        return actions != nullptr && std::ranges::count(actions->as_array(), json::value(action)) > 0;
+    };
+    for (const char* action : {"undo_refund", "replace_invoice", "write_off", "adjust", "pay_more"})
+        if (allows(action) && one_in(random, action[0] == 'u' ? 2 : 7)) return random_mending(order, action);
     Kind kind =
         sim::pick(random, {pay, ship, cancel, take_back, undo_payment, correct_tracking, ready, invoice});
     if (!one_in(random, 5)) {
@@ -357,6 +395,7 @@ Exchange CheckoutClient::random_change(const json::object& order) {
     Exchange change = about(kind, order.at("order").to_number<std::uint64_t>(), new_key());
     if (kind == ship || kind == correct_tracking) change.body["tracking"] = change.key;
     if (kind == cancel && one_in(random, 4)) change.body["restock"] = false;
+    if (kind == cancel && allows("adjust") && one_in(random, 2)) change.body["refund"] = "later";
     if (kind == pay && one_in(random, 2)) {
         change.body["amount"] = random_number(1, order.at("total").as_int64() * 3 / 2 + 1);
         change.body["method"] = sim::pick(random, {"bank", "cash", "card"});

@@ -55,6 +55,8 @@ private:
     boost::asio::awaitable<void> edit_customer(boost::json::object order);
     boost::asio::awaitable<void> read_accounts();
     Exchange random_change(const boost::json::object& order);
+    /// `order` allows the action.
+    Exchange random_mending(const boost::json::object& order, std::string_view action);
     Exchange random_return(const boost::json::object& order);
 
     /// Retries until there is an outcome, at most Scenario::attempts_max times, and records it.

@@ -59,6 +59,12 @@ struct Ledger {
         std::vector<std::string> invoices; ///< their numbers
         std::optional<base::WallTime> pay_by;
 
+        bool by_totals = false, has_failed_refund = false;
+        std::map<std::size_t, std::int64_t> adjusted, named; ///< by charge; the second lacks write-offs
+        std::map<std::string, std::int64_t> staff_money;     ///< by method
+        std::set<std::string> staff_refunds;                 ///< those that Stripe does not have
+        std::int64_t ever_refunded = 0;
+
         std::int64_t refunded() const;
         /// The money that the shop has received and still has.
         std::int64_t money() const;

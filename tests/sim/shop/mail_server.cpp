@@ -74,8 +74,11 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
     for (const shop::Entry& entry : entries | std::views::values) {
         const std::uint64_t id = number(entry.number);
         if (id < first->first.first || dismissed_.contains(number(entry.order))) continue;
-        const bool pays_all = entry.type == shop::entry_type::order_paid &&
-                              ledger.orders.at(number(entry.order)).states.at(id)->payment == "paid";
+        const auto leaves_no_debt = [&] {
+            const Ledger::OrderState& state = *ledger.orders.at(number(entry.order)).states.at(id);
+            return state.payment == "paid" || state.status == "cancelled";
+        };
+        const bool pays_all = entry.type == shop::entry_type::order_paid && leaves_no_debt();
         const bool tells_customer =
             !pays_all && outside::may_concern_customer(entry) && with_customer.contains(entry.order);
         if ((outside::concerns_staff(entry) && !known.contains({id, false})) ||

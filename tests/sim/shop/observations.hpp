@@ -89,6 +89,8 @@ struct Exchange {
         correct_tracking,
         ready,
         invoice,
+        adjust,
+        undo_refund,
         take_back,
         withdraw, ///< has the order's key
         correct_customer,
@@ -114,6 +116,7 @@ struct Exchange {
     std::optional<verify::Instant> returned = {}; ///< none: the outcome is unknown
     int status = 0;
     boost::json::object answer = {};
+    std::string refund = {}; ///< the id in the path of undo_refund
 };
 
 /// One request to a frontend, as its client has felt it.

@@ -41,7 +41,9 @@ std::string text_of_refunds(const auto& refunds) {
 
 Problem compare_order(const Session& session, const Ledger& ledger, const Ledger::Order& order) {
     if (order.placed->total != session.amount) return "is an order with another total";
-    const auto& known = order.states.last().refunds;
+    auto known = order.states.last().refunds;
+    for (const std::string& id : order.states.last().staff_refunds)
+        known.erase(id);
     const auto made = refunds_at_stripe(session, ledger, known);
     if (std::ranges::equal(made, known)) return std::nullopt;
     return "has the refunds " + text_of_refunds(made) + ", but its order has " + text_of_refunds(known);
@@ -94,8 +96,9 @@ Problem compare_session(const Session& session, const Ledger& ledger, const Obse
 
 class DecisionChecker {
 public:
-    DecisionChecker(const Ledger& ledger, const SimStripe& stripe, const Observations& seen)
-        : ledger_(ledger), stripe_(stripe), seen_(seen), sessions_(stripe.sessions()) {
+    DecisionChecker(const Entries& entries, const Ledger& ledger, const SimStripe& stripe,
+                    const Observations& seen)
+        : entries_(entries), ledger_(ledger), stripe_(stripe), seen_(seen), sessions_(stripe.sessions()) {
         for (const Exchange& exchange : seen.exchanges)
             if (exchange.kind == Kind::checkout || exchange.kind == Kind::reserve || exchange.changes_order())
                 by_key_.emplace(exchange.key, &exchange);
@@ -125,7 +128,16 @@ public:
             require(request_of(entry, Kind::ship).key == entry.tracking, entry,
                     "has another tracking number");
         if (entry.type == type::order_cancelled) check_cancellation(entry);
-        if (entry.type == type::order_returned) check_return(entry);
+        if (entry.type == type::order_returned && number(entry.number) > last_refund_) check_return(entry);
+        if (entry.type == type::refund_undone)
+            require(request_of(entry, Kind::undo_refund).refund == entry.refund_id, entry,
+                    "differs from its request");
+        if (entry.adjustment) {
+            const boost::json::object& body = request_of(entry, Kind::adjust).body;
+            require(entry.adjustment->write_off ? body.contains("write_off")
+                                                : body.at("amount") == entry.adjustment->amount,
+                    entry, "differs from its request");
+        }
         if (entry.type == type::payment_settled)
             require(was_sent(Kind::settle_payment, entry.payment_id), entry, "belongs to no request");
     }
@@ -225,10 +237,36 @@ private:
         require(fits, entry, "differs from its request");
     }
 
+    /// The sum with the refunds by further methods, whose entries follow at once.
+    std::int64_t whole_refund(const Entry& first) {
+        std::int64_t sum = first.refund;
+        last_refund_ = number(first.number);
+        for (auto next = entries_.upper_bound(last_refund_); next != entries_.end(); ++next) {
+            const Entry& entry = next->second;
+            if (entry.type != shop::entry_type::order_returned || entry.key != first.key ||
+                entry.at != first.at || !entry.returned.empty() || !entry.booking ||
+                entry.booking->method == first.booking.value_or(shop::Booking()).method)
+                break;
+            sum += entry.refund;
+            last_refund_ = next->first;
+        }
+        return sum;
+    }
+
     void check_cancellation(const Entry& entry) {
         if (entry.reason != "unpaid") {
-            require(request_of(entry, Kind::cancel).body.contains("restock") == entry.stock.empty(), entry,
-                    "differs from its request");
+            const boost::json::object& body = request_of(entry, Kind::cancel).body;
+            require(body.contains("restock") == entry.stock.empty(), entry, "differs from its request");
+            const auto& states = ledger_.orders.at(number(entry.order)).states;
+            const Ledger::OrderState& before = *states.at(number(entry.number) - 1);
+            std::int64_t stays = 0;
+            for (const auto& [method, money] : before.staff_money)
+                stays += body.contains("refund") ? std::max<std::int64_t>(money, 0) : 0;
+            const std::int64_t refund = whole_refund(entry);
+            require(!before.has_account || refund >= before.money() - stays, entry, "refunds a wrong amount");
+            require(!body.contains("refund") ||
+                        states.at(last_refund_)->staff_refunds == before.staff_refunds,
+                    entry, "books a refund that the staff has not sent");
             return;
         }
         const Ledger::OrderState& state =
@@ -247,11 +285,14 @@ private:
                 : std::ranges::all_of(left, [](std::int64_t copies) { return copies == 0; });
         const bool restocks = body.at("restock").as_bool() && !entry.returned.empty();
         require(has_lines &&
-                    body.at("refund") == entry.refund - (entry.booking ? entry.booking->unexplained : 0) &&
+                    body.at("refund") ==
+                        whole_refund(entry) - (entry.booking ? entry.booking->unexplained : 0) &&
                     restocks != entry.stock.empty(),
                 entry, "differs from its request");
     }
 
+    const Entries& entries_;
+    std::uint64_t last_refund_ = 0; ///< of the last cancellation or return
     const Ledger& ledger_;
     const SimStripe& stripe_;
     const Observations& seen_;
@@ -288,7 +329,7 @@ std::optional<std::string> find_unsettled(const Ledger& ledger, const SimStripe&
 
 void check_decisions(const Entries& entries, const Ledger& ledger, const SimStripe& stripe,
                      const Observations& seen) {
-    DecisionChecker checker(ledger, stripe, seen);
+    DecisionChecker checker(entries, ledger, stripe, seen);
     for (const Entry& entry : entries | std::views::values)
         checker.check(entry);
 }

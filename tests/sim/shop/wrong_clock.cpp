@@ -55,7 +55,9 @@ void Simulation::check_invoice_years(const Entries& entries) const {
     for (const shop::Entry& entry : entries | std::views::values) {
         if (!entry.invoice) continue;
         const sys_days day(floor<days>(milliseconds(static_cast<std::int64_t>(entry.invoice->at))));
-        const year dated = year_month_day(day).year(), numbered(std::stoi(entry.invoice->number));
+        const std::string& number = entry.invoice->number;
+        const year dated = year_month_day(day).year(),
+                   numbered(std::stoi(number.substr(number.starts_with("TEST-") ? 5 : 0)));
         require(numbered == dated || (scenario_.upgrade && numbered > dated), entry,
                 "has the invoice " + entry.invoice->number + " with a date in another year");
     }

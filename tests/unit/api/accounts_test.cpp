@@ -1,64 +1,10 @@
 /// \file
 /// Ordinary events of a shop's day, and what they do to an order's account.
-#include <catch2/catch.hpp>
-
-#include "unit/api/samples.hpp"
+#include "unit/api/counter.hpp"
 
 namespace bookstore::api::accounts_test {
 
-const std::string settings =
-    "[shop]\ncurrency = EUR\ntime-zone = Europe/Berlin\n[checkout]\npayment = later\npayment = stripe\n"
-    "url = https://books.example\ndelivery = pickup 0\ndelivery = post 3.90 DE AT\ntax = books 7\ntax = "
-    "books 10 AT\ntax = goods 19\n";
-const std::string book_and_map = R"({"lines": [{"item": 1}, {"item": 2}]})";
-
-/// The steps concern the order that was placed last.
-struct Counter {
-    using Where = std::source_location;
-
-    explicit Counter(const std::string& more = "")
-        : shop({.settings = settings + more,
-                .books = "id,title,topic,price,stock,tax_class,variant,isbn\n"
-                         "1,Book,t,10.70,10,,signed,9781000000016\n"
-                         "2,Map,t,11.90,1,Goods,,\n"
-                         "3,Leaflet,t,0,10,,,\n"}) {}
-
-    Answer place(const std::string& changes) {
-        Answer made = check_out(shop, cart(merged(R"({"delivery": "pickup"})", changes))).expect(201);
-        key = made.text("/key");
-        if (made.text("/status") == "open") {
-            session = stripe.sessions().back().id;
-            REQUIRE(stripe.pay(session, shop.now()));
-            shop.settle();
-            made = shop.staff.get(made.header("Location"));
-        }
-        path = filled("/v1/orders/$", made.number("/order"));
-        return made;
-    }
-    Answer by_card(const std::string& changes) { return place(merged(changes, R"({"payment": "stripe"})")); }
-    Answer post(const std::string& step, std::string_view body = {}) const {
-        return shop.staff.post(path + "/" + step, body);
-    }
-    Answer shows(std::string_view pattern, Where where = Where::current()) {
-        shop.settle();
-        return shop.staff.get(path).expect(200, pattern, where);
-    }
-    void reports(const std::string& total, Where where = Where::current()) const {
-        shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=tax")
-            .expect(200, R"({"total": )" + total + "}", where);
-    }
-    std::int64_t stock(int item) const {
-        return shop.guest.get(filled("/v1/books/$", item)).number("/stock");
-    }
-    void restart_with(const std::string& changed) {
-        shop.configure(changed);
-        shop.restart_all();
-    }
-
-    Shop shop;
-    outside::StripeStandIn& stripe = shop.outside.stripe;
-    std::string path, key, session;
-};
+using namespace counter;
 
 TEST_CASE_METHOD(Counter, "a line records what was sold, and goes back with its own tax", "[api][accounts]") {
     const std::string lines =
@@ -102,7 +48,7 @@ TEST_CASE_METHOD(Counter, "a return that is repeated after a restore is refunded
     post("shipment").expect(200);
     post("invoices").expect(201);
     shop.back_up();
-    post("returns", one).expect(201, R"({"invoices": [{}, {"number": "2026-0002"}]})");
+    post("returns", one).expect(201, R"({"invoices": [{}, {"number": "TEST-2026-0002"}]})");
     shop.run_until([&] { return stripe.balance("eur") == 1070; });
     shop.settle();
     const bool staff_is_first = GENERATE(false, true);
@@ -111,7 +57,7 @@ TEST_CASE_METHOD(Counter, "a return that is repeated after a restore is refunded
     shop.run_for(base::seconds(10));
     shows(staff_is_first ? R"({"refunded": 0})" : R"({"flags": ["refund_unexplained"]})");
     CHECK_THAT(post("returns", one).expect(201).text("/invoices/1/number"),
-               Catch::Matches("2026-R20260131[0-9]{6}-0001"));
+               Catch::Matches("TEST-2026-R20260131[0-9]{6}-0001"));
     stripe.behaviour().forbidden = "";
     shop.run_for(base::seconds(70));
     shows(R"({"refunded": 1070, "balance": 0, "flags": null})");
@@ -127,14 +73,14 @@ TEST_CASE_METHOD(Counter, "a missing book leaves the parcel, and stays off sale"
     post("returns", copies_of(1)).expect(409);
     const bool restock = GENERATE(false, true);
     post("cancellation", filled(R"({"restock": $})", restock))
-        .expect(200, R"({"refunded": 2260, "actions": []})");
+        .expect(200, R"({"refunded": 2260, "actions": ["pay_more"]})");
     CHECK(stock(1) == (restock ? 10 : 9));
     CHECK(stock(2) == 0);
 }
 
 TEST_CASE_METHOD(Counter, "too little, too much and mistakes are booked", "[api][accounts]") {
     place("{}");
-    shows(R"({"actions": ["pay", "ship", "ready", "cancel", "invoice", "withdraw"]})");
+    shows(R"({"actions": ["pay", "ship", "ready", "cancel", "invoice", "withdraw", "adjust", "write_off"]})");
     for (const char* body :
          {R"({"amount": 0})", R"({"method": "stripe"})", R"({"method": ""})", R"({"sum": 1})"})
         post("payment", body).expect(400);
@@ -292,6 +238,8 @@ TEST_CASE_METHOD(Counter, "invoices have one series a year, and outlast changes 
     post("payment").expect(200);
     shop.skip(std::chrono::days(334) + std::chrono::hours(10));
     by_card("{}");
+    shows(R"({"invoices": [{"number": "TEST-2026-0001"}]})");
+    place("{}");
     shows(R"({"invoices": [{"number": "2026-0003", "issuer": {"tax_number": "NEW"}}]})");
     shop.skip(std::chrono::hours(1)); // New Year in Berlin, but not in UTC
     place("{}");

@@ -154,10 +154,31 @@ TEST_CASE("the lists of work follow the changes of orders", "[api][ledger]") {
     CHECK(lists() == "[1][][][1,2]");
 }
 
+TEST_CASE("the ledger does not change how the journal that includes it is read", "[api][ledger]") {
+    Shop shop({.settings = settings, .books = books});
+    const std::string order = place(shop, cart());
+    shop.staff.post(order + "/invoices").expect(201);
+    shop.staff.post(order + "/adjustments", R"({"item": 1, "amount": -107})").expect(201);
+    const cluster::TemporaryFile ledger(exported(shop));
+    const std::string own = "include journal:" + ledger.name() +
+                            "\n\n2026-02-01 rent\n    expenses:rent  500,00 EUR\n    assets:bank\n";
+    CHECK_THAT(hledger(own, "balance -N expenses:rent"),
+               Catch::Matches(R"(\s*500[.,]00 EUR\s+expenses:rent\s*)"));
+    CHECK(balance(exported(shop), "receivable tag:invoice=2026-0001") == 1'460);
+    CHECK(balance(exported(shop), "receivable tag:invoice=2026-0002") == -107);
+}
+
+const std::string in_massachusetts = R"({"prices": "without-tax",
+    "deliveries": [{"name": "post", "price": 500, "countries": ["US"]}],
+    "taxes": [{"class": "books", "rate": "0"}, {"class": "gifts", "rate": "0"},
+              {"class": "books", "rate": "6.25", "countries": ["US-MA"], "shipping": false},
+              {"class": "gifts", "rate": "7", "countries": ["US-MA"]}]})";
+
 /// The work of a shop at random. The shop may refuse a step.
 struct Year {
     Shop shop{{.catalogs = 3, .orders = 3, .settings = settings, .books = books}};
     const Client staff = shop.staff.repeating();
+    bool in_us = false;
     outside::StripeStandIn& stripe = shop.outside.stripe;
     base::Random random{Catch::rngSeed()};
     std::vector<std::string> orders;
@@ -170,7 +191,10 @@ struct Year {
         const std::string lines =
             filled(R"({"lines": [{"item": 1, "quantity": $}, {"item": 2}], "payment": $})",
                    1 + random.below(3), payment);
-        return place(shop, cart_to(any({"DE", "DE", "AT", "IT"}), lines));
+        Json body = parse(cart_to(in_us ? "US" : any({"DE", "DE", "AT", "IT"}), lines));
+        if (in_us)
+            body.at("customer").at("address").as_object()["state"] = any({"MA", "Massachusetts", "NH"});
+        return place(shop, filled("$", body));
     }
 
     void change(const std::string& order) {
@@ -186,7 +210,13 @@ struct Year {
             {"POST", "/returns", copies_of(1)},
             {"POST", "/returns", copies_of(2, 1, R"({"refund": 1190})")},
             {"POST", "/returns", filled(R"({"lines": [], "refund": $})", amount)},
-            {"PATCH", "/customer", R"({"address": {"country": "AT"}})"}};
+            {"POST", "/cancellation", R"({"refund": "later"})"},
+            {"POST", "/invoices", R"({"replace": true})"},
+            {"POST", "/adjustments", filled(R"({"item": 1, "amount": -$})", 1 + amount / 10)},
+            {"POST", "/adjustments", R"({"write_off": true})"},
+            {"PATCH", "/customer",
+             in_us ? filled(R"({"address": {"state": $}})", any({"MA", "NH"}))
+                   : R"({"address": {"country": "AT"}})"}};
         const auto& [method, path, body] = steps[random.below(steps.size())];
         if (const Answer answer = staff.new_key().send(method, order + path, body); answer.status() >= 300)
             answer.expect(409);
@@ -244,6 +274,8 @@ struct Year {
 TEST_CASE_METHOD(Year, "after a year with kills and a restore, hledger agrees with Stripe and the reports",
                  "[api][ledger][year][heavy]") {
     INFO("replay: unit_api [year] --rng-seed " << Catch::rngSeed());
+    in_us = GENERATE(false, true);
+    if (in_us) staff.patch("/v1/settings", in_massachusetts).expect(200);
     const int stride = std::getenv("TEST_ALL") != nullptr ? 1 : 28;
     for (int day = 0; day < 365; day += stride) {
         work(day % 28 == 0);
@@ -269,6 +301,18 @@ TEST_CASE_METHOD(Year, "after a year with kills and a restore, hledger agrees wi
     for (const Json& order : all.as_array())
         receivable += order.at("balance").as_int64();
     CHECK(balance(journal, "receivable") == receivable);
+
+    // Once all orders are invoiced, their papers have the ledger's tax.
+    for (const Json& order : all.as_array())
+        if (order.at("status") != "cancelled")
+            staff.post(filled("/v1/orders/$/invoices", order.at("order"))).expect(201);
+    std::int64_t tax = 0;
+    const Json papers = staff.all("/v1/invoices?limit=7", "invoices");
+    for (const Json& paper : papers.as_array())
+        for (const Json& part : paper.at("tax").as_array())
+            tax += part.at("amount").as_int64();
+    CHECK(balance(journal, "liabilities:tax") == -tax);
+    if (in_us) CHECK(balance(journal, "liabilities:tax:US-MA") == -tax);
 }
 
 } // namespace bookstore::api::ledger_test

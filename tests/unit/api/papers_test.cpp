@@ -194,7 +194,8 @@ TEST_CASE_METHOD(Desk, "a key opens its own receipt and invoice, and no slip", "
     shop.guest.new_key().get("/v1/orders/1/papers/receipt").expect(404);
     staff.post("/v1/orders", copies_of(1)).expect(201);
     staff.get("/v1/orders/2/papers/2026-0001").expect(404);
-    CHECK_THAT(paper("receipt", 2), Catch::EndsWith("Total: €10.70\n"));
+    CHECK_THAT(paper("receipt", 2),
+               Catch::EndsWith("Total: €10.70\nIncludes 7% tax: €0.70 (net €10.00, gross €10.70)\n"));
 }
 
 TEST_CASE_METHOD(Desk, "slips come a hundred at a time", "[api][papers][limits]") {

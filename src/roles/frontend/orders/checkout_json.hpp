@@ -38,18 +38,28 @@ struct ReservedOrder {
 /// POST /v1/quotes.
 struct NewQuote {
     std::vector<shop::Line> lines;
-    std::string delivery = {}, country = {};
+    std::string delivery = {}, country = {}, state = {}, postal_code = {};
     static constexpr auto fields() {
         return list(field("lines", &NewQuote::lines, shop::lines_rules),
                     field("delivery", &NewQuote::delivery, {.max = 100, .optional = true}),
-                    field("country", &NewQuote::country, {.min = 2, .max = 2, .optional = true}));
+                    field("country", &NewQuote::country, {.min = 2, .max = 2, .optional = true}),
+                    field("state", &NewQuote::state, {.max = 200, .optional = true}),
+                    field("postal_code", &NewQuote::postal_code, {.max = 20, .optional = true}));
     }
     record::Problem problem() const { return shop::problem_with(lines); }
 };
 
+struct CheckoutLine : shop::Line {
+    std::optional<std::int64_t> cost = {}; ///< only from the staff, and not above the book's
+    static constexpr auto fields() {
+        return Line::fields() + list(field("cost", &CheckoutLine::cost,
+                                           {.min = 0, .max = shop::amount_max, .optional = true}));
+    }
+};
+
 /// POST /v1/checkouts. `delivery` and `payment` may be left out when the shop has only one.
 struct NewCheckout {
-    std::vector<shop::Line> lines;
+    std::vector<CheckoutLine> lines;
     std::string delivery = {}, payment = {};
     std::optional<std::int64_t> expected_total = {};
     std::optional<shop::Customer> customer = {}; ///< only the staff may leave it out
@@ -61,7 +71,15 @@ struct NewCheckout {
                     field("expected_total", &C::expected_total, {.min = 0, .optional = true}),
                     field("customer", &C::customer, {.optional = true}));
     }
-    record::Problem problem() const { return shop::problem_with(lines); }
+    record::Problem problem() const { return shop::problem_with(copies()); }
+
+    std::vector<shop::Line> copies() const { return {lines.begin(), lines.end()}; }
+    std::vector<shop::AgreedCost> costs() const {
+        std::vector<shop::AgreedCost> agreed;
+        for (const CheckoutLine& line : lines)
+            if (line.cost) agreed.push_back({line.item, *line.cost});
+        return agreed;
+    }
 };
 
 struct ShownCheckout : shop::CheckoutTerms {
@@ -72,13 +90,14 @@ struct ShownCheckout : shop::CheckoutTerms {
     std::optional<base::WallTime> expires_at;
     std::vector<shop::OrderLine> lines;
     std::int64_t total = 0;
+    std::vector<std::int64_t> added_tax = {};
     static constexpr auto fields() {
         using C = ShownCheckout;
         constexpr record::Rules optional{.optional = true};
         return list(field("checkout", &C::id), field("key", &C::key), field("status", &C::status),
                     field("order", &C::order, optional), field("payment_url", &C::payment_url, optional),
                     field("expires_at", &C::expires_at, optional), field("lines", &C::lines),
-                    field("total", &C::total)) +
+                    field("total", &C::total), field("added_tax", &C::added_tax, optional)) +
                record::slice<0, record::original_count<CheckoutTerms>>(CheckoutTerms::fields());
     }
 };

@@ -32,6 +32,7 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
                               {},
                               checkout.total};
     shown.lines = shop::lines_with_facts(checkout.lines, shown);
+    if (shown.sale) shown.added_tax = shown.sale->added_tax;
     if (checkout.is_open()) {
         shown.payment_url = checkout.payment_url;
         shown.expires_at = checkout.expires_at;
@@ -64,8 +65,9 @@ Handling under_current_settings(const RouteContext& context, base::TimePoint dea
 
 Attempting quote_under(const RouteContext& context, const shop::Settings& settings,
                        const json::NewQuote& body, base::TimePoint deadline) {
-    const auto tariff =
-        tariff_for(settings, body.delivery, boost::to_upper_copy(body.country, std::locale::classic()));
+    const auto tariff = tariff_for(
+        settings, body.delivery,
+        {boost::to_upper_copy(body.country, std::locale::classic()), body.state, body.postal_code});
     if (!tariff.value) co_return http::problem(400, tariff.problem);
     QuoteRequest wanted{body.lines, *tariff.value, settings.version};
     CO_TRY(priced, co_await context.link.quote(std::move(wanted), deadline));
@@ -124,6 +126,8 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     const std::uint32_t client = caller.client;
     if (!caller.is_staff && (!wanted.customer || wanted.customer->email.empty()))
         return {std::nullopt, wanted.customer ? "email is missing" : "customer is missing"};
+    if (!caller.is_staff && !wanted.costs().empty())
+        return {std::nullopt, "only the staff may give a line a cost"};
     const std::vector<std::string> payments = usable_payments(config, settings);
     if (wanted.payment.empty() && payments.size() == 1) wanted.payment = payments.front();
     const bool later = wanted.payment == shop::payment_method::later;
@@ -133,9 +137,8 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     if (wanted.delivery.empty() && settings.deliveries.size() == 1)
         wanted.delivery = settings.deliveries.front().name;
     if (wanted.delivery.empty()) return {std::nullopt, "delivery is missing"};
-    const std::string country =
-        wanted.customer ? wanted.customer->address.value_or(shop::Address()).country : "";
-    const auto tariff = tariff_for(settings, wanted.delivery, country);
+    const shop::Destination to = destination_of(wanted.customer.value_or(shop::Customer()));
+    const auto tariff = tariff_for(settings, wanted.delivery, to);
     if (!tariff.value) return {std::nullopt, tariff.problem};
 
     shop::NewCheckout checkout{wanted.payment, wanted.delivery, *tariff.value, config.currency,
@@ -143,14 +146,15 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     checkout.seconds =
         later ? seconds_to_pay(config, settings, caller.now) : config.checkout.hold / base::seconds(1);
     checkout.anonymous = !wanted.customer;
-    if (caller.accounts) checkout.sale = sale_facts(config, settings, wanted, country, caller.now);
+    if (caller.accounts) checkout.sale = sale_facts(config, settings, wanted, to.country, caller.now);
+    checkout.costs = wanted.costs();
     checkout.settings.version = settings.version;
     if (caller.accounts && !settings.is_saved())
         checkout.settings.seller = static_cast<const shop::Seller&>(settings);
     if (client != 0)
         checkout.quota = later ? shop::Quota{client, settings.unpaid_per_client_max, settings.unpaid_max}
                                : shop::Quota{client, settings.open_per_client_max, settings.open_max};
-    shop::Reserve command{"", std::move(wanted.lines)};
+    shop::Reserve command{"", wanted.copies()};
     command.expected_total = wanted.expected_total;
     command.checkout = std::move(checkout);
     return {std::move(command), {}};
@@ -161,11 +165,13 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
 Checking<std::uint64_t> store_customer(const RouteContext& context, shop::StoreCustomer command,
                                        base::TimePoint deadline) {
     CO_TRY(outcome, co_await context.link.store(command, deadline));
-    if (std::holds_alternative<shop::KeyReused>(outcome) && context.levels.has_accounts()) {
+    const shop::Billing copy{command.customer.name, command.customer.address};
+    if (std::holds_alternative<shop::KeyReused>(outcome) && context.levels.has_accounts() &&
+        command.customer.as_billing() == copy) {
         shop::StoreCustomer earlier = command;
         earlier.compare_only = true;
         earlier.customer.billing.reset();
-        if (!command.customer.billing) earlier.customer.billing = command.customer.as_billing();
+        if (!command.customer.billing) earlier.customer.billing = copy;
         CO_TRY(compared, co_await context.link.store(earlier, deadline));
         outcome = compared;
         if (std::holds_alternative<shop::CustomerStored>(compared) && !command.compare_only) {
@@ -234,10 +240,12 @@ Call<std::optional<shop::Reservation>> earlier_checkout(const RouteContext& cont
 Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& wanted,
                          shop::Reservation earlier, shop::StoreCustomer customer, base::TimePoint deadline) {
     const shop::CheckoutTerms made = earlier.checkout.value_or(shop::CheckoutTerms());
-    shop::Reserve asked{.key = earlier.key, .lines = wanted.lines, .expected_total = wanted.expected_total};
+    shop::Reserve asked{
+        .key = earlier.key, .lines = wanted.copies(), .expected_total = wanted.expected_total};
     asked.checkout = {.method = made.method,
                       .delivery = wanted.delivery.empty() ? made.delivery : wanted.delivery,
-                      .anonymous = !wanted.customer};
+                      .anonymous = !wanted.customer,
+                      .costs = wanted.costs()};
     if (!asked.has_made(earlier)) co_return refusal_response(shop::KeyReused().refusal());
     co_return co_await reopen_checkout(context, std::move(earlier), std::move(customer), !wanted.customer,
                                        deadline);

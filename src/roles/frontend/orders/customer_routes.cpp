@@ -19,6 +19,37 @@ Handling erase_recipients(const RouteContext& context, const shop::OrderView& or
     co_return no_content();
 }
 
+struct Erasure : OrderPath {
+    std::string keep;
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
+    void read(http::Parameters& given) {
+        OrderPath::read(given);
+        given.choice("keep", keep, {"invoices"});
+    }
+};
+
+/// The patch that leaves only the recipient, if an invoice has it in the customer's own row.
+std::optional<std::string> reduce_to_recipient(const shop::OrderView& order,
+                                               const std::optional<shop::Customer>& customer) {
+    if (!customer || !customer->billing ||
+        std::ranges::count(order.issued(), order.customer, &shop::Invoice::billing) == 0)
+        return std::nullopt;
+    return R"({"email":null,"address":null,"phone":null,"note":null,"name":)" +
+           record::to_json(customer->billing->name) + "}";
+}
+
+/// The tax needs the state of some addresses.
+Checking<void> check_address(const RouteContext& context, const http::Request& request,
+                             const ReadOrderAnswer& found) {
+    const auto corrected =
+        found.customer ? patched_customer(*found.customer, request.body).value : std::nullopt;
+    const bool is_shipped = found.order && !found.order->country.value_or("").empty();
+    if (!corrected || !is_shipped || !record::has_member(request.body, "address")) co_return Checked<void>();
+    const auto view = co_await context.settings.read_or_last();
+    const auto tariff = tariff_for(view->settings, "", destination_of(*corrected));
+    co_return tariff.value ? Checked<void>() : Checked<void>(http::problem(400, tariff.problem));
+}
+
 /// An order without an account has no country of tax but its address. So its tax changes first: after the
 /// address, a repeated request could not tell that the country is new.
 Checking<void> tax_old_order(const RouteContext& context, const http::Request& request,
@@ -33,21 +64,23 @@ Checking<void> tax_old_order(const RouteContext& context, const http::Request& r
 }
 
 /// Corrects the data with the merge patch in the body, or erases it.
-Handling edit_customer_of_order(const RouteContext& context, http::Request& request, OrderPath path) {
+Handling edit_customer_of_order(const RouteContext& context, http::Request& request, Erasure path) {
     std::optional<std::string> patch;
     if (request.verb == http::Verb::patch) patch = request.body;
     if (patch) CO_CHECK(context.levels.check_customer_patch(*patch));
-    const ReadOrder wanted{path.order, "", {}, patch.has_value()};
+    const ReadOrder wanted{path.order, "", {}, patch || !path.keep.empty()};
     auto found = co_await context.link.read(wanted, request.deadline);
     if (!found) co_return found.error();
     if (!found->order) co_return unknown_order();
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
     if (fails_if_match(request, entity_tag(found->order->version)))
         co_return http::problem(412, "The order has changed; read it again.");
+    if (patch) CO_CHECK(co_await check_address(context, request, *found));
     if (patch) CO_CHECK(co_await tax_old_order(context, request, *found));
 
-    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
-    EditCustomer edit{found->order->customer, std::move(patch), found->customer};
+    const shop::OrderView order = found->order.value_or(shop::OrderView());
+    if (!path.keep.empty()) patch = reduce_to_recipient(order, found->customer);
+    EditCustomer edit{order.customer, patch, patch ? found->customer : std::nullopt};
     base::result<EditCustomerAnswer> answer;
     for (bool again = true; again; edit.seen = answer ? answer->customer : std::nullopt) {
         const auto call = edit.seen ? method::edit_seen_customer : method::edit_customer;
@@ -55,8 +88,8 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
         again = answer ? answer->outdated : edit.seen && lacks_method(answer);
     }
     if (!answer) co_return answer.error();
-    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
-    if (!edit.patch) co_return co_await erase_recipients(context, *found->order, request.deadline);
+    if (!path.keep.empty()) co_return no_content();
+    if (!edit.patch) co_return co_await erase_recipients(context, order, request.deadline);
     if (!answer->problem.empty()) co_return http::problem(400, answer->problem);
     if (!answer->customer)
         co_return http::problem(409,
@@ -77,12 +110,16 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
     co_return shown_order(context, std::move(*found), true);
 }
 
+Handling correct_customer(const RouteContext& context, http::Request& request, OrderPath path) {
+    return edit_customer_of_order(context, request, {path, ""});
+}
+
 } // namespace
 
 void customer_routes(Routes& routes, const RouteContext& context) {
     constexpr RouteRules rules{for_staff.access, for_staff.level, BodyType::any};
     const auto route = routes.of(context);
-    route(http::Verb::patch, "/v1/orders/{number}/customer", rules, &edit_customer_of_order);
+    route(http::Verb::patch, "/v1/orders/{number}/customer", rules, &correct_customer);
     route(http::Verb::delete_, "/v1/orders/{number}/customer", rules, &edit_customer_of_order);
 }
 

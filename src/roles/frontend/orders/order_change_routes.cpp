@@ -1,6 +1,9 @@
 // Changes to orders and stray payments.
 
+#include <boost/algorithm/string/split.hpp>
+
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"
@@ -45,6 +48,17 @@ Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::C
     co_return std::move(*found);
 }
 
+/// Gives a payment with a date its time.
+Checked<void> set_time(shop::Payment& payment, const std::string& time_zone, base::WallTime now) {
+    if (payment.date.empty()) return {};
+    const auto day = base::parse_day(payment.date);
+    if (!day || payment.date > base::local_day(now, time_zone))
+        return http::problem(400, "date must be a day such as 2026-12-28, and not in the future");
+    constexpr std::int64_t noon_seconds = std::int64_t{12} * 3'600;
+    payment.at = shop::later_by(base::start_of_day(*day, time_zone), noon_seconds);
+    return {};
+}
+
 Handling change_order(const RouteContext& context, const http::Request& request, shop::ChangeOrder command,
                       int status) {
     using enum shop::ChangeOrder::Action;
@@ -52,6 +66,8 @@ Handling change_order(const RouteContext& context, const http::Request& request,
     if (command.action == pay && command.opens_account) { // an order that opens again gets a new invoice
         CO_TRY(view, co_await context.settings.read(request.deadline));
         command.issuer = issuer_of(view->settings, command.terms.author.at);
+        if (command.payment)
+            CO_CHECK(set_time(*command.payment, view->settings.time_zone, command.terms.author.at));
     }
     if (command.action == withdraw) {
         const ReadOrder wanted{command.order};
@@ -66,15 +82,18 @@ Handling change_order(const RouteContext& context, const http::Request& request,
     co_return shown_order(context, std::move(made), is_staff(context.config, request), status);
 }
 
-/// Stores the recipient of an invoice: `given`, or else the order's customer. Returns the id for
-/// shop::Invoice::billing, which is 0 without either. Data that no invoice uses is erased.
+/// Stores the recipient of an invoice: the given one, or else the order's customer. Returns the id for
+/// shop::Invoice::billing, which is 0 without either, and for a replacement that keeps its recipient. Data
+/// that no invoice uses is erased.
 Checking<std::uint64_t> store_billing(const RouteContext& context, shop::OrderNumber order,
-                                      std::optional<shop::Billing> given, base::TimePoint deadline) {
+                                      const json::NewInvoice& invoice, base::TimePoint deadline) {
+    std::optional<shop::Billing> given = invoice.billing;
     if (!given) {
         const ReadOrder wanted{.number = order, .with_customer = true};
         CO_TRY(found, co_await context.link.read(wanted, deadline));
         const auto& customer = found.customer;
-        if (!customer) co_return std::uint64_t{0};
+        if (!customer || (invoice.replace && found.order.value_or(shop::OrderView()).invoice() != nullptr))
+            co_return std::uint64_t{0};
         given = customer->as_billing();
     }
     // A repetition gets the same id. No checkout's key has a line break.
@@ -89,9 +108,10 @@ Checking<std::uint64_t> store_billing(const RouteContext& context, shop::OrderNu
 
 /// Answers with the invoice instead of the order.
 Handling issue_invoice(const RouteContext& context, const http::Request& request, shop::ChangeOrder command,
-                       std::optional<shop::Billing> recipient, int status) {
+                       json::NewInvoice wanted, int status) {
+    if (wanted.replace) command.action = shop::ChangeOrder::Action::replace_invoice;
     CO_CHECK(prepare_change(context, request, command));
-    CO_TRY(billing, co_await store_billing(context, command.order, recipient, request.deadline));
+    CO_TRY(billing, co_await store_billing(context, command.order, wanted, request.deadline));
     command.billing = billing;
     CO_TRY(view, co_await context.settings.read(request.deadline));
     command.issuer = issuer_of(view->settings, command.terms.author.at);
@@ -100,6 +120,16 @@ Handling issue_invoice(const RouteContext& context, const http::Request& request
     const auto& order = made.order;
     const shop::Invoice* invoice = order ? order->invoice() : nullptr;
     if (invoice == nullptr) co_return order_change_failure(base::Errc::outcome_unknown, true);
+    if (wanted.billing && invoice->billing != billing) {
+        CO_TRY(named, co_await context.link.ask(method::read_billing, invoice->billing, request.deadline));
+        if (named != wanted.billing)
+            co_return http::problem(
+                409,
+                "The order has the invoice " + invoice->number +
+                    R"( for another recipient. )"
+                    R"(To credit it and issue a new one, send "replace": true with a new Idempotency-Key.)",
+                "invoice-exists", R"("replace":true,"invoice":)" + record::to_json(invoice->number));
+    }
     co_return Reply(*invoice, status)
         .with("Location",
               "/v1/orders/" + std::to_string(number(command.order)) + "/papers/" + invoice->number);
@@ -116,8 +146,52 @@ Checking<std::uint64_t> corrected_billing(const RouteContext& context, const sho
     if (billing.name != customer.name || !billing.address || billing.address->country != former_country)
         co_return std::uint64_t{0};
     billing.address = customer.address;
-    const std::optional<shop::Billing> corrected = std::move(billing);
+    const json::NewInvoice corrected{std::move(billing)};
     co_return co_await store_billing(context, order.number, corrected, deadline);
+}
+
+struct RefundPath : OrderPath {
+    std::string id;
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
+    void read(http::Parameters& given) {
+        OrderPath::read(given);
+        id = given.segment("id");
+        if (record::problem_with_text("id", id, {.max = 200}))
+            given.refuse("id", "must be the id of a refund");
+    }
+};
+
+/// The copies that would come back: ?lines=3:2,5:1. Without the parameter, all that are left.
+struct PlannedReturn : OrderPath {
+    std::optional<std::vector<shop::Line>> lines;
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): as above
+    void read(http::Parameters& given) {
+        OrderPath::read(given);
+        const auto text = given.text({"lines"});
+        if (!text) return;
+        std::vector<shop::Line>& all = lines.emplace();
+        std::vector<std::string> words;
+        if (!text->empty()) boost::split(words, *text, [](char c) { return c == ','; });
+        for (const std::string_view word : words) {
+            const std::size_t colon = std::min(word.find(':'), word.size());
+            const auto quantity =
+                colon == word.size() ? 1 : json::parse_positive(word.substr(colon + 1)).value_or(0);
+            all.push_back({shop::ItemId{json::parse_positive(word.substr(0, colon)).value_or(0)},
+                           static_cast<std::int64_t>(quantity)});
+        }
+        if (record::check(shop::Return{lines}))
+            given.refuse("lines", "must be items with their copies, such as 3:2,5:1, or empty");
+    }
+};
+
+Handling suggest_refund(const RouteContext& context, http::Request& request, PlannedReturn planned) {
+    const ReadOrder wanted{planned.order};
+    CO_TRY(found, co_await context.link.read(wanted, request.deadline));
+    const std::optional<shop::OrderView>& order = found.order;
+    if (!order) co_return unknown_order();
+    const std::vector<shop::SoldLine> all(order->lines.begin(), order->lines.end());
+    co_return json::SuggestedRefund{
+        shop::suggested_refund(*order, planned.lines.value_or(shop::lines_asked(all)))};
 }
 
 struct PaymentsAfter : FindStrayPayments {
@@ -154,15 +228,16 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
     using enum http::Verb;
     const auto route = routes.of(context);
     for_each_order_route([&]<typename Body>(OrderRoute<Body> row) {
+        using Path = std::conditional_t<std::is_same_v<Body, json::OneRefund>, RefundPath, OrderPath>;
         // NOLINTBEGIN(performance-unnecessary-value-param): a handler that waits takes its inputs by value
-        const auto handle = [&context, row](http::Request& request, OrEmpty<Body> body, OrderPath path,
+        const auto handle = [&context, row](http::Request& request, OrEmpty<Body> body, Path path,
                                             shop::ChangeTerms terms) {
             shop::ChangeOrder command{.action = row.action, .order = path.order, .terms = std::move(terms)};
             if constexpr (std::is_same_v<Body, json::NewInvoice>) {
-                return issue_invoice(context, request, std::move(command), std::move(body.billing),
-                                     row.status);
+                return issue_invoice(context, request, std::move(command), std::move(body), row.status);
             } else {
                 body.fill(command);
+                if constexpr (std::is_same_v<Path, RefundPath>) command.text = std::move(path.id);
                 return change_order(context, request, std::move(command), row.status);
             }
         };
@@ -170,6 +245,7 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
         route(row.verb, "/v1/orders/{number}/" + std::string(row.part), {row.access, for_staff.level},
               handle);
     });
+    route(get, "/v1/orders/{number}/suggested-refund", for_staff, &suggest_refund);
     route(get, "/v1/payments", for_staff, &list_stray_payments);
     route(post, "/v1/payments/{payment_id}/refund", for_staff, &change_stray_payment);
     route(post, "/v1/payments/{payment_id}/settlement", for_staff, &change_stray_payment);
@@ -184,8 +260,15 @@ Checking<void> follow_country(const RouteContext& context, const http::Request& 
     const shop::Customer customer = found.customer.value_or(shop::Customer());
     const std::string from =
         order.country.value_or(settings.is_shipped(order.delivery) ? former_country : "");
-    const std::string to = customer.address ? customer.address->country : from;
-    if (from.empty() || from == to || !context.levels.has_accounts()) co_return Checked<void>();
+    if (from.empty() || !customer.address || !context.levels.has_accounts()) co_return Checked<void>();
+    const shop::Destination place = destination_of(customer);
+    const std::string& to = place.country;
+    const auto tariff = tariff_for(settings, "", place).value;
+    const bool is_exact = context.levels.has_totals() && record::has_member(request.body, "address");
+    const bool unrated = lacks_tax_rate(settings, place);
+    if (!tariff ||
+        (from == to && (!is_exact || (tariff->area == order.tax_area && (unrated || !order.unrated)))))
+        co_return Checked<void>();
 
     CO_TRY(billing, co_await corrected_billing(context, order, customer, from, request.deadline));
     shop::ChangeOrder command{shop::ChangeOrder::Action::change_tax, order.number, to};
@@ -193,7 +276,12 @@ Checking<void> follow_country(const RouteContext& context, const http::Request& 
     command.terms.expected.emplace(1, order.version); // a late copy must not undo a later correction
     command.opens_account = true;
     command.issuer = issuer_of(settings, command.terms.author.at);
-    command.rates = tariff_for(settings, "", to).value.value_or(shop::Tariff()).rates;
+    if (context.levels.has_totals()) {
+        command.tariff = tariff;
+        command.unrated = unrated;
+    } else {
+        command.rates = tariff->rates;
+    }
     command.billing = billing;
     auto made = co_await make_order_change(context, std::move(command), request.deadline);
     if (!made) co_return made.error().status == 409 ? made.error() : Rejection(tax_may_be_outdated());

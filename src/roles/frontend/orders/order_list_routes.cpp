@@ -38,7 +38,7 @@ struct OrderFilter : ListOrders {
                              "must be text of 1 to " + std::to_string(email_bytes_max) + " bytes in UTF-8");
         }
         given.flag("flagged", flagged);
-        given.choice("needs", needs, {"payment", "packing"});
+        given.choice("needs", needs, {"payment", "packing", "overdue", "refund"});
         std::string sort = "number";
         given.choice("sort", sort, {"number", "newest"});
         newest = sort == "newest";
@@ -51,8 +51,10 @@ struct OrderFilter : ListOrders {
 Handling answer_order_list(const RouteContext& context, http::Request& request, OrderFilter filter) {
     const ListOrders wanted = context.levels.fitted(filter);
     CO_TRY(found, co_await context.link.ask(method::list_orders, wanted, request.deadline));
-    std::erase_if(found.orders,
-                  [&](const ShownOrder& order) { return !has_need(order, order.person, filter.needs); });
+    std::erase_if(found.orders, [&, now = context.node.scheduler.wall_now()](const ShownOrder& order) {
+        return !has_need(order, order.person, filter.needs) ||
+               (filter.needs == "overdue" && order.pay_by.value_or(now) >= now);
+    });
     const auto view = co_await context.settings.read_or_last();
     for (ShownOrder& order : found.orders)
         complete_order(context, view->settings, order, true);
@@ -89,7 +91,8 @@ http::Response report_response(ReportRequest request, const SalesSum& sum, const
         }
     }
     response.content_type = "text/csv; charset=utf-8";
-    const std::string name = "sales-by-" + report.by + "-" + report.from + "-" + report.to + ".csv";
+    const std::string name = "sales-by-" + report.by + (report.basis.empty() ? "-" : "-supply-") +
+                             report.from + "-" + report.to + ".csv";
     return std::move(response).with("Content-Disposition", "attachment; filename=\"" + name + '"');
 }
 
@@ -111,6 +114,8 @@ Handling compile_report(const RouteContext& context, const PendingReport& pendin
 
     SalesSum sum;
     ReadSales wanted{pending.request.scope(view->settings.time_zone)};
+    wanted.by_supply = pending.request.basis == "supply";
+    wanted.with_country = pending.request.as_csv && pending.request.by == "day";
     CO_CHECK(context.levels.fit(wanted, pending.request.by));
     for (bool more = true; more;) {
         auto page = co_await context.link.ask(method::read_sales, wanted, call_deadline());
@@ -158,10 +163,27 @@ Handling answer_ledger(const RouteContext& context, http::Request& request, Ledg
     const ReadLedger read = wanted.in(time_zone);
     CO_TRY(page, co_await context.link.ask(method::read_ledger, read, request.deadline));
     for (LedgerTransaction& posted : page.transactions) {
-        posted.day = base::to_iso8601(base::local_time(posted.at, time_zone)).substr(0, 10);
+        posted.day = base::local_day(posted.at, time_zone);
         if (posted.currency.empty()) posted.currency = context.config.currency;
         posted.decimals = base::decimals_of(posted.currency);
     }
+    co_return Reply(page).with("Cache-Control", "no-store");
+}
+
+struct InvoiceFilter {
+    LedgerRequest days;
+    ReadInvoices wanted{.span = {}, .limit = 100};
+    void read(http::Parameters& given) {
+        days.read(given);
+        wanted.number = given.text({.name = "number"}).value_or("");
+        given.number("limit", wanted.limit, {.max = base::limits::page_orders_max});
+    }
+};
+
+Handling answer_invoices(const RouteContext& context, http::Request& request, InvoiceFilter filter) {
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    filter.wanted.span = filter.days.in(view->settings.time_zone);
+    CO_TRY(page, co_await context.link.ask(method::read_invoices, filter.wanted, request.deadline));
     co_return Reply(page).with("Cache-Control", "no-store");
 }
 
@@ -174,12 +196,14 @@ void order_list_routes(Routes& routes, const RouteContext& context) {
     route(get, "/v1/orders", for_staff, &answer_order_list);
     route(get, "/v1/overdue", for_staff, &answer_overdue);
     route(get, "/v1/ledger", for_owners, &answer_ledger);
+    route(get, "/v1/invoices", {http::Access::owner, shop::release_0_3_level}, &answer_invoices);
     route(get, "/v1/reports/sales", {http::Access::owner}, &start_report);
 }
 
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
                     bool staff) {
-    order.complete(context.config.currency, staff, context.levels.has_accounts());
+    order.complete(context.config.currency, staff, context.levels.has_accounts(),
+                   context.levels.has_totals());
     if (order.is_checkout()) papers::describe_delivery(settings, order);
 }
 

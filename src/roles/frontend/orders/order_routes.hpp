@@ -9,12 +9,16 @@ namespace bookstore::roles::frontend {
 
 /// The answer to any outcome of shop::Reserve but Reserved.
 http::Response reservation_refusal(const shop::CatalogOutcome& outcome, const shop::Tariff& tariff = {});
+inline shop::Destination destination_of(const shop::Customer& customer) {
+    const shop::Address address = customer.address.value_or(shop::Address());
+    return {address.country, address.state, address.postal_code};
+}
 /// Adds the members that frontends derive.
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
                     bool staff);
 /// The order that `found` has, with its entity tag.
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, bool staff, int status = 200);
-/// Gives the order in `found` the tax of its corrected customer's country. After a failure, the request can
+/// Gives the order in `found` the tax of its corrected customer's address. After a failure, the request can
 /// be repeated.
 Checking<void> follow_country(const RouteContext& context, const http::Request& request,
                               ReadOrderAnswer& found, std::string former_country);

@@ -55,7 +55,7 @@ Checking<shop::Reservation> change_reservation(const RouteContext& context, cons
     if (reservation.checkout)
         co_return http::problem(409, "This key is that of a checkout; use /v1/checkouts.", "checkout-state");
     if (named.expected_total && named.expected_total != reservation.total)
-        co_return reservation_refusal(shop::TotalChanged{reservation.lines});
+        co_return reservation_refusal(shop::TotalChanged{reservation.lines, reservation.total});
     if (!reservation.is_open()) co_return reservation;
     auto command = shop::ChangeReservation::of(action, reservation, author_of(context.node, request));
     CO_TRY(changed, co_await context.link.change(std::move(command), request.deadline));
@@ -82,7 +82,7 @@ Handling buy_reservation(const RouteContext& context, http::Request& request, js
         co_return http::problem(410, "The reservation has expired or was released; nothing was bought.",
                                 "reservation-ended");
     PurchaseAnswer answer;
-    answer.order = {bought.order, bought.key, bought.closed_at, bought.lines, bought.total};
+    answer.order = shop::Order::of(bought.order, bought.key, bought.closed_at, bought.lines, bought.total);
     co_return order_response(answer);
 }
 
@@ -102,8 +102,8 @@ http::Handler reserved_order_handler(const Routes& routes, const RouteContext& c
 http::Response reservation_refusal(const shop::CatalogOutcome& outcome, const shop::Tariff& tariff) {
     const auto* changed = std::get_if<shop::TotalChanged>(&outcome);
     if (changed == nullptr) return change_response(outcome, 0);
-    const std::string total =
-        std::to_string(shop::total_of(changed->lines) + tariff.shipping_for(changed->lines));
+    const std::string total = std::to_string(
+        changed->total.value_or(shop::total_of(changed->lines) + tariff.shipping_for(changed->lines)));
     return http::problem(
         409,
         "The total is " + total +

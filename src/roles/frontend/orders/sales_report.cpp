@@ -16,19 +16,6 @@ namespace {
 
 // ---- Days ----
 
-/// "2026-12-01", from 1970 on.
-std::optional<std::chrono::sys_days> parse_report_day(std::string_view text) {
-    if (text.size() != 10 || text[4] != '-' || text[7] != '-') return std::nullopt;
-    const auto year = base::parse_unsigned(text.substr(0, 4));
-    const auto month = base::parse_unsigned(text.substr(5, 2));
-    const auto day = base::parse_unsigned(text.substr(8, 2));
-    if (!year || !month || !day || *year < 1970) return std::nullopt;
-    const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(*year)),
-                                           std::chrono::month(static_cast<unsigned>(*month)),
-                                           std::chrono::day(static_cast<unsigned>(*day))};
-    return date.ok() ? std::optional<std::chrono::sys_days>(date) : std::nullopt;
-}
-
 std::string report_day_name(std::chrono::sys_days day) {
     const std::chrono::milliseconds since_1970 = day.time_since_epoch();
     return base::to_iso8601(base::WallTime{since_1970.count()}).substr(0, 10);
@@ -38,7 +25,7 @@ std::string report_day_name(std::chrono::sys_days day) {
 auto read_days(http::Parameters& given, bool required) {
     const auto read = [&](const char* name) {
         const auto text = given.text({.name = name, .required = required});
-        const auto day = parse_report_day(text.value_or(""));
+        const auto day = base::parse_day(text.value_or(""));
         if (!day && (text || required))
             given.refuse(R"(The parameters "from" and "to" must be days such as 2026-12-31.)");
         return day;
@@ -130,6 +117,9 @@ void ReportRequest::read(http::Parameters& given) {
         given.refuse("A report has at most " + std::to_string(SalesScope::days_max) +
                      " days; ask for several reports.");
     given.choice("by", by, {"day", "book", "tax", "country", "method"});
+    given.choice("basis", basis, {"money", "supply"});
+    if (basis == "supply" && by == "method")
+        given.refuse("basis", R"(must be money for "by=method": a supply has no method)");
     std::string format = "json";
     given.choice("format", format, {"json", "csv"});
     as_csv = format == "csv";
@@ -153,16 +143,21 @@ SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> par
     for (SalesPart& part : parts)
         if (part.currency.empty()) part.currency = shop_currency;
     choose_currency(report, parts, shop_currency);
-    SalesSum rows;
+    if (request.basis == "supply") report.basis = request.basis;
+    SalesSum rows, lines;
     for (SalesPart& part : parts) {
         if (part.currency != report.currency) continue;
+        (request.by == "method" ? part.rate : part.method).clear();
+        if (request.by == "day") lines.add(part);
         if (std::exchange(part.test, false))
             (report.test ? *report.test : report.test.emplace()).add(part.figures);
         if (request.by != "day") part.day = 0;
         if (request.by != "country") part.country.clear();
-        (request.by == "method" ? part.rate : part.method).clear();
         rows.add(std::move(part));
     }
+    report.lines = lines.parts();
+    std::ranges::stable_sort(report.lines, is_lower_rate);
+    std::ranges::stable_sort(report.lines, {}, &SalesPart::day);
     if (request.by == "day")
         add_day_rows(report, request, rows.parts());
     else if (request.by == "book")
@@ -180,20 +175,23 @@ std::string to_csv(const SalesReport& report, bool with_header) {
     const int decimals = base::decimals_of(report.currency);
     std::string csv;
     if (with_header)
-        csv.append(shop::csv_byte_order_mark).append(first_report_columns(report.by)) +=
-            ",takings,refunds,tax,currency\r\n";
-    const auto add_line = [&](const std::string& first_cells, const auto& amounts) {
+        csv.append(shop::csv_byte_order_mark)
+            .append(first_report_columns(report.by))
+            .append(",takings,refunds,tax,currency") += report.by == "day" ? ",country,test\r\n" : "\r\n";
+    const auto add_line = [&](const std::string& first_cells, const SalesFigures& amounts,
+                              const std::string& last_cells = "") {
         csv += first_cells;
         for (const std::int64_t amount : {amounts.takings, amounts.refunds, amounts.tax})
             (csv += ',') += shop::csv_price(amount, decimals);
-        ((csv += ',') += report.currency) += "\r\n";
+        csv.append(",").append(report.currency).append(last_cells) += "\r\n";
     };
+    for (const SalesPart& line : report.lines)
+        add_line(report.rows.at(line.day).day + ',' + line.rate, line.figures,
+                 ',' + shop::csv_text(line.country) + (line.test ? ",true" : ",false"));
+    if (report.by == "day") return csv;
     for (const ReportRow& row : report.rows) {
         const std::string copies = ',' + std::to_string(row.copies);
-        if (row.by_rate) {
-            for (const ReportRate& rate : *row.by_rate)
-                add_line(row.day + ',' + rate.rate, rate);
-        } else if (report.by == "book") {
+        if (report.by == "book") {
             add_line(std::to_string(number(row.item)) + ',' + shop::csv_text(row.title) + copies, row);
         } else {
             add_line((row.country.empty() ? row.method : shop::csv_text(row.country) + ',') + row.rate +
@@ -212,7 +210,7 @@ void LedgerRequest::read(http::Parameters& given) {
         const char* end = text->data() + text->size();
         if (const auto [stop, error] = std::from_chars(std::to_address(text->begin()), end, after);
             error != std::errc() || stop != end)
-            given.refuse("after", "must be the id of a transaction");
+            given.refuse("after", "must be the \"next\" of the page before");
     }
 }
 

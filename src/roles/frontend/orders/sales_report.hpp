@@ -12,7 +12,8 @@ namespace bookstore::roles::frontend {
 
 struct ReportRequest {
     std::chrono::sys_days first, last;
-    std::string by = "day"; ///< or book, tax, country or method
+    std::string by = "day";      ///< or book, tax, country or method
+    std::string basis = "money"; ///< or supply
     bool as_csv = false;
     std::string currency; ///< empty: see make_report()
 
@@ -66,11 +67,14 @@ struct SalesReport {
     std::optional<SalesFigures> test = {};          ///< the share of Stripe's test mode in `total`
     std::vector<std::string> other_currencies = {}; ///< that have sales on these days
     std::int64_t decimals = 0;
+    std::string basis = {};            ///< "supply", or empty
+    std::vector<SalesPart> lines = {}; ///< of a report by day, for its CSV
     static constexpr auto fields() {
         using R = SalesReport;
         constexpr record::Rules optional{.optional = true};
         return list(field("from", &R::from), field("to", &R::to), field("by", &R::by),
-                    field("currency", &R::currency), field("decimals", &R::decimals),
+                    field("basis", &R::basis, optional), field("currency", &R::currency),
+                    field("decimals", &R::decimals),
                     field("other_currencies", &R::other_currencies, optional), field("rows", &R::rows),
                     field("shipping", &R::shipping, optional), field("other", &R::other, optional),
                     field("test", &R::test, optional), field("total", &R::total));
@@ -82,8 +86,8 @@ struct SalesReport {
 SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts,
                         const std::string& shop_currency);
 
-/// For spreadsheets: amounts are decimals, and titles stay text. A report by day has a line for each day and
-/// rate with sales.
+/// For spreadsheets: amounts are decimals, and titles stay text. A report by day has a line for each day,
+/// rate and country with sales, and a further one for tests.
 std::string to_csv(const SalesReport& report, bool with_header = true);
 
 } // namespace bookstore::roles::frontend

@@ -167,6 +167,7 @@ struct PageViewBuilder {
                         {"withdrawal_url", link_to_page("withdrawal")},
                         {"shipping_url", link_to_page("shipping")},
                         {"has_tax", std::ranges::any_of(settings.taxes, is_charged)},
+                        {"adds_tax", settings.adds_tax()},
                         {"has_shipping", has_shipping},
                         {"terms_are_elsewhere", !settings.terms_url.empty()},
                         {"privacy_is_elsewhere", !settings.privacy_url.empty()},

@@ -12,8 +12,13 @@
 namespace bookstore::roles::frontend {
 namespace {
 
+std::vector<std::string> staff_payments_of(const shop::Settings& settings) {
+    const auto& all = shop::Settings::staff_methods;
+    return settings.staff_payments.value_or(std::vector<std::string>(all.begin(), all.end()));
+}
+
 json::Shop describe_shop(const cluster::Config& config, const shop::Settings& settings, bool closed,
-                         bool accounts) {
+                         bool accounts, bool totals) {
     json::Shop shown{.name = config.name_prefix + settings.name,
                      .currency = config.currency,
                      .decimals = base::decimals_of(config.currency),
@@ -37,7 +42,14 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
                                            .privacy_url = settings.privacy_url,
                                            .url = config.checkout.url};
     shown.checkout->accounts = accounts;
-    const shop::Tariff tariff = shop::tariff_for(settings, "", "").value.value_or(shop::Tariff());
+    shown.checkout->prices = settings.prices;
+    if (totals) shown.checkout->staff_payments = staff_payments_of(settings);
+    shown.checkout->tax_by_address =
+        has_regional_tax(settings) ||
+        !std::ranges::all_of(settings.taxes, [](const shop::Tax& tax) { return tax.postal_codes.empty(); });
+    for (const shop::Region& region : shop::known_regions())
+        if (has_regional_tax(settings, region.code.substr(0, 2))) shown.checkout->regions.push_back(region);
+    const shop::Tariff tariff = shop::tariff_at_counter(settings).value_or(shop::Tariff());
     for (const shop::TaxRate& rate : tariff.rates)
         shown.checkout->tax_classes.push_back(rate.tax_class);
     return shown;
@@ -47,7 +59,7 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
 struct ShopDescription {
     const RouteContext& context;
     SettingsCache::View view = {};
-    bool closed = false, accounts = false;
+    bool closed = false, accounts = false, totals = false;
     std::string json = {};
 };
 
@@ -59,12 +71,12 @@ Handling answer_shop(ShopDescription& last, http::Request& request) {
         CO_TRY(current, co_await context.settings.read(request.deadline));
         view = current;
     }
-    const auto now =
-        std::tuple(view, context.settings.selling() == Selling::closed, context.levels.has_accounts());
-    if (auto then = std::tie(last.view, last.closed, last.accounts); then != now) {
+    const auto now = std::tuple(view, context.settings.selling() == Selling::closed,
+                                context.levels.has_accounts(), context.levels.has_totals());
+    if (auto then = std::tie(last.view, last.closed, last.accounts, last.totals); then != now) {
         then = now;
-        last.json =
-            record::to_json(describe_shop(context.config, view->settings, last.closed, last.accounts));
+        last.json = record::to_json(
+            describe_shop(context.config, view->settings, last.closed, last.accounts, last.totals));
     }
     co_return http::json_response(last.json);
 }
@@ -72,8 +84,10 @@ Handling answer_shop(ShopDescription& last, http::Request& request) {
 // ---- Settings ----
 
 http::Response settings_response(const RouteContext& context, const shop::Settings& settings) {
-    return Reply(ShownSettings{settings, configured_services(context.config)})
-        .with("ETag", entity_tag(number(settings.version)));
+    ShownSettings shown{settings, configured_services(context.config)};
+    if (shown.prices.empty()) shown.prices = "with-tax";
+    shown.staff_payments = staff_payments_of(settings);
+    return Reply(shown).with("ETag", entity_tag(number(settings.version)));
 }
 
 http::Response settings_mismatch() {
@@ -118,6 +132,9 @@ Handling save_settings(const RouteContext& context, http::Request& request, shop
         if (refusal && terms.key.empty()) co_return std::move(*refusal);
         command.repeat_only = refusal.has_value();
         shop::CatalogCommand proposed = command;
+        // An earlier release can read a region, but would ignore it.
+        if (has_regional_tax(command.settings) || context.link.missing_level(shop::encode(proposed)))
+            CO_CHECK(context.levels.check(shop::release_0_3_level));
         const auto outcome = co_await context.link.propose(std::move(proposed), request.deadline);
         if (!outcome && refusal && outcome.error() == base::Errc::invalid_argument)
             co_return std::move(*refusal);

@@ -154,12 +154,12 @@ TEST_CASE("the export has a line for each day and rate, and titles stay text", "
     ledger.change(0, order, happened::order_paid);
     ledger.change(2, order, happened::order_cancelled, 226);
     ledger.buy(0, {shop::ItemId{5}, "=SUM(1,\"2\")", 3, 5});
-    CHECK(to_csv(ledger.report("day")).substr(3) == "day,rate,takings,refunds,tax,currency\r\n"
-                                                    "2026-12-01,none,0.15,0.00,0.00,EUR\r\n"
-                                                    "2026-12-01,7,1.07,0.00,0.07,EUR\r\n"
-                                                    "2026-12-01,19,1.19,0.00,0.19,EUR\r\n"
-                                                    "2026-12-03,7,0.00,1.07,-0.07,EUR\r\n"
-                                                    "2026-12-03,19,0.00,1.19,-0.19,EUR\r\n");
+    CHECK(to_csv(ledger.report("day")).substr(3) == "day,rate,takings,refunds,tax,currency,country,test\r\n"
+                                                    "2026-12-01,none,0.15,0.00,0.00,EUR,,false\r\n"
+                                                    "2026-12-01,7,1.07,0.00,0.07,EUR,unknown,false\r\n"
+                                                    "2026-12-01,19,1.19,0.00,0.19,EUR,unknown,false\r\n"
+                                                    "2026-12-03,7,0.00,1.07,-0.07,EUR,unknown,false\r\n"
+                                                    "2026-12-03,19,0.00,1.19,-0.19,EUR,unknown,false\r\n");
     CHECK(to_csv(ledger.report("tax", "JPY")).substr(3) == "rate,copies,takings,refunds,tax,currency\r\n"
                                                            "none,3,15,0,0,JPY\r\n"
                                                            "7,0,107,107,0,JPY\r\n"

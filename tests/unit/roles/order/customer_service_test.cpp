@@ -40,6 +40,7 @@ public:
         const std::uint64_t id = store(stored_at);
         shop::Reserve command{"key-" + std::to_string(id), {{shop::ItemId{1}, 1}}};
         command.checkout = shop::NewCheckout{"later", "pickup", {}, "EUR", "", id, open_seconds};
+        command.checkout->sale = sale;
         command.author.at = scheduler.wall_now();
         const auto applied = propose_to_catalog({encode(shop::CatalogCommand{command})});
         REQUIRE(applied);
@@ -57,6 +58,7 @@ public:
     }
 
     shop::Customer next_customer = first_customer;
+    std::optional<shop::SaleFacts> sale;
 
 private:
     std::uint64_t keys_ = 0;
@@ -145,8 +147,12 @@ TEST_CASE("data is erased by its age, but not that of an open order", "[roles][c
 TEST_CASE("erasure by age leaves an invoice its recipient for ten years", "[roles][customers]") {
     ShopWithCustomers shop;
     shop.next_customer.billing = first_customer.as_billing();
-    const std::uint64_t id = shop.order(1, shop::later_by(shop.scheduler.wall_now(), 20 - 3'653 * 86'400));
+    const base::WallTime long_ago = shop::later_by(shop.scheduler.wall_now(), 20 - 3'653 * 86'400);
+    const std::uint64_t without_invoice = shop.order(1, long_ago);
+    shop.sale = shop::SaleFacts{.invoice = shop::Issuer()};
+    const std::uint64_t id = shop.order(1, long_ago);
     shop.scheduler.run_for(seconds(15));
+    CHECK_FALSE(shop.read(without_invoice));
     CHECK(shop.read(id) == shop::Customer::of(first_customer.as_billing()));
     shop.scheduler.run_for(seconds(15));
     CHECK_FALSE(shop.read(id));

@@ -1,0 +1,161 @@
+/// \file
+/// Tax on top of the price, tax by region and postal code, and the tax of plain purchases.
+#include "unit/api/counter.hpp"
+
+namespace bookstore::api::tax_test {
+
+using namespace counter;
+using Catch::Contains;
+
+std::string to(const std::string& state, std::string_view more = "{}") {
+    return merged(
+        filled(R"({"lines": [{"item": 1, "quantity": 2}], "delivery": "post", "customer": {"name": "A Reader",
+        "email": "reader@mail.example", "address": {"line1": "1 Main St", "city": "Salem", "country": "US", "state": $}}})",
+               state),
+        more);
+}
+
+/// The book costs 10.00.
+struct Massachusetts : Counter {
+    Massachusetts() {
+        shop.staff.patch("/v1/books/1", R"({"cost": 1000})").expect(200);
+        shop.staff
+            .patch("/v1/settings", R"({"prices": "without-tax",
+            "deliveries": [{"name": "pickup", "price": 0}, {"name": "post", "price": 500, "countries": ["US", "CA", "ES"]}],
+            "taxes": [{"class": "books", "rate": "6.25"}, {"class": "books", "rate": "0", "countries": ["*"]},
+                      {"class": "books", "rate": "6.25", "countries": ["us-ma"], "shipping": false},
+                      {"class": "books", "rate": "4", "countries": ["US-NY", "ES"]},
+                      {"class": "books", "rate": "8.875", "countries": ["US-NY"], "postal_codes": ["100*", "11201"]},
+                      {"class": "books", "rate": "5", "countries": ["CA-QC"]},
+                      {"class": "books", "rate": "0", "countries": ["ES"], "postal_codes": ["35*", "38*"]}]})")
+            .expect(200);
+    }
+
+    Answer quote(const std::string& country, const std::string& state, const std::string& code = "") const {
+        return shop.guest.post(
+            "/v1/quotes",
+            copies_of(1, 2,
+                      filled(R"({"delivery": "post", "country": $, "state": $, "postal_code": $})", country,
+                             state, code)));
+    }
+    Answer by_country() const {
+        return shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=country");
+    }
+};
+
+TEST_CASE_METHOD(Massachusetts, "a postal code wins over a region, and a region over its country",
+                 "[api][tax]") {
+    for (const char* state : {"MA", "ma", "Massachusetts", "US-MA", "M.A."})
+        quote("US", state).expect(200, R"({"total": 2625, "shipping": 500, "added_tax": [125, 0]})");
+    quote("US", "New Hampshire").expect(200, R"({"total": 2500})");
+    quote("US", "NY", "12207").expect(200, R"({"total": 2600, "added_tax": [80, 20]})");
+    for (const char* code : {"10001", "11201", "11201-1234"})
+        quote("US", "NY", code).expect(200, R"({"total": 2722, "tax": [{"rate": "8.875", "amount": 222}]})");
+    quote("US", "NH", "10001").expect(200, R"({"total": 2500})");
+    for (const char* province : {"QC", "Québec", "quebec"})
+        quote("CA", province).expect(200, R"({"total": 2625})");
+    quote("ES", "", "28001").expect(200, R"({"total": 2600})");
+    quote("ES", "Las Palmas", "35 001").expect(200, R"({"total": 2500})");
+    for (const char* state : {"", "Mass", "QC"}) {
+        quote("US", state).expect(400);
+        check_out(shop, cart(to(state))).expect(400);
+    }
+    CHECK_THAT(shop.guest.get("/?book=1").response.body, Contains("plus tax") && !Contains("including tax"));
+}
+
+TEST_CASE_METHOD(Massachusetts, "settings with wrong places are refused", "[api][tax][settings]") {
+    for (const char* line : {R"("countries": ["US-XX"])", R"("countries": ["XX-MA"])",
+                             R"("postal_codes": ["35*"])", R"("countries": ["ES"], "postal_codes": ["3*5"])",
+                             R"("countries": ["ES"], "postal_codes": ["35*", "35*"])"})
+        shop.staff
+            .patch("/v1/settings",
+                   std::string(
+                       R"({"taxes": [{"class": "books", "rate": "0"}, {"class": "books", "rate": "1", )") +
+                       line + "}]}")
+            .expect(400);
+    shop.staff
+        .patch("/v1/settings", R"({"deliveries": [{"name": "post", "price": 1, "countries": ["US-MA"]}]})")
+        .expect(400);
+    shop.staff.patch("/v1/settings", R"({"prices": "net"})").expect(400);
+}
+
+TEST_CASE_METHOD(Massachusetts, "the tax on top goes from the quote through Stripe to refunds and reports",
+                 "[api][tax]") {
+    check_out(shop, cart(to("MA", R"({"expected_total": 2500})"))).expect(409, R"({"total": 2625})");
+    by_card(to("MA", R"({"expected_total": 2625})")).expect(200, R"({"total": 2625})");
+    CHECK(stripe.sessions().back().amount == 2625);
+    shop.staff.patch("/v1/settings", R"({"prices": "with-tax"})").expect(200);
+    post("shipment").expect(200);
+    const std::string number = post("invoices").expect(201).text("/number");
+    CHECK_THAT(shop.staff.with("Accept", "text/plain").get(path + "/papers/" + number).response.body,
+               Contains("(signed): €20.00") && Contains("Shipping: €5.00\nTax: €1.25\n\nTotal: €26.25"));
+    by_country().expect(200, R"({"rows": [{"country": "US-MA", "rate": "0", "takings": 500, "tax": 0},
+                                          {"country": "US-MA", "rate": "6.25", "takings": 2125, "tax": 125}]})");
+    for (const int refund : {1062, 1063}) {
+        CHECK(shop.staff.get(path + "/suggested-refund?lines=1").number("/refund") == refund);
+        post("returns", copies_of(1, 1, filled(R"({"refund": $})", refund))).expect(201, R"({"balance": 0})");
+    }
+    shows(R"({"refunded": 2125, "reduced_total": 500})");
+    reports(R"({"takings": 2625, "refunds": 2125, "tax": 0})");
+}
+
+TEST_CASE_METHOD(Massachusetts, "the tax on top follows an adjustment, and a corrected state", "[api][tax]") {
+    place(to("MA"));
+    post("adjustments", R"({"item": 1, "amount": -400})").expect(201, R"({"balance": 2200})");
+    post("payment").expect(200);
+    post("invoices").expect(201);
+    shop.staff.patch(path + "/customer", R"({"address": {"state": "Mass"}})").expect(400);
+    shop.staff.patch(path + "/customer", R"({"address": {"state": "NH"}})")
+        .expect(200,
+                R"({"balance": -100, "invoices": [{"total": 2200}, {"total": -2200}, {"total": 2100}]})");
+    const bool pays_by_card = GENERATE(false, true);
+    place(to("NH", filled(R"({"payment": $})", pays_by_card ? "stripe" : "later")));
+    if (!pays_by_card) post("payment").expect(200);
+    shop.staff.patch(path + "/customer", R"({"address": {"state": "MA"}})")
+        .expect(200, R"({"payment": "paid", "balance": 125, "flags": ["underpaid"]})");
+    post("adjustments", R"({"write_off": true})").expect(201, R"({"balance": 0, "flags": null})");
+}
+
+TEST_CASE_METHOD(Massachusetts, "a sale at the counter adds the tax, too", "[api][tax]") {
+    shop.staff.post("/v1/orders", copies_of(1, 2, R"({"expected_total": 2000})"))
+        .expect(409, R"({"total": 2125})");
+    const Client once = shop.staff.new_key();
+    for (int twice = 0; twice < 2; ++twice) {
+        once.post("/v1/orders", copies_of(1, 2, R"({"expected_total": 2125})"))
+            .expect(201, R"({"order": 1, "total": 2125})");
+        shop.settle();
+    }
+    shop.staff.key("held").post("/v1/reservations", copies_of(1)).expect(201, R"({"total": 1063})");
+    shop.staff.post("/v1/orders", R"({"reservation": "held"})").expect(201, R"({"total": 1063})");
+    shop.restart_all();
+    reports(R"({"takings": 3188, "tax": 188})");
+    shop.staff.post("/v1/orders/1/returns", R"({"refund": 2125})").expect(201);
+    reports(R"({"refunds": 2125, "tax": 63})");
+}
+
+TEST_CASE_METHOD(Counter, "a plain purchase records the rates of the file, and then the saved ones",
+                 "[api][tax]") {
+    shop.staff.post("/v1/orders", book_and_map).expect(201, R"({"total": 2260})");
+    shop.staff.get("/v1/orders/1").expect(200, R"({"lines": [{"tax_rate": "7"}, {"tax_rate": "19"}]})");
+    reports(R"({"takings": 2260, "tax": 260})");
+    shop.staff.get("/v1/ledger").expect(200, R"({"transactions": [{"postings": [{"account": "assets:bank"},
+        {"account": "income:sales:home:19"}, {}, {}, {"account": "liabilities:tax:home:7", "amount": -70}]}]})");
+    shop.staff.patch("/v1/settings", R"({"taxes": []})").expect(200);
+    shop.staff.post("/v1/orders", copies_of(1)).expect(201);
+    shop.staff.get("/v1/orders/2").expect(200, R"({"tax": null})");
+}
+
+TEST_CASE_METHOD(Counter, "an address in a country without a rate flags its order", "[api][tax]") {
+    const std::string rates = R"({"taxes": [{"class": "books", "rate": "7", "countries": ["DE", "AT")";
+    shop.staff
+        .patch("/v1/settings",
+               rates + R"(]}], "deliveries": [{"name": "post", "price": 390, "countries": ["DE"]}]})")
+        .expect(200);
+    place(R"({"delivery": "post"})");
+    const std::string to_france = R"({"address": {"country": "FR"}})";
+    shop.staff.patch(path + "/customer", to_france).expect(200, R"({"flags": ["no_tax_rate"]})");
+    shop.staff.patch("/v1/settings", rates + R"(, "FR"]}]})").expect(200);
+    shop.staff.patch(path + "/customer", to_france).expect(200, R"({"flags": null, "tax": [{"rate": "7"}]})");
+}
+
+} // namespace bookstore::api::tax_test
