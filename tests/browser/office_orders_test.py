@@ -31,7 +31,7 @@ tax-number = DE000000000
 bank-details = IBAN DE00 0000
 '''
 ADDRESS = {'line1': '1 Example Street', 'city': 'Exampletown', 'postal_code': '12345', 'country': 'DE'}
-CONFIRM = '.action .main'
+CONFIRM = '.action .main:not([aria-disabled=true])'
 addresses = (f'customer+{number}@example.org' for number in itertools.count(1))
 
 
@@ -118,7 +118,7 @@ class Orders(unittest.TestCase):
         office.open('/office')
         office.go('Orders')
         office.click('.orders a', f'Order {number}')
-        self.wait_texts('.next-step .button',
+        self.wait_texts('.next-step .buttons:not(.rare) .button',
                         ['Mark as paid', 'Ship', 'Remove books', 'Cancel the order', 'Make an invoice'])
 
         # The frontend dies after it has marked the order, and another one takes its place.
@@ -163,7 +163,7 @@ class Orders(unittest.TestCase):
         self.assertEqual((1050, 9), (self.order(number)['refunded'], self.stock(emma)))
 
         self.begin('Take a return')
-        office.fill(**{f'copies-{emma}': '2', f'copies-{dracula}': '1'}, refund='27.39\n')
+        office.fill(refund='27.39', **{f'copies-{emma}': '2', f'copies-{dracula}': '1\n'})
         office.find(f'[name=copies-{emma}][aria-invalid=true]:focus')
         office.fill(**{f'copies-{emma}': '1'})
         office.click('[name=restock]')
@@ -206,7 +206,8 @@ class Orders(unittest.TestCase):
         self.confirm('Undo the payment', 'The customer owes\n€15.00')
         self.begin('Remove books')
         office.click('[name=restock]')
-        office.fill(**{f'copies-{plain}': '1\n'})
+        office.fill(**{f'copies-{plain}': '1'})
+        office.click(CONFIRM)
         office.find('.bill', 'New total\n€12.50\nPaid\n€10.00\nThe customer owes\n€2.50')
         self.assertEqual((9, 9), (self.stock(plain), self.stock(signed)))
         self.confirm('Ready to collect', 'The order is ready to collect.')
@@ -217,6 +218,56 @@ class Orders(unittest.TestCase):
         office.open('/office?orders=pack')
         office.click('.page-head a', 'All packing slips')
         self.assertRegex('\n'.join(office.sheets()[-2:]), 'Ann.*signed.*\n.*Bob')
+
+    def test_a_refund_from_the_dashboard_is_not_suggested_again(self) -> None:
+        item = self.add('Kim')
+        checkout = self.checkout({item: 2}, payment='stripe')
+        self.stripe.pay(checkout['payment_url'])
+        number = wait_until(lambda: self.staff('GET', f'/v1/checkouts/{checkout["checkout"]}').get('order'))
+        self.staff('POST', f'/v1/orders/{number}/shipment', {})
+        self.assertTrue(self.stripe.act(checkout['payment_url'], 'refund', 1250))
+        wait_until(lambda: self.order(number).get('refunded'), what='the refund')
+        self.open_order(number)
+        self.confirm('Take a return', '1 copy returned', **{f'copies-{item}': '1'})
+        self.assertEqual(1250, self.order(number)['refunded'])
+
+    def test_a_withdrawal_is_refunded_with_its_shipping(self) -> None:
+        item = self.add('Nostromo', cost=1070)
+        number = self.checkout({item: 1})['order']
+        for action in ('payment', 'shipment', 'withdrawal'):
+            self.staff('POST', f'/v1/orders/{number}/{action}', {})
+        self.open_order(number)
+        self.office.find('.alarm', 'Withdrawn')
+        self.confirm('Take a return', '€14.60 refunded', **{f'copies-{item}': '1'})
+        self.wait_texts('.alarm', [])
+
+    def test_a_cancelled_order_owes_its_money_until_the_refund_is_recorded(self) -> None:
+        office, number = self.office, self.checkout({self.add('Shirley', cost=2260): 1}, 'pickup')['order']
+        for amount, method in ((2000, 'bank'), (260, 'cash')):
+            self.staff('POST', f'/v1/orders/{number}/payment', {'amount': amount, 'method': method})
+        self.open_order(number)
+        self.confirm('Cancel the order', 'Refund due')
+        self.assertNotIn('refunds', self.order(number))
+        office.open('/office?orders=owed')
+        office.find('.list-sum', '€22.60')
+        office.click('.order-list a', f'Order {number}')
+        self.confirm('Refund money', 'The refund is recorded.')
+        self.assertEqual({'bank': 2000, 'cash': 260},
+                         {refund['method']: refund['amount'] for refund in self.order(number)['refunds']})
+        self.confirm('Undo a refund', 'The shop owes')
+        self.confirm('Refund money', 'The refund is recorded.')
+
+    def test_a_price_is_lowered_and_the_rest_of_a_late_payment_written_off(self) -> None:
+        number = self.checkout({self.add('Rob Roy'): 1})['order']
+        self.open_order(number)
+        self.confirm('Lower a price', 'Rob Roy: price lowered by €1.00 · torn', amount='1', reason='torn')
+        self.begin('Mark as paid')
+        self.office.run('document.querySelector("#date").value = "2025-12-28";'
+                        'document.querySelector("#date").dispatchEvent(new Event("input"))')
+        self.office.fill(amount='14.90\n')
+        self.office.find('.history', '€14.90 received · Bank transfer · came on Dec 28, 2025')
+        self.confirm('Write off the rest', '€0.50 written off')
+        self.assertEqual('paid', self.order(number)['payment'])
 
     def test_a_plain_purchase_is_taken_back(self) -> None:
         item = self.add('Flush')
@@ -279,8 +330,9 @@ class Orders(unittest.TestCase):
         self.staff('POST', f'/v1/orders/{number}/payment', {})
         office.click(CONFIRM)
         office.find('.notice', 'This order has changed meanwhile')
-        office.find('.action', 'The customer gets €12.50 back. The shop only records the refund')
+        office.find('.action', 'The customer gets €12.50 back. Money that you have to pay back yourself')
         self.assertEqual('open', self.order(number)['status'])
+        office.click('[name=repaid]')
         office.click(CONFIRM)
         office.find('.history li', 'Cancelled · asked by phone · €12.50 refunded')
         self.assertEqual(10, self.stock(item))
@@ -348,7 +400,7 @@ class Orders(unittest.TestCase):
         office.open('/office')
         office.go('Takings')
         office.find('.bars')
-        self.assertEqual(['Atlas', '20', '€21,100.00'], self.texts('.best-sellers td')[:3])
+        self.assertEqual(['Atlas', '20', '€20,994.50'], self.texts('.best-sellers td')[:3])
         office.find('.rates tr', '5.5% €20,994.50 €1,094.50')
         office.find('.countries tr', '5.5% €20,994.50')
         office.find('.methods tr', 'Bank transfer')
@@ -368,6 +420,12 @@ class Orders(unittest.TestCase):
         self.assertEqual([('21100.00', '105.50', '1094.50')],
                          [(row['takings'], row['refunds'], row['tax'])
                           for row in csv.DictReader(text.splitlines()) if row['rate'] == '5.5'])
+
+        unpaid = self.checkout({self.add('Unpaid Atlas'): 9})['order']
+        self.staff('POST', f'/v1/orders/{unpaid}/shipment', {})
+        office.click('#basis option', 'Day of supply')
+        office.find('.best-sellers', 'Unpaid Atlas 9 €112.50')
+        self.assertEqual([], office.all('.methods'))
 
         office.open('/office?takings&from=2020-01-01&to=2020-12-31')
         office.find('.empty', 'Nothing was sold in this period.')

@@ -1,8 +1,22 @@
 /** The parts of an order that the shop and the back office show alike: the names of its books, and its papers. */
 import {useLayoutEffect, useRef} from 'preact/hooks';
 import type {CheckoutChoices, Order} from './api';
+import {rate_text} from './settings';
 
 export const full_title = ({title, variant}: {title: string; variant?: string}) => variant ? `${title} (${variant})` : title;
+
+interface Priced extends Pick<Order, 'total' | 'reduced_total' | 'shipping' | 'tax' | 'added_tax'> { lines: {cost: number; quantity: number}[] }
+
+/** The tax on top of the prices, with a label that names its rates. Undefined if the prices include tax. */
+export function added_tax({lines, total, reduced_total, shipping = 0, tax = [], added_tax: parts}: Priced, word: string) {
+    const amount = lines.reduce((rest, line) => rest - line.cost * line.quantity, total - shipping);
+    // A corrected address changes the rates, but not the first total.
+    const rates = reduced_total === undefined ? tax.filter(part => part.amount !== 0).map(({rate}) => rate_text(rate)) : [];
+    return parts || amount > 0 ? {amount, label: rates.length > 0 ? `${word} (${rates.join(' / ')})` : word} : undefined;
+}
+
+/** The name of a paper's text. A correction raises the amount of its invoice. */
+export const invoice_kind = ({corrects, total}: {corrects?: string; total: number}) => !corrects ? 'invoice' : total > 0 ? 'correction' : 'credit_note';
 
 /** The customer comes for the books. Orders of earlier releases do not record that, so the delivery or the address tells. */
 export function is_collected({country, delivery, customer}: Order, {checkout}: {checkout?: CheckoutChoices | null}) {

@@ -15,6 +15,7 @@ import {BookPage, NewBookPage} from './book';
 import {BooksPage, RunningOutPage} from './books';
 import {resume_drafts} from './drafts';
 import {Health} from './findings';
+import {Guide} from './guide';
 import {CoversPage} from './images';
 import {NewOrderPage} from './new_order';
 import {OrderPage} from './order';
@@ -24,7 +25,6 @@ import {PaymentsPage} from './payments';
 import {ScanPage} from './scanning';
 import {scan_lists} from './scans';
 import {is_personal, join, repeating, sign_in, sign_out, staff_request, token} from './session';
-import {Guide, SettingsPage} from './settings';
 import {useShop} from './shop';
 import {t} from './texts';
 
@@ -32,14 +32,14 @@ import {t} from './texts';
 const menu = [
     {parameter: '', label: t.books, icon: 'M5 19V6a2 2 0 0 1 2-2h12v13H7a2 2 0 0 0 0 4h12M9 8h6'},
     {parameter: 'orders', below: ['order', 'payments'], label: t.orders.title, icon: 'M6 3h12v18l-3-2-3 2-3-2-3 2zM9 8h6M9 12h6'},
-    {parameter: 'takings', label: t.takings.title, icon: 'M4 4v16h16M9 16v-4M13 16V7M17 16v-6'},
+    {parameter: 'takings', below: ['invoices'], label: t.takings.title, icon: 'M4 4v16h16M9 16v-4M13 16V7M17 16v-6'},
     {parameter: 'delivery', label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
     {parameter: 'count', label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
     {parameter: 'low', label: t.running_out, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'},
     {parameter: 'upload', below: ['covers'], label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
     {parameter: 'settings', label: t.settings.title, icon: 'M4 7h9M17 7h3M13 5v4h4V5zM4 17h3M11 17h9M7 15v4h4v-4z'},
 ];
-const owners_pages = ['takings', 'settings'];
+const owners_pages = ['takings', 'invoices', 'settings'];
 
 type RarePages = typeof import('./rare_pages');
 
@@ -108,6 +108,7 @@ function SalesPage({query}: {query: URLSearchParams}) {
     if (order === 'new' && shop.checkout) return <NewOrderPage offered={shop.checkout} />;
     if (order !== null) return <OrderPage key={order} number={Number(order)} shop={shop} />;
     if (query.has('payments')) return <PaymentsPage />;
+    if (query.has('invoices')) return <Rare page={({InvoicesPage}) => <InvoicesPage query={query} />} />;
     if (query.has('takings')) return <Rare page={({TakingsPage}) => <TakingsPage from={query.get('from')} to={query.get('to')} />} />;
     return <OrdersPage chosen={query.get('orders')!} words={query.get('q') ?? ''} shop={shop} />;
 }
@@ -115,11 +116,11 @@ function SalesPage({query}: {query: URLSearchParams}) {
 /** `role` is undefined until the shop has named it. */
 function Page({query, role}: {query: URLSearchParams; role?: string}) {
     if (role !== 'owner' && owners_pages.some(page => query.has(page))) return role ? <Notice kind="warn">{t.problems[403]}</Notice> : null;
-    if (query.has('settings')) return <SettingsPage chosen={query.get('settings')!} />;
+    if (query.has('settings')) return <Rare page={({SettingsPage}) => <SettingsPage chosen={query.get('settings')!} />} />;
     const kinds = ['delivery', 'count'] as const;
     const kind = kinds.find(parameter => query.has(parameter)), book = query.get('book');
     if (book !== null) return <BookPage key={book} id={Number(book)} />;
-    if (['orders', 'order', 'payments', 'takings'].some(parameter => query.has(parameter))) return <SalesPage query={query} />;
+    if (['orders', 'order', 'payments', 'takings', 'invoices'].some(parameter => query.has(parameter))) return <SalesPage query={query} />;
     if (query.has('new')) return <NewBookPage isbn={query.get('isbn')} from={kinds.find(parameter => parameter === query.get('from'))} />;
     if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;

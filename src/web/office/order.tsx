@@ -1,7 +1,8 @@
 /** The page of one order. */
 import {useEffect, useRef, useState} from 'preact/hooks';
 import type {Invoice, JournalEntry, Order} from '../common/api';
-import {is_collected} from '../common/order';
+import {billing_lines} from '../common/customer';
+import {full_title, invoice_kind, is_collected} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
@@ -12,7 +13,7 @@ import {FormProps, customer_actions, order_actions} from './order_forms';
 import {Bill, OrderProblem, Pills, Trouble, delivery_text, is_plain, sum, useFresh} from './order_parts';
 import {Card, PageHead} from './parts';
 import {staff_request} from './session';
-import {Shop, date_text, time_text} from './shop';
+import {Shop, date_text, day_text, has_adjustments, time_text} from './shop';
 import {t} from './texts';
 
 /** `version` is the entity tag, for If-Match. */
@@ -20,7 +21,15 @@ type TaggedOrder = Order & {version?: number};
 
 const all_actions = {...order_actions, ...customer_actions};
 type OrderAction = keyof typeof all_actions;
-const allows = (order: Order, name: OrderAction) => name in customer_actions ? order.customer !== undefined : order.actions?.includes(name);
+
+/** An erasure may have kept the recipients of invoices. A later one can remove them. */
+function allows(order: Order, name: OrderAction, shop: Shop) {
+    if (!(name in customer_actions)) return order.actions?.includes(name);
+    return order.customer !== undefined || (name === 'erase' && has_adjustments(shop) && Boolean(order.invoices?.length));
+}
+
+/** Their buttons are in a row of their own. */
+const rare_actions: OrderAction[] = ['correct_tracking', 'pay_more', 'undo_payment', 'adjust', 'write_off', 'undo_refund', 'replace_invoice'];
 
 const entries_max = 1000;
 
@@ -38,16 +47,23 @@ async function read_order(number: number, options: Options): Promise<TaggedOrder
     return {...order, refundable, actions: (['return', 'refund'] as const).filter(name => name === 'return' ? has_copies : refundable > 0)};
 }
 
-const invoice_name = ({number, corrects}: Invoice) => (corrects ? t.papers.credit_note : t.papers.invoice)(number);
+const invoice_name = (paper: Invoice) => t.papers[invoice_kind(paper)](paper.number);
+
+function adjustment_text({item, write_off, amount = 0, reason}: NonNullable<JournalEntry['adjustment']>, order: Order) {
+    const {history, bill} = t.orders, line = order.lines.find(one => one.item === item), lowered = prices_in(order)(-amount);
+    return [write_off ? history.written_off(lowered) : history.adjusted(line ? full_title(line) : bill.shipping, lowered), reason];
+}
 
 /** `was_open`: the books had not left the shop yet. */
 function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_open: boolean) {
     const {history} = t.orders, copies = sum((entry.returned ?? []).map(line => line.quantity ?? 1)), price = prices_in(order);
     const method = (t.money_methods as Record<string, string>)[entry.booking?.method ?? ''];
-    const refund = entry.refund ? history.refund(price(entry.refund)) : undefined;
+    const refund = entry.refund ? history.refund(price(entry.refund)) : undefined, day = entry.booking?.payment?.date;
     switch (entry.type) {
         case 'order.placed': return [entry.payment_id ? history.placed_paid : history.placed];
-        case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method];
+        case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method, day && history.paid_on(day_text(day))];
+        case 'order.adjusted': return adjustment_text(entry.adjustment!, order);
+        case 'refund.undone': return [history.refund_undone(price(entry.refund ?? 0)), method];
         case 'order.unpaid': return [history.unpaid(price(entry.total ?? 0)), method];
         case 'invoice.issued': return [invoice_name(entry.invoice!)];
         case 'order.shipped': return [collected ? t.orders.pills.handed_over : t.orders.pills.shipped, entry.tracking];
@@ -117,7 +133,7 @@ function UnsentMails({order}: {order: Order}) {
 function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     const subject = `order ${order.order}`, {sent, result} = useAction(subject);
     const [opened, setOpened] = useState<{name: OrderAction; version?: number}>();
-    const is_over = opened && current && !sent && ((result && !result.problem) || !allows(order, opened.name));
+    const is_over = opened && current && !sent && ((result && !result.problem) || !allows(order, opened.name, shop));
     useEffect(() => { if (is_over) setOpened(undefined); }, [is_over]);
     useEffect(() => () => forget_result(subject), []);
     const locked = Boolean(sent) || !current;
@@ -128,17 +144,17 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     };
     // An action applies to the order as it was when its form opened. After a refusal the staff has seen the present one.
     const version = result?.problem ? order.version : opened?.version;
-    const send: FormProps['send'] = (body, expected = 'order') => {
+    const send: FormProps['send'] = (body, expected = 'order', ending = '') => {
         const {name} = opened!, {method, path} = all_actions[name];
-        act(subject, {name, method, path: `v1/orders/${order.order}/${path}`, body, version, expected});
+        act(subject, {name, method, path: `v1/orders/${order.order}/${path}${ending}`, body, version, expected});
     };
     const Form = opened && !is_over && all_actions[opened.name].Form;
     const is_among = (names: OrderAction[], name?: string) => names.some(other => other === name);
     return {
-        button: (name: OrderAction, label: string, is_main = false) => allows(order, name) &&
+        button: (name: OrderAction, label: string, is_main = false) => allows(order, name, shop) &&
             <button key={name} type="button" class={is_main ? 'button main' : 'button'} aria-disabled={locked} onClick={() => open(name)}>{label}</button>,
         form: (names: OrderAction[]) => Form && is_among(names, opened.name) &&
-            <Form order={order} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked} send={send} close={() => open()} />,
+            <Form order={order} shop={shop} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked} send={send} close={() => open()} />,
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
             : current && result && is_among(names, result.name) &&
                 (result.problem ? <OrderProblem problem={result.problem} /> : <Notice kind="info">{t.orders.done[result.name as OrderAction]}</Notice>),
@@ -169,7 +185,8 @@ function NextStep({order, shop, forms: {button, form, report}}: CardProps) {
             {form(names) || (
                 <>
                     <p>{situation(order, collected)}</p>
-                    <div class="buttons">{names.map(name => button(name, labels[name], name === main))}</div>
+                    <div class="buttons">{names.filter(name => !rare_actions.includes(name)).map(name => button(name, labels[name], name === main))}</div>
+                    <div class="buttons rare">{names.filter(name => rare_actions.includes(name)).map(name => button(name, labels[name]))}</div>
                 </>
             )}
         </section>
@@ -191,9 +208,15 @@ function CustomerCard({order: {customer, address_lines}, forms: {button, form, r
                     </address>
                     {customer.email && <p><a href={`mailto:${encodeURIComponent(customer.email).replace('%40', '@')}`}>{customer.email}</a></p>}
                     {customer.phone && <p><a href={`tel:${customer.phone.replace(/\(0\)|[^\d+]/g, '')}`}>{customer.phone}</a></p>}
+                    {customer.billing && (
+                        <address class="billing">
+                            <p class="soft small">{t.orders.billing}</p>
+                            {billing_lines(customer.billing).map((line, index) => <p key={index}><bdi>{line}</bdi></p>)}
+                        </address>
+                    )}
                     <div class="buttons">{button('correct', t.orders.actions.correct)}{button('erase', t.orders.actions.erase)}</div>
                 </>
-            ) : <p class="soft">{t.orders.erased_hint}</p>)}
+            ) : <><p class="soft">{t.orders.erased_hint}</p><div class="buttons">{button('erase', t.orders.actions.erase_recipients)}</div></>)}
         </section>
     );
 }

@@ -3,11 +3,11 @@ import {ComponentChildren} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Order, Problem} from '../common/api';
-import {full_title, is_collected} from '../common/order';
+import {added_tax, full_title, is_collected} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
-import {prices_in, rate_text} from '../common/settings';
+import {Currency, prices_in, rate_text} from '../common/settings';
 import {ended} from './actions';
 import {count_text, parse_copies} from './numbers';
 import {Explained} from './parts';
@@ -15,6 +15,12 @@ import {Shop} from './shop';
 import {t} from './texts';
 
 export const sum = (numbers: number[]) => numbers.reduce((total, number) => total + number, 0);
+
+/** One sum for each currency. */
+export function sums_text<T extends Currency>(all: T[], amount: (one: T) => number) {
+    const currencies = new Map(all.map(one => [one.currency, prices_in(one)]));
+    return [...currencies].map(([code, price]) => price(sum(all.filter(one => one.currency === code).map(amount)))).join(' + ');
+}
 
 /** A plain purchase has no checkout, and thus no customer, payment or delivery. */
 export const is_plain = (order: Order) => order.payment === undefined;
@@ -45,7 +51,7 @@ export function Pills({order, shop}: {order: Order; shop: Shop}) {
             {order.test && <span class="pill warn">{pills.test}</span>}
             {status === 'open' ? <span class="pill lead">{order.ready_at ? pills.ready : pills.open}</span> : <span class="pill">{status === 'cancelled' ? pills.cancelled : completed}</span>}
             {balance > 0 && <span class="pill warn">{paid > 0 ? pills.partly_paid : pills.unpaid}</span>}
-            {order.payment === 'paid' && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
+            {order.payment === 'paid' && balance <= 0 && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
             {refunded > 0 && <span class="pill">{refunded < paid ? pills.partly_refunded : pills.refunded}</span>}
             {refunded === 0 && status === 'completed' && order.lines.some(line => line.returned) && <span class="pill">{pills.returned}</span>}
             {order.customer?.note && <span class="pill">{t.orders.forms.parts.note}</span>}
@@ -64,6 +70,7 @@ export const delivery_text = (order: Order, shop: Shop) => order.delivery_label 
 /** The lines and the money of an order or a quote. */
 export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
     const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = order.reduced_total;
+    const added = added_tax(order, bill.added_tax);
     const row = (label: string, amount: number, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd>{price(amount)}</dd></div>;
     return (
         <div class="bill">
@@ -85,9 +92,10 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
             </table>
             <dl>
                 {order.shipping ? row(bill.shipping, order.shipping) : null}
+                {added && row(added.label, added.amount)}
                 {row(bill.total, order.total, 'total')}
-                {reduced === undefined && tax.map(({rate, amount}, index) => row(gross_by_rate ? bill.tax_in(rate_text(rate), price(gross_by_rate[index]!)) : bill.tax(rate_text(rate)), amount, 'soft'))}
-                {reduced !== undefined && [row(bill.reductions, reduced - order.total), row(bill.reduced, reduced, 'total')]}
+                {reduced === undefined && !added && tax.map(({rate, amount}, index) => row(gross_by_rate ? bill.tax_in(rate_text(rate), price(gross_by_rate[index]!)) : bill.tax(rate_text(rate)), amount, 'soft'))}
+                {reduced !== undefined && [row(reduced > order.total ? bill.further_tax : bill.reductions, reduced - order.total), row(bill.reduced, reduced, 'total')]}
                 {paid > 0 && order.payment && row(t.orders.pills.paid, paid)}
                 {refunded > 0 && row(bill.refunded, -refunded)}
                 {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}
@@ -122,7 +130,8 @@ export function copies_within(most: number, typed = '0') {
     return count !== undefined && count <= most ? count : undefined;
 }
 
-export function CopiesLine({item, title, hint, most, typed = '0', change, locked}: Input & {item: number; title: string; hint: string; most: number; typed?: string}) {
+export function CopiesLine({item, title, hint, most, typed = '0', change, locked, children}:
+    Input & {item: number; title: string; hint: string; most: number; typed?: string; children?: ComponentChildren}) {
     const count = copies_within(most, typed);
     return (
         <li>
@@ -133,6 +142,7 @@ export function CopiesLine({item, title, hint, most, typed = '0', change, locked
                     readOnly={locked} value={typed} onFocus={event => event.currentTarget.select()} onInput={event => change(event.currentTarget.value)} />
                 <button type="button" aria-label={t.another} disabled={locked || count === most} onClick={() => change(String((count ?? 0) + 1))}>+</button>
             </div>
+            {children}
         </li>
     );
 }
@@ -144,11 +154,12 @@ interface ConfirmProps {
     close: () => void;
     locked: boolean;
     dangerous?: boolean;
+    blocked?: boolean; ///< the form cannot be sent as it is
     children: ComponentChildren;
 }
 
 /** The form that stands in the place of a button until its action is confirmed or given up. */
-export function Confirm({title, button, submit, close, locked, dangerous, children}: ConfirmProps) {
+export function Confirm({title, button, submit, close, locked, dangerous, blocked = false, children}: ConfirmProps) {
     const form = useRef<HTMLFormElement>(null);
     // Unless it begins with a field for text, the form itself takes the focus, so that a second Enter confirms nothing.
     useEffect(() => {
@@ -157,11 +168,11 @@ export function Confirm({title, button, submit, close, locked, dangerous, childr
         form.current!.scrollIntoView({block: 'nearest'});
     }, []);
     return (
-        <form ref={form} class="stack action" tabIndex={-1} aria-label={title} onSubmit={event => { event.preventDefault(); if (!locked) submit(); }}>
+        <form ref={form} class="stack action" tabIndex={-1} aria-label={title} onSubmit={event => { event.preventDefault(); if (!locked && !blocked) submit(); }}>
             <h2>{title}</h2>
             {children}
             <div class="buttons">
-                <button class={dangerous ? 'button main danger' : 'button main'} aria-disabled={locked}>{locked ? t.saving : button}</button>
+                <button class={dangerous ? 'button main danger' : 'button main'} aria-disabled={locked || blocked}>{locked ? t.saving : button}</button>
                 <button type="button" class="button" disabled={locked} onClick={close}>{t.orders.back}</button>
             </div>
         </form>

@@ -7,11 +7,11 @@ import {Notice} from '../common/parts';
 import {Options, Refusal} from '../common/request';
 import {go, link} from '../common/route';
 import {prices_in} from '../common/settings';
-import {Pills, Trouble, delivery_text, is_plain, useFresh} from './order_parts';
+import {Pills, Trouble, delivery_text, is_plain, sums_text, useFresh} from './order_parts';
 import {More, PageHead} from './parts';
 import {useStrayPayments} from './payments';
 import {staff_request} from './session';
-import {Shop, time_text} from './shop';
+import {Shop, has_adjustments, time_text} from './shop';
 import {t} from './texts';
 
 const page_orders = 50;
@@ -26,10 +26,15 @@ const tabs = {
     new: {status: 'open', sort: 'newest'},
     unpaid: {needs: 'payment', sort: 'newest'},
     pack: {needs: 'packing', sort: 'number'},
+    overdue: {needs: 'overdue', sort: 'number'},
+    owed: {needs: 'refund', sort: 'number'},
     all: {sort: 'newest'},
 } satisfies Record<string, Filter>;
 type Tab = keyof typeof tabs;
 const tab_names = Object.keys(tabs) as Tab[];
+/** These show the balance of each order in place of its total. */
+const debt_tabs: Tab[] = ['overdue', 'owed'];
+const debt_of = ({balance = 0}: Order) => Math.abs(balance);
 
 const flagged: Filter = {flagged: 'true', sort: 'newest'};
 
@@ -68,7 +73,7 @@ function useTicks() {
     return ticks;
 }
 
-function Row({order, shop}: {order: Order; shop: Shop}) {
+function Row({order, shop, amount}: {order: Order; shop: Shop; amount: number}) {
     const titles = order.lines.map(line => line.quantity > 1 ? `${line.quantity} × ${full_title(line)}` : full_title(line)).join(', ');
     const name = order.customer?.name ?? (is_plain(order) ? '' : t.orders.erased);
     return (
@@ -79,23 +84,24 @@ function Row({order, shop}: {order: Order; shop: Shop}) {
                 <p class={name ? 'soft small' : ''}>{!is_plain(order) && `${delivery_text(order, shop)} · `}{titles}</p>
             </div>
             <Pills order={order} shop={shop} />
-            <p class="sum number">{prices_in(order)(order.total)}</p>
+            <p class="sum number">{prices_in(order)(amount)}</p>
         </li>
     );
 }
 
-const Rows = ({orders, shop}: {orders: Order[]; shop: Shop}) =>
-    <ul class="orders">{orders.map(order => <Row key={order.order} order={order} shop={shop} />)}</ul>;
+const Rows = ({orders, shop, debts}: {orders: Order[]; shop: Shop; debts?: boolean}) =>
+    <ul class="orders">{orders.map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.total} />)}</ul>;
 
 function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
     const [steps, setSteps] = useState(1);
     const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, options) : read_orders(tabs[tab], steps, options));
-    const found = answer.value;
+    const found = answer.value, debts = !words && debt_tabs.includes(tab);
     return (
         <>
             <Trouble {...answer} />
-            {found?.orders.length === 0 && <div class="empty"><p>{words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
-            {found && <Rows orders={found.orders} shop={shop} />}
+            {found?.orders.length === 0 && <div class="empty"><p>{found.has_more ? t.orders.none_yet : words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
+            {found && <Rows orders={found.orders} shop={shop} debts={debts} />}
+            {debts && Boolean(found?.orders.length) && <p class="list-sum number">{t.orders.sum(sums_text(found!.orders, debt_of))}</p>}
             <More shown={found?.has_more} more={() => setSteps(steps + 1)} />
         </>
     );
@@ -135,12 +141,12 @@ function OverdueOrders() {
     );
 }
 
-function Search({words, label}: {words: string; label: string}) {
+export function Search({page, words, label}: {page: string; words: string; label: string}) {
     const [typed, setTyped] = useState(words);
     useEffect(() => setTyped(words), [words]);
     const submit = (event: SubmitEvent) => {
         event.preventDefault();
-        go(typed.trim() ? link({orders: '', q: typed.trim()}) : '?orders');
+        go(typed.trim() ? link({[page]: '', q: typed.trim()}) : `?${page}`);
     };
     return (
         <form role="search" class="find" onSubmit={submit}>
@@ -152,7 +158,8 @@ function Search({words, label}: {words: string; label: string}) {
 }
 
 export function OrdersPage({chosen, words, shop}: {chosen: string; words: string; shop: Shop}) {
-    const tab = shop.checkout ? tab_names.find(name => name === chosen) ?? 'new' : 'all';
+    const offered = tab_names.filter(name => has_adjustments(shop) || !debt_tabs.includes(name));
+    const tab = shop.checkout ? offered.find(name => name === chosen) ?? 'new' : 'all';
     return (
         <>
             <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
@@ -165,10 +172,10 @@ export function OrdersPage({chosen, words, shop}: {chosen: string; words: string
                 {shop.checkout && <Attention shop={shop} />}
                 <section class="card order-list">
                     <div class="tools">
-                        <Search words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />
+                        <Search page="orders" words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />
                         {shop.checkout && (
                             <div class="tabs">
-                                {tab_names.map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}
+                                {offered.map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}
                             </div>
                         )}
                     </div>

@@ -1,7 +1,8 @@
 /** The fields for a name and addresses: of a customer, or of an invoice's recipient. */
 import {useState} from 'preact/hooks';
-import {country_name, is_country, is_email, is_too_long, postal_example, tidy} from '../common/customer';
+import {country_name, is_country, is_email, is_too_long, postal_example, state_code, states_of, tidy} from '../common/customer';
 import {Field} from './parts';
+import {useShop} from './shop';
 import {t} from './texts';
 
 export const address_parts = ['line1', 'line2', 'postal_code', 'city', 'state', 'country'] as const;
@@ -13,14 +14,17 @@ const texts = t.orders.forms;
 /** `needs`: what cannot be left out. Any text needs a name, and a part of an address needs the rest.
  *  `initial` shows in the fields that the staff has not changed. */
 export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address', needs_email = false) {
-    const [typed, setTyped] = useState<Typed>({});
+    const [typed, setTyped] = useState<Typed>({}), offered = useShop()?.checkout;
     const text = (part: Part) => typed[part] ?? initial[part] ?? '';
     const value = (part: Part) => part === 'country' ? tidy(text(part)).toUpperCase() : tidy(text(part));
     const is_postal = (part: Part) => address_parts.some(other => other === part);
     const given = parts.filter(part => value(part) !== '');
     const has_address = needs === 'address' || given.some(is_postal), is_empty = needs === 'nothing' && given.length === 0;
     const required = is_empty ? [] : has_address ? ['name', 'line1', 'city', 'country'] : ['name'];
+    const states = needs === 'address' ? states_of(offered, value('country')) : [];
+    const lacks_state = states.length > 0 && !state_code(offered, value('country'), value('state'));
     const problem = (part: Part) => {
+        if (part === 'state' && lacks_state) return texts.bad_state(states[0]!.code, states[0]!.names[0]!);
         if (value(part) === '') return required.includes(part) || (needs_email && part === 'email') ? t.required : undefined;
         if (part === 'email' && !is_email(value(part))) return texts.bad_email;
         if (part === 'country' && !is_country(value(part))) return texts.bad_country;
@@ -41,5 +45,5 @@ export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'nam
                 hint={hint(part)} problem={checked ? problem(part) : undefined} locked={locked} />)}
         </div>
     );
-    return {is_valid: !parts.some(problem), country: value('country'), body, fields};
+    return {is_valid: !parts.some(problem), country: value('country'), lacks_state, value, body, fields};
 }

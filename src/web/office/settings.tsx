@@ -1,12 +1,10 @@
-/** The owner's pages: the settings, and the steps to a new shop's first order. */
+/** The owner's settings. */
 import {ComponentType} from 'preact';
 import {useEffect} from 'preact/hooks';
-import {useAnswer} from '../common/answer';
-import type {Settings} from '../common/api';
 import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
+import {useSteps} from './guide';
 import {Explained, PageHead} from './parts';
-import {staff_request} from './session';
 import {Form, Member, area_name, discard, draft, form_of, load_settings, save, saving} from './settings_draft';
 import {Deliveries, Details, Holidays, Limits, Payments, Section, Taxes} from './settings_parts';
 import {OwnersPages, ShopWindow} from './shop_window';
@@ -28,11 +26,13 @@ const sections: {name: keyof typeof words.sections; Fields?: ComponentType<Secti
 ];
 
 function as_text(form: Form, member: Member) {
-    const rows = (cells: string[][]) => cells.map(row => row.filter(Boolean).join(' · ')).join('; ');
+    const rows = (cells: (string | undefined)[][]) => cells.map(row => row.filter(Boolean).join(' · ')).join('; ');
     if (member === 'paused') return form.paused ? t.yes : t.no;
     if (member === 'payments') return form.payments.map(name => words.methods[name as 'later']).join(', ');
+    if (member === 'staff_payments') return form.staff_payments.map(name => t.money_methods[name as 'cash']).join(', ');
+    if (member === 'prices') return words.prices[form.prices as 'with-tax'];
     if (member === 'picks') return form.picks.map(id => t.book_number(id)).join(', ');
-    if (member === 'taxes') return rows(form.taxes.map(tax => [tax.class, `${tax.rate} %`, ...tax.countries.map(area_name)]));
+    if (member === 'taxes') return rows(form.taxes.map(tax => [tax.class, `${tax.rate} %`, ...tax.countries.map(area_name), tax.regions, tax.postal_codes, tax.untaxed_shipping ? words.untaxed_shipping : '', tax.note]));
     if (member !== 'deliveries') return form[member];
     return rows(form.deliveries.map(row => [row.label || row.name, row.days, ...row.countries.map(area_name), row.price, row.per_further_copy, row.free_from, row.tracking_url]));
 }
@@ -76,45 +76,6 @@ function SettingsForm({Fields}: {Fields: ComponentType<Section>}) {
             </div>
         </form>
     );
-}
-
-interface Step { name: keyof typeof t.guide.steps; address: string; is_done: boolean }
-
-/** Empty once the shop has an order, and for a shop that sells without a checkout. `version` makes it ask again. */
-function useSteps(version = 0): Step[] {
-    const is_new = useAnswer<{orders: unknown[]}>('v1/orders?limit=1', staff_request).value?.orders.length === 0;
-    const settings = useAnswer<Settings>(is_new ? `v1/settings#${version}` : null, staff_request).value;
-    const is_guided = is_new && settings !== undefined && (settings.version !== 0 || settings.deliveries.length > 0);
-    const books = useAnswer<{books: unknown[]}>(is_guided ? 'v1/books?limit=1' : null).value?.books;
-    if (!is_guided || !books) return [];
-    const {seller, deliveries, pickup, taxes, payments} = settings;
-    return [
-        {name: 'details', address: '?settings=details', is_done: seller.length > 0},
-        {name: 'delivery', address: '?settings=delivery', is_done: deliveries.some(({countries}) => countries?.length || pickup.length)},
-        {name: 'tax', address: '?settings=tax', is_done: taxes.length > 0},
-        {name: 'payments', address: '?settings=payments', is_done: payments.length > 0},
-        {name: 'books', address: '?upload', is_done: books.length > 0},
-        {name: 'order', address: './', is_done: false},
-    ];
-}
-
-export function Guide() {
-    const steps = useSteps(), next = steps.find(step => !step.is_done);
-    return next ? (
-        <section class="card padded guide">
-            <div class="card-title"><h2>{t.guide.title}</h2><span class="soft small">{t.guide.progress(steps.filter(step => step.is_done).length, steps.length)}</span></div>
-            <ol>
-                {steps.map((step, index) => (
-                    <li key={step.name} class={step.is_done ? 'done' : ''}>
-                        <a href={step.address} aria-current={step === next ? 'step' : undefined}>
-                            <span class="step" aria-hidden="true">{step.is_done ? '✓' : index + 1}</span>
-                            {t.guide.steps[step.name]}{step.is_done && <span class="unseen">{t.guide.done}</span>}
-                        </a>
-                    </li>
-                ))}
-            </ol>
-        </section>
-    ) : null;
 }
 
 export function SettingsPage({chosen}: {chosen: string}) {

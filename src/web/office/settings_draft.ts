@@ -1,6 +1,6 @@
 /** The owner's unsaved settings. A save sends only the changed members, so it keeps another owner's changes to the rest. */
 import type {Delivery, FieldError, Problem, Settings, Tax} from '../common/api';
-import {country_name, tidy} from '../common/customer';
+import {place_name, tidy} from '../common/customer';
 import {Refusal} from '../common/request';
 import {signal, stored} from '../common/signal';
 import {parse_price, price_text} from './numbers';
@@ -9,14 +9,16 @@ import {reload_shop} from './shop';
 import {t} from './texts';
 
 /** All other members are typed as text: a string, a number, or a list with one line for each string. */
-const not_typed = ['version', 'services', 'paused', 'payments', 'picks', 'deliveries', 'taxes'] as const;
+const not_typed = ['version', 'services', 'paused', 'payments', 'staff_payments', 'picks', 'deliveries', 'taxes'] as const;
 
 export type TextMember = Exclude<keyof Settings, typeof not_typed[number]>;
 export type DeliveryText = 'label' | 'days' | 'tracking_url' | 'price' | 'per_further_copy' | 'free_from';
 /** A new row has no `name` until it is saved. */
 export type DeliveryRow = Record<DeliveryText, string> & {name: string; is_shipped: boolean; countries: string[]};
+/** `regions` and `postal_codes` are lists with commas. */
+export interface TaxRow { class: string; rate: string; countries: string[]; regions?: string; postal_codes?: string; note?: string; untaxed_shipping?: boolean }
 /** The settings as they are typed. */
-export type Form = Record<TextMember, string> & {paused: boolean; payments: string[]; picks: number[]; deliveries: DeliveryRow[]; taxes: Required<Tax>[]};
+export type Form = Record<TextMember, string> & {paused: boolean; payments: string[]; staff_payments: string[]; picks: number[]; deliveries: DeliveryRow[]; taxes: TaxRow[]};
 export type Member = keyof Form;
 /** Sentences by the path of their field, such as deliveries.0.price. */
 type Mistakes = Record<string, string>;
@@ -30,7 +32,7 @@ export const saving = signal<Saving>({});
 
 const same = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 const is_in = <T extends string>(list: readonly T[], member: string): member is T => list.includes(member as T);
-export const area_name = (code: string) => code === '*' ? t.settings.everywhere : country_name(code);
+export const area_name = (code: string) => code === '*' ? t.settings.everywhere : place_name(code);
 
 export function delivery_row({name, price, countries = [], label = '', days = '', tracking_url = '', per_further_copy, free_from}: Delivery): DeliveryRow {
     const optional = (amount?: number) => amount ? price_text(amount) : '';
@@ -40,12 +42,29 @@ export function delivery_row({name, price, countries = [], label = '', days = ''
     };
 }
 
+function tax_row({countries = [], postal_codes = [], shipping, note = '', ...tax}: Tax): TaxRow {
+    const regions = countries.filter(code => code.includes('-'));
+    return {
+        ...tax, countries: countries.filter(code => !regions.includes(code)), regions: regions.join(', '), postal_codes: postal_codes.join(', '), note,
+        untaxed_shipping: shipping === false,
+    };
+}
+
+/** Leaves out the members that have their default, because a shop in an upgrade refuses them. */
+function tax_of({regions = '', postal_codes = '', note = '', untaxed_shipping, ...row}: TaxRow): Tax {
+    const listed = (text: string) => text.toUpperCase().split(/[,;]/).map(tidy).filter(Boolean), codes = listed(postal_codes);
+    return {
+        class: tidy(row.class), rate: row.rate.replace(',', '.').replace('%', '').trim(), countries: [...row.countries, ...listed(regions)],
+        ...codes.length > 0 && {postal_codes: codes}, ...untaxed_shipping && {shipping: false}, ...tidy(note) && {note: tidy(note)},
+    };
+}
+
 export function form_of(settings: Settings): Form {
     const typed = Object.fromEntries(Object.entries(settings).filter(([member]) => !is_in(not_typed, member)).map(([member, value]) => [member, [value].flat().join('\n')]));
-    const {paused, payments, picks = [], deliveries, taxes} = settings;
+    const {paused, payments, staff_payments = [], picks = [], deliveries, taxes} = settings;
     return {
-        ...typed as Record<TextMember, string>, paused, payments, picks, deliveries: deliveries.map(delivery_row),
-        taxes: taxes.map(tax => ({...tax, countries: tax.countries ?? []})),
+        ...typed as Record<TextMember, string>, paused, payments, staff_payments, picks, deliveries: deliveries.map(delivery_row),
+        taxes: taxes.map(tax_row),
     };
 }
 
@@ -79,7 +98,7 @@ function deliveries_of(rows: DeliveryRow[], mistakes: Mistakes) {
 
 function value_of(member: Member, form: Form, base: Settings, mistakes: Mistakes) {
     if (member === 'deliveries') return deliveries_of(form.deliveries, mistakes);
-    if (member === 'taxes') return form.taxes.map(tax => ({...tax, class: tidy(tax.class), rate: tax.rate.replace(',', '.').replace('%', '').trim()}));
+    if (member === 'taxes') return form.taxes.map(tax_of);
     if (is_in(not_typed, member)) return form[member];
     if (Array.isArray(base[member])) return form[member].split('\n').map(tidy).filter(Boolean);
     if (typeof base[member] !== 'number') return form[member].trim();

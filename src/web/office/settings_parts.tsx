@@ -1,13 +1,13 @@
 /** The sections of the settings, and their fields. */
 import {useId, useMemo, useState} from 'preact/hooks';
 import type {ServiceCheck, Settings} from '../common/api';
-import {country_name} from '../common/customer';
+import {all_countries} from '../common/customer';
 import {Notice} from '../common/parts';
 import {translations} from '../common/language';
-import {locale} from '../common/settings';
 import {Card, Field, Switch} from './parts';
 import {staff_request} from './session';
-import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, edit} from './settings_draft';
+import {DeliveryRow, DeliveryText, Form, TaxRow, TextMember, area_name, delivery_row, edit} from './settings_draft';
+import {has_adjustments, useShop} from './shop';
 import {t} from './texts';
 
 export interface Section { form: Form; mistakes: Record<string, string>; services: Settings['services'] }
@@ -34,14 +34,6 @@ function Choice({member, form, mistakes, values, label}: Section & {member: Text
             <Mistake text={mistakes[member]} />
         </div>
     );
-}
-
-/** Browsers name regions, but do not list them. Some of their regions are not in ISO 3166. */
-function all_countries() {
-    const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ'];
-    return letters.flatMap(first => letters.map(second => first + second))
-        .filter(code => country_name(code) !== code && new Intl.Locale(`und-${code}`).region === code && !/AC|CP|CQ|DG|EA|EU|EZ|IC|QO|TA|UN|X.|ZZ/.test(code))
-        .sort((a, b) => country_name(a).localeCompare(country_name(b), locale));
 }
 
 function Countries({name, chosen, hint, mistake, change}: {name: string; chosen: string[]; hint?: string; mistake?: string; change: (codes: string[]) => void}) {
@@ -160,42 +152,65 @@ export function Deliveries(section: Section) {
 }
 Deliveries.members = ['deliveries', 'pickup'];
 
+/** A shop without a checkout does not tell its feature level. If that is too low, the shop refuses the save. */
+function useUpgraded() {
+    const shop = useShop();
+    return !shop?.checkout || has_adjustments(shop);
+}
+
+function TaxCard({index, form: {taxes}, mistakes}: Section & {index: number}) {
+    const tax = taxes[index]!, path = `taxes.${index}`, is_upgraded = useUpgraded();
+    const [is_open, setOpen] = useState(false), has_details = Boolean(tax.regions || tax.postal_codes || tax.note || tax.untaxed_shipping);
+    const change = (members: Partial<TaxRow>) => edit('taxes', changed_at(taxes, index, members));
+    const text = (member: 'class' | 'rate' | 'regions' | 'postal_codes' | 'note') => (
+        <Field name={`${path}.${member}`} label={words.fields[member]} hint={hints[member]} value={tax[member] ?? ''} problem={mistakes[`${path}.${member}`]}
+            change={typed => change({[member]: typed})} />
+    );
+    return (
+        <Card>
+            <div class="card-title">
+                <h2>{words.tax_rate}</h2>
+                <button type="button" class="button compact quiet" onClick={() => edit('taxes', taxes.filter(other => other !== tax))}>{words.remove}</button>
+            </div>
+            <div class="row">{text('class')}{text('rate')}</div>
+            <Countries name={`${path}.countries`} chosen={tax.countries} hint={tax.regions ? undefined : words.tax_countries} mistake={mistakes[`${path}.countries`] ?? mistakes[path]}
+                change={countries => change({countries})} />
+            {is_upgraded && (
+                <details class="further" open={is_open || has_details} onToggle={event => setOpen(event.currentTarget.open)}>
+                    <summary>{words.tax_details}</summary>
+                    <div class="stack">
+                        <div class="row">{text('regions')}{text('postal_codes')}</div>
+                        {text('note')}
+                        <Switch name={`${path}.shipping`} label={words.untaxed_shipping} hint="" checked={Boolean(tax.untaxed_shipping)} change={on => change({untaxed_shipping: on})} />
+                    </div>
+                </details>
+            )}
+        </Card>
+    );
+}
+
 export function Taxes(section: Section) {
-    const {form: {taxes}, mistakes} = section;
+    const {form: {taxes, prices}, mistakes} = section, is_upgraded = useUpgraded();
     return (
         <>
             <Card>
                 <div class="row">
                     <Text member="tax_number" {...section} />
                     <Choice member="invoices" values={['on-request', 'always']} label={value => value === 'always' ? words.invoice_always : words.invoice_on_request} {...section} />
+                    {is_upgraded && <Choice member="prices" values={Object.keys(words.prices)} label={value => words.prices[value as 'with-tax']} {...section} />}
                 </div>
-                <p class="soft">{words.about_tax}</p>
+                <p class="soft">{prices === 'without-tax' ? words.about_added_tax : words.about_tax}</p>
             </Card>
-            {taxes.map((tax, index) => (
-                <Card key={index}>
-                    <div class="card-title">
-                        <h2>{words.tax_rate}</h2>
-                        <button type="button" class="button compact quiet" onClick={() => edit('taxes', taxes.filter(other => other !== tax))}>{words.remove}</button>
-                    </div>
-                    <div class="row">
-                        {(['class', 'rate'] as const).map(member => (
-                            <Field key={member} name={`taxes.${index}.${member}`} label={words.fields[member]} hint={hints[member]} value={tax[member]} problem={mistakes[`taxes.${index}.${member}`]}
-                                change={text => edit('taxes', changed_at(taxes, index, {[member]: text}))} />
-                        ))}
-                    </div>
-                    <Countries name={`taxes.${index}.countries`} chosen={tax.countries} hint={words.tax_countries} mistake={mistakes[`taxes.${index}.countries`] ?? mistakes[`taxes.${index}`]}
-                        change={countries => edit('taxes', changed_at(taxes, index, {countries}))} />
-                </Card>
-            ))}
+            {taxes.map((_, index) => <TaxCard key={index} index={index} {...section} />)}
             <Mistake text={mistakes['taxes']} />
             <p><button type="button" class="button" onClick={() => edit('taxes', [...taxes, {class: taxes[0]?.class ?? 'books', rate: '', countries: []}])}>{words.add_rate}</button></p>
         </>
     );
 }
-Taxes.members = ['taxes', 'tax_number', 'invoices'];
+Taxes.members = ['taxes', 'prices', 'tax_number', 'invoices'];
 
 export function Payments(section: Section) {
-    const {form: {payments}, mistakes, services} = section;
+    const {form: {payments, staff_payments}, mistakes, services} = section, is_upgraded = useUpgraded();
     const method = (name: 'later' | 'stripe', hint: string) => (
         <Switch name={name} label={words.methods[name]} hint={hint} checked={payments.includes(name)}
             change={on => edit('payments', on ? [...payments, name] : payments.filter(other => other !== name))} />
@@ -212,10 +227,20 @@ export function Payments(section: Section) {
                 <Mistake text={mistakes['payments']} />
                 <Check path="stripe-check" body={{}} label={words.check_stripe} results={words.stripe_results} />
             </Card>
+            {is_upgraded && (
+                <Card title={words.fields.staff_payments}>
+                    <p class="soft">{words.about_staff_payments}</p>
+                    {(['bank', 'cash', 'card'] as const).map(name => (
+                        <Switch key={name} name={name} label={t.money_methods[name]} hint="" checked={staff_payments.includes(name)}
+                            change={on => edit('staff_payments', on ? [...staff_payments, name] : staff_payments.filter(other => other !== name))} />
+                    ))}
+                    <Mistake text={mistakes['staff_payments'] && words.no_staff_payment} />
+                </Card>
+            )}
         </>
     );
 }
-Payments.members = ['payments', 'bank_details', 'unpaid_days'];
+Payments.members = ['payments', 'staff_payments', 'bank_details', 'unpaid_days'];
 
 export function Limits(section: Section) {
     return <Card><p class="soft">{words.about_limits}</p><div class="row limits">{limits.map(member => <Text key={member} member={member} inputMode="numeric" {...section} />)}</div></Card>;

@@ -25,6 +25,9 @@ export function useShop() {
     return shop.use();
 }
 
+/** The shop has the feature level for adjustments, later refunds, the list of invoices and the like. It then names the staff's methods. */
+export const has_adjustments = (known?: Shop) => known?.checkout?.staff_payments !== undefined;
+
 /** Uses the browser's time zone when the browser does not know the shop's. */
 function format_in_shop(language: string, options: Intl.DateTimeFormatOptions) {
     try {
@@ -36,6 +39,9 @@ function format_in_shop(language: string, options: Intl.DateTimeFormatOptions) {
 
 export const time_text = (iso: string) => format_in_shop(locale, {dateStyle: 'medium', timeStyle: 'short'}).format(new Date(iso));
 export const date_text = (iso: string) => format_in_shop(locale, {dateStyle: 'long'}).format(new Date(iso));
+
+/** `day` is written as 2026-12-31. */
+export const day_text = (day: string) => new Date(day).toLocaleDateString(locale, {dateStyle: 'medium', timeZone: 'UTC'});
 
 /** The shop's present day, as 2026-12-31. */
 export function today() {

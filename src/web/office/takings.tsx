@@ -1,8 +1,9 @@
 /** The takings of a period: by day, book, tax rate, country and method, and as a file for the accountant. */
+import type {ComponentChildren} from 'preact';
 import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {SalesFigures} from '../common/api';
-import {country_name} from '../common/customer';
+import {place_name} from '../common/customer';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {go, link, route} from '../common/route';
@@ -12,7 +13,7 @@ import {count_text} from './numbers';
 import {Trouble} from './order_parts';
 import {More, PageHead} from './parts';
 import {staff_request} from './session';
-import {today, useShop} from './shop';
+import {has_adjustments, today, useShop} from './shop';
 import {t} from './texts';
 
 interface Report<Row> extends Currency { rows: (Row & SalesFigures)[]; total: SalesFigures; test?: SalesFigures; other_currencies?: string[] }
@@ -30,9 +31,9 @@ const texts = t.takings;
 const day_at = (ms: number) => new Date(ms).toISOString().slice(0, 10);
 const length_of = ({from, to}: Period) => (Date.parse(to) - Date.parse(from)) / day_ms + 1;
 const is_day = (text: string) => /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && !isNaN(Date.parse(text)) && day_at(Date.parse(text)) === text;
-const is_valid = (period: Period) => is_day(period.from) && is_day(period.to) && length_of(period) >= 1 && length_of(period) <= days_max;
+export const is_valid = (period: Period) => is_day(period.from) && is_day(period.to) && length_of(period) >= 1 && length_of(period) <= days_max;
 
-function usual_periods(): Record<keyof typeof texts.periods, Period> {
+export function usual_periods(): Record<keyof typeof texts.periods, Period> {
     const to = today(), [year = 0, month = 0, day = 0] = to.split('-').map(Number);
     const on = (y: number, m: number, d: number) => day_at(Date.UTC(y, m - 1, d));
     return {
@@ -46,22 +47,23 @@ function usual_periods(): Record<keyof typeof texts.periods, Period> {
 }
 
 /** Without `currency`, a report has the orders in the shop's present one. */
-type Asked = Period & {currency?: string};
+type Asked = Period & {currency?: string; basis?: 'supply'};
 const report_path = (period: Asked, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
 
-/** Only a shop with `accounts` knows countries and methods. */
+/** Only a shop with `accounts` knows countries and methods. A supply has no method. */
 async function read_reports(period: Asked, accounts: boolean, options: Options) {
     const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: report_ms});
     const [days, books, rates, countries, methods] = await Promise.all([
         read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax'),
-        accounts && read<{country: string; rate: string}>('country'), accounts && read<{method: keyof typeof t.money_methods}>('method'),
+        accounts && read<{country: string; rate: string}>('country'), accounts && !period.basis && read<{method: keyof typeof t.money_methods}>('method'),
     ]);
     return {period, days, books, rates, countries, methods};
 }
 
-function PeriodChoice({period}: {period: Period}) {
+/** `page` has the other parameters of the address. */
+export function PeriodChoice({period, page, children}: {period: Period; page: Record<string, string>; children?: ComponentChildren}) {
     const usual = Object.entries(usual_periods());
-    const choose = (next: Period) => go(link({takings: '', ...next}), {replace: true});
+    const choose = (next: Period) => go(link({...page, ...next}), {replace: true});
     const chosen = usual.find(([, {from, to}]) => from === period.from && to === period.to)?.[0] ?? '';
     const day_field = (name: keyof Period) => (
         <div class="labelled">
@@ -78,7 +80,7 @@ function PeriodChoice({period}: {period: Period}) {
                     {chosen === '' && <option value="">{texts.other_period}</option>}
                 </select>
             </div>
-            {day_field('from')}{day_field('to')}
+            {day_field('from')}{day_field('to')}{children}
         </div>
     );
 }
@@ -87,7 +89,7 @@ function PeriodChoice({period}: {period: Period}) {
 async function download(period: Asked) {
     const file = await staff_request<Blob>(`${report_path(period, 'day')}&format=csv`, {timeout_ms: report_ms, read: response => response.blob()});
     if (!file.type.startsWith('text/csv')) throw new Error('This answer is not from the shop.');
-    const anchor = Object.assign(document.createElement('a'), {href: URL.createObjectURL(file), download: `${texts.file}-${period.from}-${period.to}.csv`});
+    const anchor = Object.assign(document.createElement('a'), {href: URL.createObjectURL(file), download: `${period.basis ? texts.supply_file : texts.file}-${period.from}-${period.to}.csv`});
     anchor.click();
     setTimeout(() => URL.revokeObjectURL(anchor.href), 60_000);
 }
@@ -98,10 +100,10 @@ function BestSellers({rows, ...currency}: Report<{item: number; title: string}>)
         <section class="card best-sellers">
             <h2>{texts.best_sellers}</h2>
             <table>
-                <thead><tr><th>{t.book}</th><th class="amount">{t.how_many}</th><th class="amount">{texts.takings}</th></tr></thead>
+                <thead><tr><th>{t.book}</th><th class="amount">{t.how_many}</th><th class="amount">{texts.after_refunds}</th></tr></thead>
                 <tbody>
-                    {rows.slice(0, shown).map(({item, title, copies, takings}) => (
-                        <tr key={item}><td><a href={link({book: item})}>{title}</a></td><td class="amount">{count_text(copies)}</td><td class="amount">{price(takings)}</td></tr>
+                    {rows.slice(0, shown).map(({item, title, copies, takings, refunds}) => (
+                        <tr key={item}><td><a href={link({book: item})}>{title}</a></td><td class="amount">{count_text(copies)}</td><td class="amount">{price(takings - refunds)}</td></tr>
                     ))}
                 </tbody>
             </table>
@@ -110,7 +112,7 @@ function BestSellers({rows, ...currency}: Report<{item: number; title: string}>)
     );
 }
 
-const country_label = (code: string) => code === no_country ? texts.no_country : code === 'unknown' ? texts.unknown_country : country_name(code);
+const country_label = (code: string) => code === no_country ? texts.no_country : code === 'unknown' ? texts.unknown_country : place_name(code);
 const rate_label = ({rate}: {rate: string}) => rate === no_rate ? texts.no_rate : rate_text(rate);
 
 function Sums<Row>({name, report, label}: {name: keyof typeof texts.sums; report: Report<Row>; label: (row: Row) => string}) {
@@ -166,8 +168,9 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
 }
 
 export function TakingsPage({from, to}: {from: string | null; to: string | null}) {
-    const currency = route.use().get('currency'), accounts = Boolean(useShop()?.checkout?.accounts);
-    const period = from === null || to === null ? usual_periods().days : {from, to, ...currency && {currency}}, valid = is_valid(period);
+    const currency = route.use().get('currency'), shop = useShop(), accounts = Boolean(shop?.checkout?.accounts);
+    const basis = route.use().get('basis') === 'supply' && has_adjustments(shop) ? {basis: 'supply' as const} : undefined;
+    const days = from === null || to === null ? usual_periods().days : {from, to, ...currency && {currency}}, period = {...days, ...basis}, valid = is_valid(period);
     const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, accounts, options));
     const [has_failed, setFailed] = useState(false);
     const save = () => {
@@ -176,11 +179,21 @@ export function TakingsPage({from, to}: {from: string | null; to: string | null}
     };
     return (
         <>
-            <PageHead title={texts.title} hint={texts.hint}>
+            <PageHead title={texts.title} hint={basis ? texts.supply_hint : texts.hint}>
+                {has_adjustments(shop) && <a class="button" href="?invoices">{t.invoices.title}</a>}
                 <button type="button" class="button" disabled={!valid} onClick={save}>{texts.download}</button>
             </PageHead>
             <div class="stack takings">
-                <PeriodChoice period={period} />
+                <PeriodChoice period={days} page={{takings: '', ...basis}}>
+                    {has_adjustments(shop) && (
+                        <div class="labelled basis">
+                            <label for="basis">{texts.basis}</label>
+                            <select id="basis" class="field" value={basis?.basis ?? 'money'} onChange={event => go(link({takings: '', ...days, basis: event.currentTarget.value}), {replace: true})}>
+                                {Object.entries(texts.bases).map(([name, label]) => <option key={name} value={name}>{label}</option>)}
+                            </select>
+                        </div>
+                    )}
+                </PeriodChoice>
                 {has_failed && <Notice kind="bad">{texts.download_failed}</Notice>}
                 {valid ? <Trouble {...answer} /> : <Notice kind="warn">{texts.bad_period}</Notice>}
                 {valid && answer.value && <div class={answer.current ? 'stack' : 'stack outdated'} aria-busy={!answer.current}><Figures {...answer.value} /></div>}

@@ -6,6 +6,7 @@ import {full_title} from '../common/order';
 import {Refusal, request_keyed, send_once} from '../common/request';
 import {signal} from '../common/signal';
 import {retention_ms} from '../common/settings';
+import {adds_tax} from './choices';
 import {Purchase, cart, purchase, remember, set_cost, set_lines, total, unanswered} from './stored';
 
 export type Progress =
@@ -20,12 +21,12 @@ export const progress = signal<Progress>({state: 'idle'});
 /** The shop refuses every attempt with more lines. */
 const lines_max = 100;
 
-/** Does nothing while a purchase is under way. */
-export function buy() {
+/** Does nothing while a purchase is under way. `quoted` is the total with the tax on top of the prices. */
+export function buy(quoted?: number) {
     if (progress.value.state === 'sent') return;
     if (purchase.value) return resume();
     if (cart.value.lines.length === 0) return;
-    purchase.value = {...cart.value, since: Date.now()};
+    purchase.value = {...cart.value, since: Date.now(), total: quoted};
     void finish(purchase.value, false);
 }
 
@@ -34,8 +35,7 @@ export function resume() {
     if (purchase.value) void finish(purchase.value, true);
 }
 
-async function finish({key, lines, since}: Purchase, sent_before: boolean) {
-    const expected = total(lines);
+async function finish({key, lines, since, total: expected = total(lines)}: Purchase, sent_before: boolean) {
     const asked = {lines: lines.map(({item, quantity}) => ({item, quantity}))};
     let is_key_used = false;
     const send = (attempts: number, body: object = {...asked, expected_total: expected}): Promise<Order> => {
@@ -63,6 +63,8 @@ function end(key: string, outcome: Progress, {keep_key = false} = {}) {
         // Also after a refusal: the shop remembers that with the old key.
         if (!keep_key) set_lines(cart.value.lines.map(line => ({...line, quantity: line.quantity - bought(line.item)})));
         if (outcome.state === 'repriced') outcome.problem.lines?.forEach(({item, cost}) => set_cost(item, cost));
+        // The owner may have begun to add tax since this page was loaded.
+        if (outcome.state === 'repriced' && outcome.problem.total !== total(outcome.problem.lines ?? [])) adds_tax.value = true;
         purchase.value = null;
     }
     progress.value = outcome;

@@ -1,24 +1,24 @@
 /** The checkout: who orders, delivery, payment, and the quote with the button. */
 import {ComponentChildren} from 'preact';
-import {useEffect, useState} from 'preact/hooks';
+import {useEffect, useMemo, useState} from 'preact/hooks';
 import {Answer, useAnswer} from '../common/answer';
 import type {CheckoutChoices, Quote} from '../common/api';
-import {country_name} from '../common/customer';
+import {all_countries, country_name, states_of, tidy} from '../common/customer';
 import {full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {locale, price} from '../common/settings';
-import {about, address_fields, choices, countries_of, delivery_name, fields_of, is_optional, load_choices, mistake_in, offers_of, with_choices} from './choices';
+import {about, address_fields, billing_fields, choices, countries_of, delivery_name, fields_of, is_optional, load_choices, mistake_in, offers_of, part_of, with_choices} from './choices';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
 import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, useCannotSell} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
-import {Form, attempt, cart, form, payments, set_lines} from './stored';
+import {Form, attempt, cart, form, payments, set_lines, total as sum_of} from './stored';
 import {t} from './texts';
 
 function change(field: keyof Form, value: string) {
     form.value = {...form.value, [field]: value};
     // The outcome was that of another total.
-    if (['delivery', 'country'].includes(field) && ordering.value.state === 'refused') ordering.value = {state: 'idle'};
+    if (['delivery', 'country', 'state', 'postal_code'].includes(field) && ordering.value.state === 'refused') ordering.value = {state: 'idle'};
 }
 
 const autocomplete: Record<string, string> = {
@@ -30,6 +30,7 @@ const autocomplete: Record<string, string> = {
     postal_code: 'postal-code',
     city: 'address-level2',
     state: 'address-level1',
+    country: 'country',
 };
 
 interface Part {
@@ -38,18 +39,43 @@ interface Part {
     checked: boolean; ///< the customer has pressed the button, so mistakes are shown
 }
 
-function TextField({field, filled, checked}: Part & {field: keyof Form}) {
+type Pair = [value: string, label: string];
+
+/** With `options`, the customer chooses the text from a list. */
+function TextField({field, filled, checked, options = []}: Part & {field: keyof Form; options?: Pair[]}) {
     const mistake = checked ? mistake_in(field, filled) : '';
-    const optional = is_optional(field, filled);
+    const optional = is_optional(field, filled), part = part_of(field);
+    const shared = {
+        class: 'field', id: field, name: field, value: filled[field] ?? '', autocomplete: part === field ? autocomplete[part] : autocomplete[part] && `billing ${autocomplete[part]}`,
+        'aria-required': !optional, 'aria-invalid': mistake !== '', 'aria-describedby': mistake ? `${field}-mistake` : undefined,
+    };
     return (
-        <p class={`entry ${field}`}>
-            <label for={field}>{t.fields[field]}{optional && <span class="soft"> ({t.optional})</span>}</label>
-            <input class="field" id={field} name={field} type={(field === 'email' ? 'email' : field === 'phone' ? 'tel' : 'text') as 'text'} autocomplete={autocomplete[field]}
-                spellcheck={false} aria-required={!optional} value={filled[field] ?? ''}
-                aria-invalid={mistake !== ''} aria-describedby={mistake ? `${field}-mistake` : undefined}
-                onInput={event => change(field, event.currentTarget.value)} />
+        <p class={`entry ${part === 'postal_code' || part === 'city' ? part : field}`}>
+            <label for={field}>{t.fields[field] ?? t.fields[part]}{optional && <span class="soft"> ({t.optional})</span>}</label>
+            {options.length > 0
+                ? <select {...shared} onChange={event => change(field, event.currentTarget.value)}>
+                    <option value="">{t.choose}</option>
+                    {options.map(([value, label]) => <option key={value} value={value}>{label}</option>)}
+                </select>
+                : <input {...shared} type={(field === 'email' ? 'email' : field === 'phone' ? 'tel' : 'text') as 'text'} spellcheck={false}
+                    onInput={event => change(field, event.currentTarget.value)} />}
             {mistake && <span class="mistake" id={`${field}-mistake`}>{mistake}</span>}
         </p>
+    );
+}
+
+/** Another recipient for the invoice. */
+function Billing(part: Part) {
+    const {filled} = part;
+    const countries = useMemo(() => filled.billing ? all_countries().map((code): Pair => [code, country_name(code)]) : [], [filled.billing]);
+    return (
+        <div class="entries">
+            <label class="entry tick">
+                <input type="checkbox" name="billing" checked={Boolean(filled.billing)} onChange={event => change('billing', event.currentTarget.checked ? 'yes' : '')} />
+                {t.other_billing}
+            </label>
+            {billing_fields(filled).map(field => <TextField key={field} field={field} options={field === 'billing_country' ? countries : []} {...part} />)}
+        </div>
     );
 }
 
@@ -95,6 +121,7 @@ function Deliveries({filled, offered, quote}: Part & {quote?: Quote}) {
 
 function Address(part: Part) {
     const {filled, offered} = part;
+    const states = states_of(offered, filled.country).map(({code, names}): Pair => [code, names.at(locale.startsWith('fr') ? -1 : 0)!]).sort((a, b) => a[1].localeCompare(b[1], locale));
     return (
         <fieldset class="entries">
             <legend><h2>{t.address}</h2></legend>
@@ -104,7 +131,7 @@ function Address(part: Part) {
                     {by_name(countries_of(offered, filled.delivery)).map(code => <option key={code} value={code}>{country_name(code)}</option>)}
                 </select>
             </p>
-            {address_fields(filled).map(field => <TextField key={field} field={field} {...part} />)}
+            {address_fields(filled).map(field => <TextField key={field} field={field} options={field === 'state' ? states : []} {...part} />)}
         </fieldset>
     );
 }
@@ -122,7 +149,7 @@ function Methods({filled, offered}: Part) {
 }
 
 /** The quote's refusal. It is more recent than that of the checkout. */
-function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}) {
+export function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}) {
     const {lines} = cart.use();
     const now = ordering.use();
     const left = (item: number) => problem.short?.find(short => short.item === item)?.stock ?? Infinity;
@@ -162,11 +189,16 @@ function Outcome({total}: {total: number | undefined}) {
     return <Notice kind="warn"><p><strong>{now.is_certain ? t.not_ordered : t.not_accepted}</strong></p><p>{reasons[now.problem.type] ?? now.problem.detail}</p></Notice>;
 }
 
-/** Asks again whenever the cart, the delivery or the country changes, and after a refusal, which renews the cart's key. */
-function useQuote({delivery, country}: Form, is_wanted: boolean) {
+/** The fields of the address that decide the tax. */
+const tax_fields = (filled: Form, offered: CheckoutChoices) => offered.tax_by_address ? address_fields(filled).filter(field => field === 'state' || field === 'postal_code') : [];
+
+/** Asks again whenever the cart, the delivery or the place changes, and after a refusal, which renews the cart's key. */
+function useQuote(filled: Form, offered: CheckoutChoices, is_wanted: boolean) {
+    const {delivery, country} = filled;
+    const place = Object.fromEntries(tax_fields(filled, offered).filter(field => !mistake_in(field, filled)).map(field => [field, tidy(filled[field] ?? '')]));
     const {key, lines} = cart.use();
-    const body = {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery, ...country && {country}};
-    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery, ...country && {country}, ...place};
+    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify(place)}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
 }
 
 function CheckoutForm({offered}: {offered: CheckoutChoices}) {
@@ -175,7 +207,10 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
     const {lines} = cart.use();
     const [checked, setChecked] = useState(false);
     const filled = pending?.form ?? with_choices(typed, offered);
-    const answer = useQuote(filled, !pending);
+    const lacks_state = filled.state === '' && states_of(offered, filled.country).length > 0; // the shop would refuse the quote
+    const asked = useQuote(filled, offered, !pending && !lacks_state);
+    const answer: Answer<Quote> = lacks_state ? {current: false, trouble: false} : asked;
+    const lacks_tax = Boolean(offered.prices) && tax_fields(filled, offered).some(field => mistake_in(field, filled));
     const quote = pending?.quote ?? answer.value;
     const is_current = answer.current && !pending;
     const {paused = false} = about.use();
@@ -190,7 +225,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
         if (wrong) document.getElementById(wrong)!.focus();
         else if (quote) place_order(filled, quote);
     };
-    const total = quote?.total ? price(quote.total) : undefined;
+    const total = quote?.total && !lacks_tax ? price(quote.total) : undefined;
     return (
         <div class="checkout wide">
             {/* Without a submit button, Enter in a field does not order. */}
@@ -204,17 +239,20 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                     </fieldset>
                     <fieldset><legend><h2>{t.delivery}</h2></legend><Deliveries {...part} quote={is_current ? quote : undefined} /></fieldset>
                     {filled.country !== '' && <Address {...part} />}
+                    {offered.staff_payments && <Billing {...part} />}
                     <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} /></fieldset>
                     {offered.accounts && <div class="entries"><TextField field="note" {...part} /></div>}
                 </fieldset>
             </form>
             <section class="card summary" aria-labelledby="summary">
                 <div class="summary-head"><h2 id="summary">{t.your_order}</h2><a href="?cart" class="small">{t.change_cart}</a></div>
-                {quote && <Bill {...quote} delivery={filled.delivery} before={lines} is_stale={!pending && !answer.current} />}
+                {quote && <Bill {...quote} is_subtotal={lacks_tax} delivery={filled.delivery} before={lines} is_stale={!pending && !answer.current} />}
+                {lacks_state && <Bill lines={lines} total={sum_of(lines)} is_subtotal />}
+                {(lacks_tax || lacks_state) && <p class="soft small">{lacks_tax ? t.tax_follows : t.total_follows}</p>}
                 {cannot_sell ? <Notice kind="warn"><p><strong>{t.cannot_sell}</strong></p><p>{t.order_later}</p></Notice> : <Trouble shown={!pending && answer.trouble} />}
                 {answer.refused && !pending ? <Unavailable problem={answer.refused} /> : <Outcome total={is_current ? quote?.total : undefined} />}
                 {filled.payment === 'stripe' && <TestMark />}
-                <BindingButton disabled={!is_current || paused || cannot_sell} press={submit}>
+                <BindingButton disabled={!(is_current || lacks_state) || paused || cannot_sell} press={submit}>
                     {pending ? t.ordering : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
                 </BindingButton>
                 <LegalLinks />

@@ -1,6 +1,6 @@
 /** The choices that a checkout offers, and the customer's form for it. */
 import type {CheckoutChoices} from '../common/api';
-import {is_email, is_too_long, postal_example, tidy} from '../common/customer';
+import {is_email, is_too_long, postal_example, state_code, states_of, tidy} from '../common/customer';
 import {repeat, request} from '../common/request';
 import {locale} from '../common/settings';
 import {signal} from '../common/signal';
@@ -12,6 +12,8 @@ import {t} from './texts';
 export const has_checkout = document.documentElement.dataset['checkout'] === 'true';
 /** The shop has had a checkout, and takes no payment now. */
 export const is_closed = document.documentElement.dataset['checkout'] === 'closed';
+/** Plain purchases get their tax on top of the prices. A checkout has `prices` in its choices. */
+export const adds_tax = signal(Boolean(document.documentElement.dataset['addsTax']));
 export const choices = signal<CheckoutChoices | null>(null);
 
 interface About { paused?: boolean; email?: string }
@@ -42,8 +44,10 @@ export function delivery_name(name: string) {
 export function with_choices(form: Form, offered: CheckoutChoices): Form {
     const pick = (allowed: string[], ...wanted: (string | undefined)[]) => wanted.find(one => one && allowed.includes(one)) ?? allowed[0] ?? '';
     const delivery = pick(offered.deliveries.map(({name}) => name), form.delivery);
-    const country = pick(countries_of(offered, delivery), form.country, new Intl.Locale(locale).maximize().region);
-    return {...form, delivery, country, payment: pick(offered.payments, form.payment)};
+    const home = new Intl.Locale(locale).maximize().region, country = pick(countries_of(offered, delivery), form.country, home);
+    const state = states_of(offered, country).length > 0 ? state_code(offered, country, form.state) ?? '' : form.state;
+    const billing = offered.staff_payments && form.billing ? {billing_country: form.billing_country || country || home} : {billing: ''};
+    return {...form, ...billing, delivery, country, state, payment: pick(offered.payments, form.payment)};
 }
 
 /** Addresses in these countries name a state or a province. */
@@ -51,22 +55,30 @@ const with_states = ['AR', 'AU', 'BR', 'CA', 'CN', 'IN', 'JP', 'MX', 'MY', 'US']
 /** Addresses in these countries often have no postal code. */
 const without_postal_codes = ['AE', 'AO', 'BO', 'BS', 'BW', 'FJ', 'GH', 'HK', 'IE', 'JM', 'MO', 'PA', 'QA', 'UG', 'ZW'];
 
-export function address_fields({country}: Form): (keyof Form)[] {
+export function address_fields({country}: Pick<Form, 'country'>): (keyof Form)[] {
     return country === '' ? [] : ['line1', 'line2', 'postal_code', 'city', ...with_states.includes(country) ? ['state' as const] : []];
 }
 
-/** The fields for text that the form shows, in their order. */
-export const fields_of = (form: Form): (keyof Form)[] => ['name', 'email', 'phone', ...address_fields(form), 'note'];
+export function billing_fields({billing, billing_country: country = ''}: Form) {
+    return billing ? ['name', 'tax_number', 'country', ...address_fields({country})].map(part => `billing_${part}` as keyof Form) : [];
+}
 
-export const is_optional = (field: keyof Form, {country}: Form) =>
-    ['line2', 'phone', 'note'].includes(field) || (field === 'postal_code' && without_postal_codes.includes(country));
+/** The member of a customer, of an invoice's recipient or of an address that a field stands for. */
+export const part_of = (field: string) => field.replace('billing_', '');
+const country_for = (field: keyof Form, form: Form) => part_of(field) === field ? form.country : form.billing_country ?? '';
+
+/** The fields for text that the form shows, in their order. */
+export const fields_of = (form: Form): (keyof Form)[] => ['name', 'email', 'phone', ...address_fields(form), ...billing_fields(form), 'note'];
+
+export const is_optional = (field: keyof Form, form: Form) =>
+    ['line2', 'phone', 'note', 'tax_number'].includes(part_of(field)) || (part_of(field) === 'postal_code' && without_postal_codes.includes(country_for(field, form)));
 
 /** The mistake in a field, or an empty string. */
 export function mistake_in(field: keyof Form, form: Form) {
     const text = tidy(form[field] ?? '');
     if (text === '') return is_optional(field, form) ? '' : t.missing;
-    if (is_too_long(field, text)) return t.too_long;
-    const example = field === 'postal_code' && postal_example(text, form.country);
+    if (is_too_long(part_of(field), text)) return t.too_long;
+    const example = part_of(field) === 'postal_code' && postal_example(text, country_for(field, form));
     if (example) return t.bad_postal_code(example);
     return field === 'email' && !is_email(text) ? t.bad_email : '';
 }

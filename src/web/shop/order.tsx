@@ -3,7 +3,8 @@ import {ComponentChildren} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {CheckoutChoices, Order} from '../common/api';
-import {Sheets, is_collected, read_papers} from '../common/order';
+import {billing_lines} from '../common/customer';
+import {Sheets, invoice_kind, is_collected, read_papers} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {repeat, request, request_keyed} from '../common/request';
 import {date, name, prices_in} from '../common/settings';
@@ -131,6 +132,7 @@ function Details(shown: Shown) {
             )}
             {has_delivery && <Delivery {...shown} />}
             {customer && <Fact title={t.contact}><Lines of={[customer.name, customer.email ?? '', customer.phone ?? ''].filter(Boolean)} /></Fact>}
+            {customer?.billing && <Fact title={t.billing}><Lines of={billing_lines(customer.billing)} /></Fact>}
             {customer?.note && <Fact title={t.fields['note']!}><Lines of={[customer.note]} /></Fact>}
             {shown.offered?.accounts && order.payment && <Withdrawal order={order} />}
         </div>
@@ -171,8 +173,8 @@ export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_
                     <p class="after soft small">{t.keep_link}</p>
                     <p class="after buttons">
                         <button type="button" class="button" onClick={() => setPaper('receipt')}>{t.receipt}</button>
-                        {order.invoices?.map(({number: issued, corrects}) =>
-                            <button key={issued} type="button" class="button" onClick={() => setPaper(issued)}>{(corrects ? t.credit_note : t.invoice)(issued)}</button>)}
+                        {order.invoices?.map(({number: issued, ...paper}) =>
+                            <button key={issued} type="button" class="button" onClick={() => setPaper(issued)}>{t[invoice_kind(paper)](issued)}</button>)}
                         <a class="button" href={location.pathname}>{t.browse}</a>
                     </p>
                 </>

@@ -7,7 +7,7 @@ import {Refusal, request, request_keyed, send_once} from '../common/request';
 import {route} from '../common/route';
 import {retention_ms} from '../common/settings';
 import {signal} from '../common/signal';
-import {fields_of, load_choices} from './choices';
+import {fields_of, load_choices, part_of} from './choices';
 import {Attempt, Form, Line, Payment, add_to_cart, attempt, cart, empty_form, form, orders, payments, remember, set_cost, set_lines, unanswered} from './stored';
 
 export type Ordering =
@@ -57,13 +57,15 @@ export function resume_checkout() {
 
 function body_of({form: filled, quote}: Attempt) {
     const given = fields_of(filled).map(field => [field, tidy(filled[field] ?? '')] as const).filter(([, text]) => text !== '');
-    const {name, email, phone, note, ...address} = Object.fromEntries(given);
+    const members = (of_billing: boolean) => Object.fromEntries(given.filter(([field]) => (part_of(field) !== field) === of_billing).map(([field, text]) => [part_of(field), text]));
+    const {name, email, phone, note, ...address} = members(false), {name: recipient, tax_number, ...billed} = members(true);
+    const billing = recipient && {name: recipient, tax_number, address: billed};
     return {
         lines: quote.lines.map(({item, quantity}) => ({item, quantity})),
         delivery: filled.delivery,
         payment: filled.payment,
         expected_total: quote.total,
-        customer: {name, email, phone, note, ...filled.country && {address: {...address, country: filled.country}}},
+        customer: {name, email, phone, note, billing, ...filled.country && {address: {...address, country: filled.country}}},
     };
 }
 

@@ -2,7 +2,7 @@
 import {useAnswer} from '../common/answer';
 import type {Quote} from '../common/api';
 import {Cover} from '../common/cover';
-import {full_title} from '../common/order';
+import {added_tax, full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {request} from '../common/request';
 import {Currency, prices_in, rate_text} from '../common/settings';
@@ -56,18 +56,20 @@ interface Amounts extends Currency {
     delivery_label?: string;
     shipping?: number;
     tax?: Quote['tax'];
+    added_tax?: number[];
     status?: string;
     paid?: number;
     refunded?: number;
     balance?: number;
     before?: Line[];    ///< with the prices that the customer has seen
     is_stale?: boolean; ///< other amounts are on their way
+    is_subtotal?: boolean; ///< the tax, and thus the total, is not known yet
 }
 
 /** The lines and sums of a quote, a checkout or an order. */
 export function Bill(amounts: Amounts) {
     const {lines, total, delivery, shipping = 0, tax = [], status, paid = 0, refunded = 0, balance = 0, before = [], is_stale = false} = amounts;
-    const price = prices_in(amounts), reduced = amounts.reduced_total;
+    const price = prices_in(amounts), reduced = amounts.reduced_total, added = added_tax(amounts, t.tax);
     const row = (label: string, amount: string, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd class="number">{amount}</dd></div>;
     return (
         <div class="bill" aria-busy={is_stale}>
@@ -88,11 +90,11 @@ export function Bill(amounts: Amounts) {
                 })}
             </ul>
             <dl aria-live="polite">
-                {delivery && row(t.subtotal, price(total - shipping))}
+                {(delivery || amounts.is_subtotal) && row(t.subtotal, price(total - shipping - (added?.amount ?? 0)))}
                 {delivery && row(amounts.delivery_label ?? delivery_name(delivery), shipping === 0 ? t.free : price(shipping))}
-                {row(t.total, price(total), 'sum')}
-                {reduced === undefined && tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
-                {reduced !== undefined && [row(t.reductions, price(reduced - total)), row(t.reduced, price(reduced), 'balance')]}
+                {!amounts.is_subtotal && [added && row(added.label, price(added.amount)), row(t.total, price(total), 'sum')]}
+                {reduced === undefined && !added && tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
+                {reduced !== undefined && [row(reduced > total ? t.further_tax : t.reductions, price(reduced - total)), row(t.reduced, price(reduced), 'balance')]}
                 {paid > 0 && (paid !== total || refunded > 0) && row(t.states.paid, price(paid))}
                 {refunded > 0 && row(t.refund, price(-refunded), 'refunded')}
                 {balance !== 0 && balance !== total && row(balance > 0 ? t.owing : t.owed, price(Math.abs(balance)), 'balance')}

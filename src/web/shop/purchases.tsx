@@ -1,11 +1,12 @@
 /** The cart, a plain purchase's order, and all orders of this browser. */
 import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
-import type {Book, Order} from '../common/api';
+import type {Book, Order, Quote} from '../common/api';
 import {buy, progress} from './checkout';
-import {about, choices, has_checkout, is_closed} from './choices';
+import {Unavailable} from './checkout_form';
+import {about, adds_tax, choices, has_checkout, is_closed} from './choices';
 import {Cover} from '../common/cover';
-import {full_title} from '../common/order';
+import {added_tax, full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {available, order_link} from './ordering';
 import {BindingButton, Stepper, StillBuying, Trouble} from './parts';
@@ -39,12 +40,12 @@ function CartLine({line}: {line: Line}) {
 }
 
 /** What has become of the purchase, unless it has led to an order. */
-function Outcome() {
+function Outcome({sum}: {sum?: number}) {
     const now = progress.use();
     const {lines} = cart.use();
     if (now.state === 'sent' && now.attempts > 0) return <StillBuying attempts={now.attempts} />;
-    if (now.state === 'repriced' && now.problem.total === total(lines))
-        return <Notice kind="warn"><p><strong>{t.refused}</strong></p><p>{t.new_total(price(total(lines)), price(now.before))}</p></Notice>;
+    if (now.state === 'repriced' && sum !== undefined && now.problem.total === sum)
+        return <Notice kind="warn"><p><strong>{t.refused}</strong></p><p>{t.new_total(price(sum), price(now.before))}</p></Notice>;
     if (now.state !== 'refused') return null;
     const reasons: Record<string, string> = {'urn:bookstored:key-reused': t.try_again, 'urn:bookstored:unknown-item': t.remove_unlisted};
     const reason = reasons[now.problem.type] ?? now.problem.detail;
@@ -58,11 +59,24 @@ function Outcome() {
 }
 
 function ToCheckout({lines}: {lines: Line[]}) {
-    const most = choices.use()?.copies_max || Infinity;
+    const offered = choices.use(), most = offered?.copies_max || Infinity;
     if (about.use().paused) return null;
     if (copies(lines) > most) return <Notice kind="warn">{t.copies_max(most)}</Notice>;
-    return <><p class="hint soft small">{t.delivery_follows}</p><a class="button main" href="?checkout">{t.to_checkout}</a></>;
+    return <><p class="hint soft small">{t.delivery_follows} {offered?.prices && t.tax_is_added}</p><a class="button main" href="?checkout">{t.to_checkout}</a></>;
 }
+
+/** The total of a plain purchase. With tax on top of the prices only the shop knows it, so `sum` is undefined until its quote has come. */
+function usePlainTotal() {
+    const {key, lines} = cart.use(), pending = purchase.use();
+    const is_quoted = adds_tax.use() && !has_checkout && !is_closed && !pending && lines.length > 0;
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity}))};
+    const {value, current, trouble, refused} = useAnswer<Quote>(is_quoted ? `${key} ${total(lines)}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
+    if (!is_quoted) return {sum: pending?.total ?? total(pending?.lines ?? lines)};
+    return current && value ? {sum: value.total, added: added_tax(value, t.tax)} : {trouble, refused};
+}
+
+const TaxRow = ({added}: {added?: {label: string; amount: number}}) =>
+    added ? <p class="added-tax"><span>{added.label}</span><span class="number">{price(added.amount)}</span></p> : null;
 
 export function CartPage() {
     const is_ordering = attempt.use() !== null;
@@ -70,22 +84,26 @@ export function CartPage() {
     const pending = purchase.use();
     const buying = progress.use().state === 'sent';
     const shown = pending?.lines ?? lines; // the button continues a purchase of another tab
+    const {sum, added, refused, trouble = false} = usePlainTotal();
     // A line that was removed had the focus.
     useEffect(() => { if (document.activeElement === document.body) document.querySelector('h1')!.focus({preventScroll: true}); }, [shown.length]);
     return (
         <>
             <Heading>{t.cart}</Heading>
-            <Outcome />
+            <Outcome sum={sum} />
+            <Trouble shown={trouble} />
+            {refused && <Unavailable problem={refused} />}
             {shown.length === 0
                 ? <p class="empty">{t.empty_cart} <a href={location.pathname}>{t.browse}</a></p>
                 : (
                     <div class="checkout">
                         <ul class="card lines" inert={buying || pending !== null || is_ordering}>{shown.map(line => <CartLine key={line.item} line={line} />)}</ul>
                         <section class="card summary">
-                            <p class="sum"><span>{has_checkout ? t.subtotal : t.total}</span><span class="number">{price(total(shown))}</span></p>
+                            <TaxRow added={added} />
+                            <p class="sum"><span>{has_checkout || sum === undefined ? t.subtotal : t.total}</span><span class="number">{price(sum ?? total(shown))}</span></p>
                             {has_checkout && !pending
                                 ? <ToCheckout lines={lines} />
-                                : !is_closed && <BindingButton disabled={buying} press={buy}>{buying ? t.buying : t.buy(price(total(shown)))}</BindingButton>}
+                                : !is_closed && <BindingButton disabled={buying || sum === undefined} press={() => buy(sum)}>{buying ? t.buying : sum === undefined ? t.order_now : t.buy(price(sum))}</BindingButton>}
                         </section>
                     </div>
                 )}
@@ -117,6 +135,7 @@ export function OrderPage({number}: {number: number}) {
                         </li>
                     ))}
                 </ul>
+                <TaxRow added={order && added_tax(order, t.tax)} />
                 <p class="sum"><span>{t.total}</span><span class="number">{price(known.total)}</span></p>
             </div>
             <p class="after"><a class="button" href={location.pathname}>{t.browse}</a> <a class="button" href="?orders">{t.orders}</a></p>

@@ -21,6 +21,7 @@ export interface Cart {
 /** A purchase that was sent at the time `since`. */
 export interface Purchase extends Cart {
     since: number;
+    total?: number; ///< with the tax on top of the prices
 }
 
 export interface Bought {
@@ -34,7 +35,9 @@ export interface Bought {
 }
 
 export const empty_form = {name: '', email: '', delivery: '', country: '', line1: '', line2: '', postal_code: '', city: '', state: '', payment: ''};
-export type Form = typeof empty_form & {phone?: string; note?: string};
+type BillingPart = 'name' | 'tax_number' | 'country' | 'line1' | 'line2' | 'postal_code' | 'city' | 'state';
+/** The fields of the invoice's recipient count only while `billing` is not empty. */
+export type Form = typeof empty_form & Partial<Record<'phone' | 'note' | 'billing' | `billing_${BillingPart}`, string>>;
 
 /** A checkout that was sent at the time `since`. */
 export interface Attempt {
