@@ -31,7 +31,8 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'createReservation': LINES, 'createQuote': {**LINES, 'delivery': 'post', 'country': 'DE'}, 'createCheckout': CHECKOUT, 'receiveStripeEvent': '{}',
           'uploadImage': JPEG, 'previewPage': {'markdown': '*Hello*'}, 'savePage': {'title': 'Us', 'markdown': 'Hello'},
           'saveSettings': {'notice': 'Hello'}, 'inviteStaff': {'name': 'packer'}, 'signIn': {'code': 'none'},
-          'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}}}
+          'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}},
+          'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
             'ahead': 'false', 'cannot_mail': 'false',
@@ -39,10 +40,11 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true',
             'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
             'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv',
-            'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about'}
+            'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about',
+            'lines': '1:1', 'keep': 'invoices', 'basis': 'supply'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
-                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice')     # each call gets a new order
+                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund')     # each call gets a new order
 PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder', 'getPaper')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
 NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getPaper', 'withdrawOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
@@ -148,6 +150,7 @@ REFUSALS = [
     ('getPaper', 403, dict(paper='slip', headers={'Authorization': 'Bearer guess'})),
     ('getPaper', 404, dict(paper='none')),
     ('getSlips', 404, dict(orders=99_999)),
+    ('suggestRefund', 404, dict(number=99_999)),
     ('withdrawOrder', 404, {'Idempotency-Key': 'guess'}),
     ('withdrawOrder', 409, {'number': 1, 'Idempotency-Key': 'the-first'}),
     ('withdrawOrder', 412, {'If-Match': '"999999"'}),
@@ -233,6 +236,12 @@ class OpenApi(unittest.TestCase):
         if name == 'Stripe-Signature':
             now = int(time.time())
             return f"t={now},v1={hmac.new(WEBHOOK_SECRET.encode(), f'{now}.{BODIES[operation]}'.encode(), 'sha256').hexdigest()}"
+        if name == 'id' and operation == 'undoRefund':
+            return self.refund
+        if name == 'number' and operation == 'undoRefund':
+            self.ask('payOrder', 'frontend', number=(number := self.checkout()['order']))
+            self.refund = self.ask('returnOrder', 'frontend', number=number).json()['refunds'][0]['id']
+            return number
         if name == 'number' and operation == 'returnOrder':
             return self.ask('createOrder', 'frontend').json()['order']
         if name == 'number' and operation in ORDER_CHANGES:

@@ -76,6 +76,26 @@ class OrderCommands(unittest.TestCase):
                 (['erase', number], 'warning: the order is still open.*still owed.*invoice')):
             self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
 
+    def test_money_that_does_not_move_with_the_goods(self) -> None:
+        entered = self.ctl('--output=json', 'sell', '1x2@7.00', 'name=Ben', '--delivery=pickup')
+        number = json.loads(entered)['order']
+        for arguments, expected in (
+                (['adjust', number, '1', '--amount=1.00', '--reason=a torn cover'], r'customer owes +13\.00\n'),
+                (['paid', number, '--amount=10.00', '--date=2026-01-02'], r'customer owes +3\.00\n'),
+                (['adjust', number, 'write-off'], 'open, paid'),
+                (['invoice', number, 'name=Shcool'], r'Shcool.*10\.00'),
+                (['invoice', number, '--replace', 'name=School'], r'School.*10\.00'),
+                (['export', 'invoices'], r',School,'),
+                (['cancel', number, '--refund-later'], r'shop owes +10\.00\n'),
+                (['orders', '--owed'], f' {number} .*Ben'),
+                (['return', number, '--money-only', '--refund=suggested'], r'refunded +10\.00\n'),
+                (['sales', '--basis=supply'], 'DAY'),
+                (['erase', number, '--keep-invoices'], ''),
+                (['export', 'invoices'], r',School,')):
+            self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
+        refund, = json.loads(self.ctl('--output=json', 'order', number))['refunds']
+        self.assertRegex(self.ctl('return', number, f'--undo-refund={refund["id"]}'), r'shop owes +10\.00\n')
+
     def test_only_the_staff_buys_without_the_checkout(self):
         self.assertIn('--admin-secret-file', self.ctl('buy', 1, status=1, staff=False))
         self.assertRegex(self.ctl('buy', 1), r'total +7\.50\n')

@@ -376,7 +376,8 @@ constexpr CommandOption adjust_options[] = {
 constexpr CommandOption erase_options[] = {{"keep-invoices", "", "The recipients of invoices stay."}};
 
 constexpr CommandOption return_options[] = {
-    {"refund", "AMOUNT", "The money that goes back, with all decimals, or\n`suggested`: none."},
+    {"refund", "AMOUNT",
+     "The money that goes back, with all decimals, or\n`suggested`. Without it, none does."},
     {"undo-refund", "ID", "Takes back a refund that the staff entered."},
     {"no-restock", "", "The copies cannot be sold again."},
     {"method", "METHOD", "You pay the refund yourself: bank, cash or card."},

@@ -109,7 +109,7 @@ TEST_CASE_METHOD(SixOrders, "filters select orders on pages of any size, in both
 }
 
 TEST_CASE_METHOD(SixOrders, "reports by day, tax and book have the same total", "[api][orders]") {
-    const Json total = parse(R"({"copies": 7, "takings": 11570, "refunds": 2260, "tax": 508})");
+    const Json total = parse(R"({"copies": 7, "takings": 11570, "refunds": 2260, "tax": 958})");
     for (const std::string by : {"day", "tax", "book"}) {
         INFO(by);
         const Answer answer = staff.get(report + by);
@@ -120,9 +120,8 @@ TEST_CASE_METHOD(SixOrders, "reports by day, tax and book have the same total", 
             CHECK(sum(parts, figure.key()) == figure.value().as_int64());
     }
     staff.get(report + "tax").expect(200, R"({"rows": [
-        {"rate": "none", "takings": 3450, "refunds": 0, "tax": 0},
-        {"rate": "7", "takings": 5601, "refunds": 1070, "tax": 296},
-        {"rate": "19", "takings": 2519, "refunds": 1190, "tax": 212}]})");
+        {"rate": "7", "takings": 6671, "refunds": 1070, "tax": 366},
+        {"rate": "19", "takings": 4899, "refunds": 1190, "tax": 592}]})");
     staff.get(report + "book").expect(200, R"({"shipping": {"takings": 390},
         "rows": [{"item": 1, "copies": 5}, {"item": 2, "copies": 2}]})");
     CHECK_THAT(staff.get("/v1/orders/6").text("/at"), Catch::StartsWith("2026-01-31T12:"));
