@@ -17,6 +17,8 @@ Charges plus(Charges amounts, const Charges& more, std::int64_t sign = 1);
 
 /// The charges that follow from the order's totals, in whatever order its entries came.
 Charges charges_by_totals(const OrderView& order);
+/// Whether an order from below release_0_3_level can follow its totals from now on, and keep its sums.
+bool agrees_with_totals(const OrderView& order);
 /// OrderView::unsent for `after`, which follows `before`.
 std::int64_t unsent_after(const OrderView& before, const OrderView& after);
 /// Sets the members of a new payment that charges_by_totals() needs.

@@ -117,8 +117,14 @@ Charges charges_by_totals(const OrderView& order) {
     if (order.is_cancelled()) return Charges(order.lines.size() + 1);
     const Bill bill = bill_before_refunds(order);
     Charges charges = bill.all;
-    const std::int64_t debt = order.received() - sum_of(charges), granted = granted_refunds(order);
-    // Unless reductions have made a part payment enough, its refund only gives it back.
+    std::int64_t given_back = 0;
+    for (const Refund& refund : order.refunds)
+        given_back += refund.gives_back && !refund.failed ? refund.amount : 0;
+    const std::int64_t paid = order.received() - given_back, granted = granted_refunds(order) - given_back;
+    // A payment that makes up for a lost dispute is no surplus.
+    const std::int64_t made_up = std::clamp<std::int64_t>(paid - order.total, 0, order.charged_back());
+    const std::int64_t debt = paid - made_up - sum_of(charges);
+    // Refunds lower no charge of an order that is still unpaid.
     if (!bill.is_paid && (debt < 0 || charges == ordered_prices(order))) return charges;
     // A later payment does not take back a reduction.
     const std::int64_t earlier =
@@ -136,6 +142,11 @@ Charges charges_by_totals(const OrderView& order) {
     lower(shipping);
     lower(charges);
     return charges;
+}
+
+bool agrees_with_totals(const OrderView& order) {
+    return (order.is_unpaid() || order.is_cancelled() || removed_before_payment(order)) &&
+           order.charges == charges_by_totals(order);
 }
 
 std::int64_t unsent_after(const OrderView& before, const OrderView& after) {

@@ -83,6 +83,7 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
         order.refunds.push_back(
             {.id = id, .amount = entry.refund, .lost = entry.booking && entry.booking->unexplained > 0});
         if (order.by_totals) order.refunds.back().method = method_of(order, entry);
+        order.refunds.back().gives_back = entry.booking && entry.booking->gives_back;
     }
     std::uint64_t sum = 0; // wraps around only for a damaged entry
     for (const Refund& refund : order.refunds)
@@ -325,7 +326,8 @@ Refusal Refused::refusal() const {
     case Reason::no_refund:
         return {404, "unknown-refund", "The order has no refund with this id."};
     case Reason::refund_at_stripe:
-        return {409, "order-state", "Stripe has this refund, so it cannot be taken back."};
+        return {409, "order-state",
+                "Stripe has this refund, or it is from before release 0.3.0, so it cannot be taken back."};
     case Reason::method_off:
         return {400, "method-off",
                 "The setting staff_payments does not have this method; nothing was changed."};

@@ -208,7 +208,8 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
     std::vector<std::string> classes(lines.size());
     if (facts != nullptr) facts->assign(lines.size(), {});
     for (std::size_t i = 0; i < lines.size() && (tariff.rates.size() > 1 || facts != nullptr); ++i) {
-        Book book = catalog.inventory.find(lines[i].item)->book();
+        const StoredBook* stored = catalog.inventory.find(lines[i].item); // a recovery may have lost it
+        Book book = stored == nullptr ? Book() : stored->book();
         classes[i] = std::move(book.tax_class);
         if (facts == nullptr) continue;
         (*facts)[i] = {std::move(book.variant), std::move(book.isbn)};

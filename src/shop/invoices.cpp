@@ -105,6 +105,7 @@ Invoice invoice_between(const OrderView& before, const OrderView& after) {
 
 Invoice missing_figures(const OrderView& order) {
     Invoice missing{.number = "", .tax = missing_tax(order), .total = sum_of(order.charges)};
+    missing.place = order.tax_place().value_or("");
     const std::vector<Share> shares = by_line(order, Basis::charged);
     const Charges prices = order.is_cancelled() ? Charges(shares.size()) : prices_of_rest(order);
     for (std::size_t i = 0; i < order.lines.size(); ++i)

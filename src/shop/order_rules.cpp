@@ -136,16 +136,17 @@ public:
             without_account_ = order_;
             open_account(order_);
         }
-        is_0_3_ = order_.has_account() && (order_.by_totals || catalog.has_release_0_3());
-        by_totals_ = order_.by_totals || (is_0_3_ && order_.charges == charges_by_totals(order_));
+        has_rules_0_3_ = order_.has_account() && (order_.by_totals || catalog.has_release_0_3());
+        by_totals_ = order_.by_totals || (has_rules_0_3_ && agrees_with_totals(order_));
     }
 
     CatalogOutcome decide(const ChangeOrder& command) {
         const Payment payment = command.payment.value_or(Payment());
         const bool needs_0_3 =
             command.action >= OrderAction::adjust || command.refunds_later || !payment.date.empty();
-        if (needs_0_3 && order_.has_account() && !is_0_3_) return NotReady{};
-        if (const auto reason = obstacle_to(command.action, order_, payment.amount.has_value(), is_0_3_))
+        if (needs_0_3 && order_.has_account() && !has_rules_0_3_) return NotReady{};
+        if (const auto reason =
+                obstacle_to(command.action, order_, payment.amount.has_value(), has_rules_0_3_))
             return Refused{*reason};
         const Settings* settings = catalog_.settings();
         if (settings != nullptr && (command.action == OrderAction::pay || !payment.method.empty()) &&
@@ -154,8 +155,8 @@ public:
         issuer_ = command.issuer;
         shipped_at_ = command.shipped_at;
         const Charges before = order_.charges;
-        const CatalogOutcome outcome = act(command);
-        if (!is_0_3_ || order_.charges == before) return outcome;
+        CatalogOutcome outcome = act(command);
+        if (!has_rules_0_3_ || order_.charges == before) return outcome;
         const Invoice change = missing_figures(order_);
         if (change.total != 0 || !change.tax.empty()) credit(change);
         return done();
@@ -163,8 +164,8 @@ public:
 
     /// The order's papers add up to 0.
     CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing) {
-        issue(is_0_3_ ? missing_figures(order_) : invoice_between(without_charges(order_), order_), issuer,
-              billing);
+        issue(has_rules_0_3_ ? missing_figures(order_) : invoice_between(without_charges(order_), order_),
+              issuer, billing);
         return done();
     }
 
@@ -235,6 +236,8 @@ private:
     /// Replaces the change of the charges that `made` has by the one that follows from the totals.
     void book_by_totals(Entry& made, Booking& booking) const {
         booking.by_totals = !order_.by_totals;
+        if (made.type == entry_type::order_returned && made.refund > 0)
+            booking.gives_back = order_.is_unpaid();
         made.booking = booking;
         OrderView after = order_;
         advance(after, made);
@@ -259,7 +262,7 @@ private:
         publish(catalog_, made);
         advance(order_, made);
         last_ = made.number;
-        if (!is_0_3_ && sum_of(order_.charges) < sum_of(before.charges))
+        if (!has_rules_0_3_ && sum_of(order_.charges) < sum_of(before.charges))
             credit(invoice_between(before, order_));
         return done();
     }
@@ -285,13 +288,13 @@ private:
 
     void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing) {
         const bool is_test = order_.issued().empty()
-                                 ? is_0_3_ && order_.test.value_or(false)
+                                 ? has_rules_0_3_ && order_.test.value_or(false)
                                  : order_.issued().front().number.starts_with(test_series);
         paper.number = next_invoice_number(catalog_, later_by(terms_.at, issuer.utc_offset_seconds), is_test);
         paper.at = terms_.at;
         paper.issuer = issuer;
         paper.billing = billing;
-        if (is_0_3_) complete_invoice(paper, order_, shipped_at_);
+        if (has_rules_0_3_) complete_invoice(paper, order_, shipped_at_);
         Entry made = entry(entry_type::invoice_issued);
         made.invoice = std::move(paper);
         commit(std::move(made));
@@ -322,21 +325,22 @@ private:
             return Refused{Reason::too_many_records};
         const bool was_cancelled = order_.is_cancelled();
         if (was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max)
-            if (OutOfStock missing = reopen(); !missing.items.empty() && !(is_0_3_ && payment.amount))
+            if (OutOfStock missing = reopen(); !missing.items.empty() && !(has_rules_0_3_ && payment.amount))
                 return missing;
         Entry made = entry(entry_type::order_paid);
         made.total = order_.has_account()
                          ? payment.amount.value_or(std::max<std::int64_t>(balance_of(order_), 0))
                          : order_.total;
         Booking booking{.method = payment.method.empty() ? std::string(money_method::bank) : payment.method};
-        if (is_0_3_) {
+        if (has_rules_0_3_) {
             payment = {made.total, booking.method, payment.date,
                        payment.date.empty() ? terms_.at : payment.at};
             note_state_before(payment, order_);
             booking.payment = std::move(payment);
         }
         commit(std::move(made), std::move(booking));
-        if (is_0_3_ && was_cancelled && order_.is_open()) invoice_again(); // it says that the order is paid
+        if (has_rules_0_3_ && was_cancelled && order_.is_open())
+            invoice_again(); // it says that the order is paid
         return done();
     }
 
@@ -363,7 +367,7 @@ private:
         std::string former = record::to_json(without_account_.value_or(order_), record::Hidden::written);
         if (former.size() > JournalPage::bytes_max) former.clear();
         commit(std::move(made), {.charges = change_to(prices_of_rest(order_)), .former = std::move(former)});
-        if (!is_0_3_) invoice_again();
+        if (!has_rules_0_3_) invoice_again();
         return missing;
     }
 
@@ -378,7 +382,7 @@ private:
             if (order_.is_open()) made.expires_at = later_deadline();
         }
         Booking booking{change_to(charges), order_.payments.back().method};
-        if (is_0_3_) booking.payment = order_.payments.back();
+        if (has_rules_0_3_) booking.payment = order_.payments.back();
         return commit(std::move(made), std::move(booking));
     }
 
@@ -397,7 +401,7 @@ private:
         // Money that has gone back twice belongs to an earlier refund, which cover_refund() will lower.
         const std::int64_t twice = std::min(made.refund - refund, order_.unexplained);
         // Without charges, an order of any age follows its totals.
-        by_totals_ = is_0_3_;
+        by_totals_ = has_rules_0_3_;
         return commit_refund(
             std::move(made),
             {.charges = change_to(Charges(order_.charges.size())), .unexplained = twice - order_.unexplained},
@@ -462,9 +466,10 @@ private:
     CatalogOutcome undo_refund(const std::string& id) {
         const auto known = std::ranges::find(order_.refunds, id, &Refund::id);
         if (known == order_.refunds.end()) return Refused{Reason::no_refund};
-        const std::string method = method_of(order_, *known);
-        if (method == money_method::stripe) return Refused{Reason::refund_at_stripe};
-        return commit(refund_entry(entry_type::refund_undone, id, known->amount), {.method = method});
+        if (known->method.empty() || known->method == money_method::stripe)
+            return Refused{Reason::refund_at_stripe};
+        return commit(refund_entry(entry_type::refund_undone, id, known->amount),
+                      {.method = known->method, .gives_back = known->gives_back});
     }
 
     Entry refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const {
@@ -547,8 +552,8 @@ private:
         const OrderView before = order_;
         commit(std::move(made));
         if (sum_of(before.charges) == 0 && sum_of(order_.charges) == 0) return done();
-        credit(is_0_3_ ? missing_figures(without_charges(before))
-                       : invoice_between(before, without_charges(before)));
+        credit(has_rules_0_3_ ? missing_figures(without_charges(before))
+                              : invoice_between(before, without_charges(before)));
         invoice_again(command.billing);
         return done();
     }
@@ -559,8 +564,8 @@ private:
     std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
     std::optional<Issuer> issuer_;             ///< of a new invoice
     std::optional<base::WallTime> shipped_at_;
-    bool is_0_3_ = false;    ///< the rules of release_0_3_level apply
-    bool by_totals_ = false; ///< the order has OrderView::by_totals, or gets it with the next entry
+    bool has_rules_0_3_ = false; ///< the rules of release_0_3_level apply
+    bool by_totals_ = false;     ///< the order has OrderView::by_totals, or gets it with the next entry
     EntryNumber last_{};
 };
 

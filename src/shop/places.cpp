@@ -78,32 +78,27 @@ int closeness(const Countries& named, std::string_view country, std::string_view
     return names("*") ? 2 : 0;
 }
 
-/// "02134" also fits the code "02134-1234".
+/// "02134" also fits the codes "02134-1234" and "021341234".
 bool fits_postal_code(std::string_view pattern, std::string_view code) {
     if (pattern.ends_with('*')) return code.starts_with(pattern.substr(0, pattern.size() - 1));
-    return code == pattern || code.substr(0, code.find('-')) == pattern;
+    return code == pattern || code.substr(0, code.size() == 9 ? 5 : code.find('-')) == pattern;
 }
 
-struct TaxMatch {
-    const Tax* line = nullptr;
-    std::string pattern = {}; ///< of its postal codes
-};
-
 /// The longest postal code wins, and then the closest place.
-TaxMatch find_tax(const std::vector<Tax>& taxes, std::string_view tax_class, const Destination& to,
-                  std::string_view region) {
+const Tax* find_tax(const std::vector<Tax>& taxes, std::string_view tax_class, const Destination& to,
+                    std::string_view region) {
     static const std::vector<std::string> everywhere(1);
     const std::string code = plain_postal_code(to.postal_code);
-    TaxMatch found;
+    const Tax* found = nullptr;
     std::pair<std::size_t, int> best{};
     for (const Tax& line : taxes) {
         const int close = line.tax_class == tax_class ? closeness(line.countries, to.country, region) : 0;
+        if (close == 0) continue;
         for (const std::string& pattern : line.postal_codes.empty() ? everywhere : line.postal_codes) {
             const std::pair rank(2 * pattern.size() - (pattern.ends_with('*') ? 1 : 0), close);
-            if (close == 0 || rank <= best || (!pattern.empty() && !fits_postal_code(pattern, code)))
-                continue;
+            if (rank <= best || (!pattern.empty() && !fits_postal_code(pattern, code))) continue;
             best = rank;
-            found = {&line, pattern};
+            found = &line;
         }
     }
     return found;
@@ -123,13 +118,12 @@ record::Parsed<Tariff> with_rates(Tariff tariff, const Settings& settings, const
     for (const Tax& tax : settings.taxes) {
         if (std::ranges::count(tariff.rates, tax.tax_class, &TaxRate::tax_class) > 0) continue;
         TaxRate& rate = tariff.rates.emplace_back(TaxRate{tax.tax_class});
-        const auto [line, pattern] = find_tax(settings.taxes, tax.tax_class, to, region);
-        if (line != nullptr)
-            rate = {tax.tax_class, parse_tax_rate(line->rate).value_or(0), line->shipping == false,
-                    line->note};
-        if (pattern.empty() || tariff.area.ends_with(" " + pattern)) continue;
+        const Tax* line = find_tax(settings.taxes, tax.tax_class, to, region);
+        if (line == nullptr) continue;
+        rate = {tax.tax_class, parse_tax_rate(line->rate).value_or(0), line->shipping == false, line->note};
+        if (line->postal_codes.empty()) continue;
         if (tariff.area.empty()) tariff.area = to.country;
-        tariff.area.append(" ").append(pattern);
+        tariff.area.append(" ").append(line->rate);
     }
     return {std::move(tariff), {}};
 }
@@ -187,13 +181,13 @@ bool has_regional_tax(const Settings& settings, std::string_view country) {
 }
 
 bool has_rate(const std::vector<Tax>& taxes, std::string_view tax_class, const std::string& country) {
-    return find_tax(taxes, tax_class, {country}, "").line != nullptr;
+    return find_tax(taxes, tax_class, {country}, "") != nullptr;
 }
 
 bool lacks_tax_rate(const Settings& settings, const Destination& to) {
     const std::string region = region_of(to);
     return std::ranges::any_of(settings.taxes, [&](const Tax& tax) {
-        return find_tax(settings.taxes, tax.tax_class, to, region).line == nullptr;
+        return find_tax(settings.taxes, tax.tax_class, to, region) == nullptr;
     });
 }
 
@@ -206,7 +200,8 @@ const Delivery* Settings::find_delivery(std::string_view delivery, std::string_v
 }
 
 std::optional<Tariff> tariff_at_counter(const Settings& settings) {
-    return settings.taxes.empty() ? std::nullopt : with_rates({}, settings, {}).value;
+    return settings.taxes.empty() || lacks_tax_rate(settings, {}) ? std::nullopt
+                                                                  : with_rates({}, settings, {}).value;
 }
 
 record::Parsed<Tariff> tariff_for(const Settings& settings, const std::string& delivery, Destination to) {

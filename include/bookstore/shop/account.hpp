@@ -143,7 +143,8 @@ struct Invoice {
     std::uint64_t billing = 0; ///< the id of its address in the order group; 0: it has none
     bool whole = false;        ///< issued from release_0_3_level on: it shows net prices and these facts
     std::optional<base::WallTime> supplied_at = {}, paid_at = {}, due_at = {};
-    std::int64_t due = 0; ///< the part of an invoice that was not paid yet
+    std::int64_t due = 0;   ///< the part of an invoice that was not paid yet
+    std::string place = {}; ///< OrderView::tax_place() of its figures
     static constexpr auto fields() {
         using I = Invoice;
         return list(field("number", &I::number), field("at", &I::at),
@@ -154,7 +155,7 @@ struct Invoice {
                     field("whole", &I::whole, hidden_rules_0_3),
                     field("supplied_at", &I::supplied_at, rules_0_3),
                     field("paid_at", &I::paid_at, rules_0_3), field("due_at", &I::due_at, rules_0_3),
-                    field("due", &I::due, rules_0_3));
+                    field("due", &I::due, rules_0_3), field("place", &I::place, hidden_rules_0_3));
     }
     bool operator==(const Invoice&) const = default;
     bool is_credit_note() const { return !corrects.empty(); }
@@ -192,6 +193,7 @@ struct Booking {
     bool by_totals = false;       ///< sets OrderView::by_totals of an order from below release_0_3_level
     std::int64_t unsent = 0;      ///< added to OrderView::unsent
     std::optional<Payment> payment = {}; ///< that the staff enters or takes back
+    bool gives_back = false;             ///< see Refund
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -199,7 +201,8 @@ struct Booking {
                     field("method", &B::method, money_method::rules),
                     field("unexplained", &B::unexplained, optional), field("opens", &B::opens, hidden),
                     field("former", &B::former, hidden), field("by_totals", &B::by_totals, rules_0_3),
-                    field("unsent", &B::unsent, hidden_rules_0_3), field("payment", &B::payment, rules_0_3));
+                    field("unsent", &B::unsent, hidden_rules_0_3), field("payment", &B::payment, rules_0_3),
+                    field("gives_back", &B::gives_back, hidden_rules_0_3));
     }
     bool operator==(const Booking&) const = default;
 };

@@ -165,12 +165,14 @@ struct Refund {
     bool pending = false;    ///< it waits at Stripe
     bool lost = false;       ///< the shop has made it, but a restore has lost its entry
     std::string method = {}; ///< a money_method; only with OrderView::by_totals
+    bool gives_back = false; ///< it returned a part payment of an unpaid order, and so lowers no charge
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
                     field("failed", &Refund::failed, {.optional = true}),
                     field("pending", &Refund::pending, account_rules),
                     field("lost", &Refund::lost, hidden_account_rules),
-                    field("method", &Refund::method, rules_0_3));
+                    field("method", &Refund::method, rules_0_3),
+                    field("gives_back", &Refund::gives_back, hidden_rules_0_3));
     }
     bool operator==(const Refund&) const = default;
 };

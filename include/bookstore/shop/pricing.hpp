@@ -33,8 +33,8 @@ struct Tariff {
     std::int64_t per_further_copy = 0;
     std::int64_t free_from = 0; ///< the price of the books; 0: never
     bool on_top = false;
-    /// Where rates differ within the country: its region or code, and the matching postal codes after a
-    /// blank, such as "US-MA" or "ES 35*".
+    /// Where rates differ within the country: its region or code, and after blanks the rates that a postal
+    /// code has decided, such as "US-MA" or "ES 0". The journal keeps it, so it has no postal code.
     std::string area = {};
     static constexpr auto fields() {
         constexpr record::Rules added{.min = 0, .max = price_max, .since = release_0_2_level};

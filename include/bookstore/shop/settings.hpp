@@ -148,7 +148,7 @@ struct Destination {
 
 /// `to` counts only for a delivery that has countries. Without a `delivery` there is no shipping.
 record::Parsed<Tariff> tariff_for(const Settings& settings, const std::string& delivery, Destination to);
-/// For a sale without an address; nothing in a shop without tax rates. State machines may call it.
+/// For a sale without an address; nothing unless each class has a rate for it. State machines may call it.
 std::optional<Tariff> tariff_at_counter(const Settings& settings);
 /// Whether a tax class has no line for this place.
 bool lacks_tax_rate(const Settings& settings, const Destination& to);

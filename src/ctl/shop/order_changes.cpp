@@ -135,7 +135,7 @@ awaitable<http::Response> ask_for_refund(Context& context, const std::string& qu
                              Repeat::always);
 }
 
-/// After a return, which is made whatever happens here.
+/// After a return or an adjustment, which is made whatever happens here.
 awaitable<void> suggest_further_refund(Context& context) {
     const std::string no_copies = "?lines=";
     try {
@@ -196,7 +196,11 @@ awaitable<int> adjust_charge(Context& context) {
         body[what == "shipping" ? "shipping" : "write_off"] = true;
     else
         body["item"] = number(parse_item(what));
-    return send_with_money(context, order_change(context, Action::adjust), std::move(body), "amount", -1);
+    const std::string option = "amount";
+    http::ClientRequest request = order_change(context, Action::adjust);
+    co_await send_with_money(context, std::move(request), std::move(body), option, -1);
+    if (!context.json()) co_await suggest_further_refund(context);
+    co_return 0;
 }
 
 // ---- Personal data ----
@@ -325,6 +329,8 @@ awaitable<int> issue_invoice(Context& context) {
             throw CommandFailed(
                 "the order has an invoice for another recipient; --replace credits it, and issues a new one");
         require_success(response);
+        if (!fields.empty() && !body.at("billing").as_object().contains("address"))
+            context.warn("the invoice has no address for its recipient, which all but small invoices need");
         if (context.json()) {
             context.out << response.body << "\n";
             co_return 0;

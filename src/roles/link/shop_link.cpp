@@ -173,7 +173,8 @@ Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::Tim
         command.known = std::move(found->order).value_or(shop::OrderView());
         if (!command.opens_account) command.known.strip_derived();
         command.seen = found->seen;
-        // An order server knows only its own group's level, and never has an issuer.
+        // `shipped_at` needs release_0_3_level in both groups. Only a frontend knows that; it sets the
+        // issuer.
         if (command.issuer || command.known.by_totals) command.shipped_at = found->shipped_at;
         shop::CatalogCommand proposed = command;
         auto outcome = co_await propose(std::move(proposed), deadline, repeat);

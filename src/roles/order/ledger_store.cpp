@@ -217,7 +217,7 @@ void LedgerStore::File::post_invoice(const shop::Entry& entry, const shop::Invoi
                          invoice.corrects,
                          invoice.at,
                          order.number,
-                         order.tax_place().value_or(""),
+                         invoice.place.empty() ? order.tax_place().value_or("") : invoice.place,
                          order.currency,
                          invoice.tax,
                          invoice.total,

@@ -223,6 +223,25 @@ TEST_CASE_METHOD(Till, "a refund that was entered by mistake is taken back", "[a
     reports(R"({"takings": 2260, "refunds": 0, "tax": 260})");
 }
 
+TEST_CASE_METHOD(Till, "a part payment that went back pays for nothing", "[api][money]") {
+    place(copies_of(1, 2));
+    post("payment", R"({"amount": 2100})").expect(200);
+    refund(2100).expect(201, R"({"balance": 2140})");
+    post("adjustments", R"({"item": 1, "amount": -140})").expect(201, R"({"balance": 2000})");
+    post("returns", copies_of(1)).expect(201, R"({"balance": 930, "payment": "unpaid"})");
+    post("payment").expect(200, R"({"balance": 0})");
+    refund(30).expect(201, R"({"balance": 0, "reduced_total": 900})");
+}
+
+TEST_CASE_METHOD(Till, "a payment after a lost dispute is no surplus", "[api][money]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    REQUIRE(stripe.dispute(session, "lost", shop.now()));
+    shows(R"({"dispute": "lost"})");
+    post("payment", R"({"amount": 2260})").expect(200);
+    post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201, R"({"reduced_total": 1070})");
+}
+
 TEST_CASE_METHOD(Till, "a dispute of money that was refunded brings no tax back a second time",
                  "[api][money]") {
     by_card(book_and_map);

@@ -49,7 +49,7 @@ TEST_CASE_METHOD(Massachusetts, "a postal code wins over a region, and a region 
         quote("US", state).expect(200, R"({"total": 2625, "shipping": 500, "added_tax": [125, 0]})");
     quote("US", "New Hampshire").expect(200, R"({"total": 2500})");
     quote("US", "NY", "12207").expect(200, R"({"total": 2600, "added_tax": [80, 20]})");
-    for (const char* code : {"10001", "11201", "11201-1234"})
+    for (const char* code : {"10001", "11201", "11201-1234", "112011234"})
         quote("US", "NY", code).expect(200, R"({"total": 2722, "tax": [{"rate": "8.875", "amount": 222}]})");
     quote("US", "NH", "10001").expect(200, R"({"total": 2500})");
     for (const char* province : {"QC", "Québec", "quebec"})
@@ -108,12 +108,35 @@ TEST_CASE_METHOD(Massachusetts, "the tax on top follows an adjustment, and a cor
     shop.staff.patch(path + "/customer", R"({"address": {"state": "NH"}})")
         .expect(200,
                 R"({"balance": -100, "invoices": [{"total": 2200}, {"total": -2200}, {"total": 2100}]})");
+    shop.settle();
+    CHECK(each(shop.staff.all("/v1/invoices?limit=9", "invoices"), "country") ==
+          R"(["US-MA","US-MA","US-NH"])");
     const bool pays_by_card = GENERATE(false, true);
     place(to("NH", filled(R"({"payment": $})", pays_by_card ? "stripe" : "later")));
     if (!pays_by_card) post("payment").expect(200);
     shop.staff.patch(path + "/customer", R"({"address": {"state": "MA"}})")
         .expect(200, R"({"payment": "paid", "balance": 125, "flags": ["underpaid"]})");
     post("adjustments", R"({"write_off": true})").expect(201, R"({"balance": 0, "flags": null})");
+}
+
+TEST_CASE_METHOD(Massachusetts, "the journal learns no postal code", "[api][tax][customers]") {
+    place(to("NY", R"({"customer": {"name": "A", "email": "a@mail.example", "address": {"line1": "1 Main St",
+        "city": "Brooklyn", "country": "US", "state": "NY", "postal_code": "11201"}}})"));
+    CHECK_THAT(shop.staff.get("/v1/journal?order=1").response.body,
+               Contains("US-NY 8.875") && !Contains("11201"));
+}
+
+TEST_CASE_METHOD(Massachusetts, "a corrected delivery leaves another billing address alone",
+                 "[api][invoices]") {
+    place(to("MA"));
+    post(
+        "invoices",
+        R"({"billing": {"name": "A Reader", "address": {"line1": "2 Home St", "city": "Salem", "country": "US"}}})")
+        .expect(201);
+    shop.staff.patch(path + "/customer", R"({"address": {"state": "NH"}})").expect(200);
+    shop.settle();
+    shop.staff.get("/v1/invoices")
+        .expect(200, R"({"invoices": [{}, {}, {"billing": {"address": {"line1": "2 Home St"}}}]})");
 }
 
 TEST_CASE_METHOD(Massachusetts, "a sale at the counter adds the tax, too", "[api][tax]") {
@@ -151,6 +174,8 @@ TEST_CASE_METHOD(Counter, "an address in a country without a rate flags its orde
         .patch("/v1/settings",
                rates + R"(]}], "deliveries": [{"name": "post", "price": 390, "countries": ["DE"]}]})")
         .expect(200);
+    shop.staff.post("/v1/orders", copies_of(1)).expect(201);
+    shop.staff.get("/v1/orders/1").expect(200, R"({"tax": null})"); // and not 0 %
     place(R"({"delivery": "post"})");
     const std::string to_france = R"({"address": {"country": "FR"}})";
     shop.staff.patch(path + "/customer", to_france).expect(200, R"({"flags": ["no_tax_rate"]})");

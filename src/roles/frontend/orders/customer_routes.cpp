@@ -55,10 +55,10 @@ Checking<void> check_address(const RouteContext& context, const http::Request& r
 Checking<void> tax_old_order(const RouteContext& context, const http::Request& request,
                              ReadOrderAnswer& found) {
     if (!found.order || found.order->country || !found.customer) co_return Checked<void>();
-    const std::string country = found.customer->address.value_or(shop::Address()).country;
+    const shop::Address former = found.customer->address.value_or(shop::Address());
     ReadOrderAnswer corrected{found.order, patched_customer(*found.customer, request.body).value};
     if (!corrected.customer) co_return Checked<void>(); // the order server refuses the patch
-    auto taxed = co_await follow_country(context, request, corrected, country);
+    auto taxed = co_await follow_country(context, request, corrected, former);
     found.order = std::move(corrected.order);
     co_return taxed;
 }
@@ -88,22 +88,21 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
         again = answer ? answer->outdated : edit.seen && lacks_method(answer);
     }
     if (!answer) co_return answer.error();
+    if (!answer->problem.empty()) co_return http::problem(400, answer->problem);
     if (!path.keep.empty()) co_return no_content();
     if (!edit.patch) co_return co_await erase_recipients(context, order, request.deadline);
-    if (!answer->problem.empty()) co_return http::problem(400, answer->problem);
     if (!answer->customer)
         co_return http::problem(409,
                                 "The order has no personal data to correct: it is erased, or there was none.",
                                 "order-state");
-    const std::string country =
-        found->customer.value_or(shop::Customer()).address.value_or(shop::Address()).country;
+    const shop::Address former = found->customer.value_or(shop::Customer()).address.value_or(shop::Address());
     found->customer = answer->customer;
-    auto taxed = co_await follow_country(context, request, *found, country);
+    auto taxed = co_await follow_country(context, request, *found, former);
     // Somebody else may have changed the order since it was read.
     for (int tries = 1; !taxed && taxed.error().status == 503 && tries < tax_tries_max; ++tries) {
         found = co_await context.link.read(wanted, request.deadline);
         if (!found) break;
-        taxed = co_await follow_country(context, request, *found, country);
+        taxed = co_await follow_country(context, request, *found, former);
     }
     if (!taxed) co_return taxed.error();
     found->customer = std::move(answer->customer); // a repeated read may have a later correction

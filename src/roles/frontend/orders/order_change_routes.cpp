@@ -53,7 +53,7 @@ Checked<void> set_time(shop::Payment& payment, const std::string& time_zone, bas
     if (payment.date.empty()) return {};
     const auto day = base::parse_day(payment.date);
     if (!day || payment.date > base::local_day(now, time_zone))
-        return http::problem(400, "date must be a day such as 2026-12-28, and not in the future");
+        return http::problem(400, "date must be a day since 1970, such as 2026-12-28, and not in the future");
     constexpr std::int64_t noon_seconds = std::int64_t{12} * 3'600;
     payment.at = shop::later_by(base::start_of_day(*day, time_zone), noon_seconds);
     return {};
@@ -136,15 +136,14 @@ Handling issue_invoice(const RouteContext& context, const http::Request& request
 }
 
 /// The recipient for the invoice that replaces the one of `order`: the corrected customer if the invoice
-/// names that person in the former country, and otherwise 0.
+/// names that person at the former address, and otherwise 0.
 Checking<std::uint64_t> corrected_billing(const RouteContext& context, const shop::OrderView& order,
-                                          const shop::Customer& customer, std::string former_country,
+                                          const shop::Customer& customer, const shop::Address& former,
                                           base::TimePoint deadline) {
     if (order.invoice() == nullptr) co_return std::uint64_t{0};
     CO_TRY(stored, co_await context.link.ask(method::read_billing, order.invoice()->billing, deadline));
     shop::Billing billing = stored.value_or(shop::Billing());
-    if (billing.name != customer.name || !billing.address || billing.address->country != former_country)
-        co_return std::uint64_t{0};
+    if (billing.name != customer.name || billing.address != former) co_return std::uint64_t{0};
     billing.address = customer.address;
     const json::NewInvoice corrected{std::move(billing)};
     co_return co_await store_billing(context, order.number, corrected, deadline);
@@ -252,14 +251,14 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
 }
 
 Checking<void> follow_country(const RouteContext& context, const http::Request& request,
-                              ReadOrderAnswer& found, std::string former_country) {
+                              ReadOrderAnswer& found, shop::Address former) {
     const auto view = co_await context.settings.read(request.deadline);
     if (!view) co_return tax_may_be_outdated();
     const shop::Settings& settings = (*view)->settings;
     const shop::OrderView order = found.order.value_or(shop::OrderView());
     const shop::Customer customer = found.customer.value_or(shop::Customer());
     const std::string from =
-        order.country.value_or(settings.is_shipped(order.delivery) ? former_country : "");
+        order.country.value_or(settings.is_shipped(order.delivery) ? former.country : "");
     if (from.empty() || !customer.address || !context.levels.has_accounts()) co_return Checked<void>();
     const shop::Destination place = destination_of(customer);
     const std::string& to = place.country;
@@ -270,7 +269,7 @@ Checking<void> follow_country(const RouteContext& context, const http::Request& 
         (from == to && (!is_exact || (tariff->area == order.tax_area && (unrated || !order.unrated)))))
         co_return Checked<void>();
 
-    CO_TRY(billing, co_await corrected_billing(context, order, customer, from, request.deadline));
+    CO_TRY(billing, co_await corrected_billing(context, order, customer, former, request.deadline));
     shop::ChangeOrder command{shop::ChangeOrder::Action::change_tax, order.number, to};
     command.terms.author = author_of(context.node, request);
     command.terms.expected.emplace(1, order.version); // a late copy must not undo a later correction

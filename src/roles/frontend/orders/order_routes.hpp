@@ -21,6 +21,6 @@ http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, b
 /// Gives the order in `found` the tax of its corrected customer's address. After a failure, the request can
 /// be repeated.
 Checking<void> follow_country(const RouteContext& context, const http::Request& request,
-                              ReadOrderAnswer& found, std::string former_country);
+                              ReadOrderAnswer& found, shop::Address former);
 
 } // namespace bookstore::roles::frontend

@@ -49,7 +49,7 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
         !std::ranges::all_of(settings.taxes, [](const shop::Tax& tax) { return tax.postal_codes.empty(); });
     for (const shop::Region& region : shop::known_regions())
         if (has_regional_tax(settings, region.code.substr(0, 2))) shown.checkout->regions.push_back(region);
-    const shop::Tariff tariff = shop::tariff_at_counter(settings).value_or(shop::Tariff());
+    const shop::Tariff tariff = shop::tariff_for(settings, "", {}).value.value_or(shop::Tariff());
     for (const shop::TaxRate& rate : tariff.rates)
         shown.checkout->tax_classes.push_back(rate.tax_class);
     return shown;
