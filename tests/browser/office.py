@@ -40,8 +40,12 @@ class Office(Browser):
             line => [line.querySelector('a, .number').textContent, Number(line.querySelector('input').value)])'''
         wait_until(lambda: [tuple(line) for line in self.run(script)] == expected, what=f'the lines {expected}')
 
-    def upload(self, file):
+    def upload(self, file, purpose='catalogue'):
         self.go('Upload')
+        self.click(f'[name=purpose][value={purpose}]')
+        self.choose_file(file)
+
+    def choose_file(self, file):
         self.find('.drop').find_element('css selector', 'input').send_keys(str(file))
 
     def counts(self):

@@ -54,10 +54,18 @@ class BackOffice(unittest.TestCase):
     def by_isbn(self, *codes):
         return self.staff('get', '/v1/books?isbn=' + ','.join(codes))['books']
 
-    def upload(self, text, encoding='utf-8'):
+    def file(self, text, encoding='utf-8'):
         file = self.folder / 'list.csv'
         file.write_text(text, encoding=encoding)
-        self.office.upload(file)
+        return file
+
+    def upload(self, text, encoding='utf-8', purpose='catalogue'):
+        self.office.upload(self.file(text, encoding), purpose)
+
+    def undo(self, selector):
+        self.office.find(selector, 'Undo').click()
+        self.office.driver.switch_to.alert.accept()
+        self.office.find('.undone')
 
     def hold(self, method):
         held = Held()
@@ -313,7 +321,121 @@ class BackOffice(unittest.TestCase):
         office.find('.notice', '20 copies of 1 book')
         self.assertEqual(30, self.now(book)['stock'])
 
+    def test_a_sku_is_entered_found_and_scanned(self):
+        office, book = self.office, self.add('Driftwood', stock=1)
+        office.open_book(book['id'])
+        office.fill(sku='DW-7\n', condition='used, good')
+        office.click(SAVE)
+        office.find('.notice', 'Saved.')
+        office.go('Books')
+        office.type('[type=search]', 'dw-7')
+        wait_until(lambda: len(office.all('.books tbody tr')) == 1, what='the search')
+        office.find('.books .pill', 'used, good')
+
+        # This SKU has the check digit of an ISBN-10.
+        bag = self.staff('post', '/v1/books', {'title': 'Bag', 'topic': 'Sea', 'cost': 5, 'stock': 0, 'sku': '1000000001'})
+        office.go('Delivery')
+        office.scan('dw-7', bag['sku'], book['isbn'])
+        office.find('.question', 'Only a used or signed copy has this ISBN.')
+        office.find('.summary', '2 copies')
+        office.click('.question button', 'used, good · DW-7')
+        office.scan('DW-7')
+        office.wait_lines([('Driftwood', 3), ('Bag', 1)])
+        office.click(BOOK, 'Book the delivery')
+        office.find('.notice', '4 copies of 2 books')
+        self.assertEqual([4, 1], [self.now(one)['stock'] for one in (book, bag)])
+
+        office.open(f'/?book={book["id"]}')
+        office.find('.byline', 'used, good')
+        data = office.run('return JSON.parse(document.querySelector("[type$=json]").textContent)')
+        self.assertEqual(('DW-7', 'https://schema.org/UsedCondition'), (data['sku'], data['offers']['itemCondition']))
+        office.put_in_cart(f'/?book={book["id"]}')
+        office.find('.line-title', 'Driftwood (used, good)')
+
     # Files
+
+    def test_a_delivery_note_is_previewed_booked_and_undone(self):
+        office, came, missing, new = self.office, self.add('Anchor'), self.add('Bollard'), next(isbns)
+
+        def books():
+            return [(book['cost'], book['stock'], book.get('listed', True))
+                    for book in self.by_isbn(came['isbn'], missing['isbn'], new)]
+        office.go('Delivery')
+        office.click('a', 'Upload a delivery note')
+        office.choose_file(self.file(f'ISBN,Title,Ordered,Supplied\n{came["isbn"]},ANCHOR,3,3\n'
+                                     f'{missing["isbn"]},BOLLARD,2,0\n{new},Capstan,4,4\n'))
+        office.find('.rows.quantities tr', '10 → 13')
+        office.find('.rows.missing tr', 'Bollard')
+        self.assertEqual([0, 1, 1, 1], office.counts())
+        self.assertFalse(office.find('.confirm button', 'Book the delivery').is_enabled())
+        office.click('button', 'Add unknown books')
+        office.fill(topic='Sea', price='7.50\n')
+        office.find('.rows.quantities tr', '0 → 4')
+        self.assertEqual([(900, 10, True), (900, 10, True)], books())
+
+        self.proxy.faults['POST'].append(lost)
+        office.double_click('.confirm button', 'Book the delivery')
+        office.find('.notice', 'New books: 1. Changed books: 1.')
+        self.assertEqual([(900, 13, True), (900, 10, True), (750, 4, True)], books())
+        office.open_book(came['id'])
+        office.find('.movements tr', 'Delivery list.csv')
+
+        office.open('/office?upload')
+        self.assertIn('Delivery note', office.find('.rows.imports tbody tr').text)
+        self.undo('.rows.imports button')
+        self.assertEqual([(900, 10, True), (900, 10, True), (750, 0, False)], books())
+
+    def test_a_count_leaves_a_refused_row_out_only_when_told_to(self):
+        office, one, two = self.office, self.add('Cleat'), self.add('Davit')
+        self.upload(f'ISBN,Counted\n{one["isbn"]},2\n{two["isbn"]},many\n{one["isbn"]},5\n', purpose='count')
+        office.find('.rows.quantities tr', '10 → 7')
+        self.assertFalse(office.find('.confirm button', 'Save the count').is_enabled())
+        office.click('[name=leave-out]')
+        office.click('.confirm button', 'Save the count')
+        office.find('.notice', 'Changed books: 1.')
+        self.assertEqual([7, 10], [self.now(book)['stock'] for book in (one, two)])
+
+    def test_a_catalogue_changes_the_chosen_fields_and_a_price_list_the_price(self):
+        office, book = self.office, self.add('Fathom')
+        text = 'isbn,title,topic,publisher,price,stock\n' + book['isbn'] + ',Fathoms,Depths,Quay Press,{},3\n'
+
+        def values():
+            return [self.now(book).get(name) for name in ('title', 'topic', 'publisher', 'cost', 'stock')]
+        self.upload(text.format('9.50'))
+        office.find('.difference.kept', 'Topic Sea → Depths')
+        self.assertEqual(['take-cost'], [box.get_attribute('name') for box in office.all('.option :checked')])
+        office.click('[name=take-publisher]')
+        office.click('.confirm button', 'Save 1 book')
+        office.find('.notice', 'Changed books: 1.')
+        self.assertEqual(['Fathom', 'Sea', 'Quay Press', 950, 10], values())
+
+        office.click('button', 'Choose another file')
+        self.upload(text.format('9.80'), purpose='prices')
+        office.click('.confirm button', 'Save 1 book')
+        office.find('.notice', 'Changed books: 1.')
+        self.assertEqual(['Fathom', 'Sea', 'Quay Press', 980, 10], values())
+
+    def test_a_title_in_capitals_stays_out_when_titles_are_chosen(self):
+        office, one, two = self.office, self.add('Halyard'), self.add('Jib')
+        self.upload(f'isbn,title,topic,price\n{one["isbn"]},HALYARD THE,Sea,9.10\n{two["isbn"]},The Jib,Sea,9.00\n')
+        office.find('.rows.surprises tr', 'capitals')
+        office.click('[name=take-title]')
+        office.click('.confirm button', 'Save 2 books')
+        office.find('.notice', 'Changed books: 2.')
+        self.assertEqual([('Halyard', 910), ('The Jib', 900)],
+                         [(book['title'], book['cost']) for book in map(self.now, (one, two))])
+
+    def test_an_outdated_export_is_used_only_after_an_answer(self):
+        office, book = self.office, self.add('Galley')
+        self.staff('patch', f'/v1/books/{book["id"]}', {'cost': 1000})
+        self.upload(f'id,title,topic,price,stock,version\n{book["id"]},Galley,Sea,9.00,10,{book["version"]}\n')
+        office.find('.rows.open tr', 'The book has changed since the export.')
+        office.find('.confirm', 'There is nothing to save.')
+        office.click('.rows.open .option', 'Galley')
+        office.click('button', 'Use these answers')
+        office.click('.confirm button', 'Save 1 book')
+        office.find('.notice', 'Changed books: 1.')
+        self.assertEqual(900, self.now(book)['cost'])
 
     def test_a_row_overwrites_no_book_of_the_same_file(self):
         office, known = self.office, self.add('Keel')
@@ -343,7 +465,7 @@ class BackOffice(unittest.TestCase):
         self.assertEqual([1, 1, 1, 2], office.counts())
         office.find('.difference:not(.kept)', 'Price $9.00 → $9.90')
         office.find('.difference.kept', 'Stock 10 → 4')
-        office.find('.rows.refused tr', 'Row 4 has the same book')
+        office.find('.rows.refused tr', 'An earlier row is about the same book.')
         office.find('.rows.refused tr', 'dear')
         self.proxy.faults['POST'].append(lost)
         office.click('.confirm button', 'Save 2 books')
@@ -355,9 +477,9 @@ class BackOffice(unittest.TestCase):
         office.click('button', 'Choose another file')
         self.upload(f'isbn,price,stock\n{dearer["isbn"]},1.00,4\n')
         office.find('.notice', 'it only changes books that the shop has')
-        office.click('[name=update]')
+        office.click('[name=take-cost]')
         office.find('.confirm', 'There is nothing to save.')
-        office.click('[name=update_stock]')
+        office.click('[name=take-stock]')
         office.click('.confirm button', 'Save 1 book')
         office.find('.notice', 'Changed books: 1.')
         self.assertEqual([990, 4], [self.now(dearer)[name] for name in ('cost', 'stock')])
@@ -381,7 +503,7 @@ class BackOffice(unittest.TestCase):
 
     def test_ids_of_another_system_rename_no_book_by_default(self):
         self.upload('id,title,topic,price\n1,Pepper,Sea,13.00\n')
-        self.office.find('[role=alert]', 'Some book numbers have another title')
+        self.office.find('[role=alert]', 'Some rows would turn a book into another one')
         self.office.find('.confirm', 'There is nothing to save.')
         self.office.find('.rows.open .option', 'Salt')
         self.office.click('.rows.open .option', 'A new book')
@@ -389,14 +511,14 @@ class BackOffice(unittest.TestCase):
         self.office.find('.rows.added tr', 'Pepper')
 
     def test_the_staff_says_which_of_two_books_is_meant(self):
-        office, used = self.office, self.add('Fog', variant='used')
-        signed = self.add('Fog', variant='signed', isbn=used['isbn'])
-        self.upload(f'isbn,title,topic,price\n{used["isbn"]},Fog,Sea,11\n')
-        office.click('.rows.open .option', 'signed')
+        office, paperback = self.office, self.add('Fog', variant='paperback')
+        hardback = self.add('Fog', variant='hardback', isbn=paperback['isbn'])
+        self.upload(f'isbn,title,topic,price\n{paperback["isbn"]},Fog,Sea,11\n')
+        office.click('.rows.open .option', 'hardback')
         office.click('button', 'Use these answers')
         office.click('.confirm button', 'Save 1 book')
         office.find('.notice', 'Changed books: 1.')
-        self.assertEqual([900, 1100], [self.now(book)['cost'] for book in (used, signed)])
+        self.assertEqual([900, 1100], [self.now(book)['cost'] for book in (paperback, hardback)])
 
     def test_a_column_is_corrected_a_copy_sold_and_the_import_undone(self):
         office, known, new = self.office, self.add('Mast'), next(isbns)
@@ -413,7 +535,7 @@ class BackOffice(unittest.TestCase):
         self.assertEqual([], office.all('.confirm button'))
         office.click('button', 'Read the file with these columns')
         office.find('.difference', '$9.00 → $9.50')
-        office.click('[name=update_stock]')
+        office.click('[name=take-stock]')
         office.click('.confirm button', 'Save 2 books')
         office.find('.notice', 'New books: 1. Changed books: 1.')
         self.staff('post', '/v1/orders', {'lines': [{'item': known['id'], 'quantity': 1}]})
@@ -421,9 +543,7 @@ class BackOffice(unittest.TestCase):
 
         office.open('/office?upload')
         self.proxy.faults['POST'].append(lost)
-        office.find('.rows.imports button', 'Undo').click()
-        office.driver.switch_to.alert.accept()
-        office.find('.undone')
+        self.undo('.rows.imports button')
         self.assertEqual([(900, 9, True), (700, 0, False)], books())
 
         self.upload(text)
@@ -451,6 +571,30 @@ class BackOffice(unittest.TestCase):
             office.find('.notice', booked)
         stocks = [book['stock'] for book in self.staff('get', '/v1/books?topic=Logs&limit=1000')['books']]
         self.assertEqual([10] * 501 + [9] * 39, stocks)
+
+
+class BeforeTheUpgrade(unittest.TestCase):
+    def test_a_catalogue_is_imported_and_a_delivery_note_is_refused(self):
+        require_browser()
+        books = [{'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 10}]
+        shop = self.enterContext(Shop(1, 1, 1, books=books, settings='[consensus]\nfeature-level-max = 10\n'))
+        shop.start()
+        office = self.enterContext(Office(f'http://{shop.frontend().address}'))
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / 'list.csv'
+        file.write_text('title,topic,price,stock,sku\nSalt,Shore,14.00,3,S-1\nPepper,Sea,5.00,1,S-2\n')
+        office.open('/office')
+        office.upload(file, 'delivery')
+        office.find('.notice', 'the shop takes only catalogues')
+        office.click('button', 'Choose another file')
+        office.upload(file)
+        office.find('.option', 'Take prices and details from the file')
+        office.click('.confirm button', 'Save 2 books')
+        office.find('.notice', 'New books: 1. Changed books: 1.')
+        book = shop.get('/v1/books/1').json()
+        self.assertEqual(['Shore', 1400, 10], [book[name] for name in ('topic', 'cost', 'stock')])
+        office.go('Delivery')
+        office.scan('pepper')
+        office.find('.matches button', 'Pepper')
 
 
 if __name__ == '__main__':

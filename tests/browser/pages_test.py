@@ -95,8 +95,8 @@ class Pages(unittest.TestCase):
         for path, shown in (('/', '.book'), ('/?q=bread', '.book'), ('/?book=4', '.related .book'), ('/?cart', '.summary'),
                             ('/?book=999', '.apology'), ('/?index=1', '.chip'), ('/?withdraw', '.prose'),
                             ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes'), ('/office', '.books'),
-                            ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'), ('/office?upload', '.drop'),
-                            ('/office?orders', '.empty'), ('/office?takings', '.empty')):
+                            ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'),
+                            ('/office?upload=count', '.drop'), ('/office?orders', '.empty'), ('/office?takings', '.empty')):
             with self.subTest(path=path):
                 browser.open(path)
                 browser.find(shown)

@@ -3,7 +3,11 @@ import {useLayoutEffect, useRef} from 'preact/hooks';
 import type {CheckoutChoices, Order} from './api';
 import {rate_text} from './settings';
 
-export const full_title = ({title, variant}: {title: string; variant?: string}) => variant ? `${title} (${variant})` : title;
+interface Edition { variant?: string; condition?: string }
+
+/** "Hardback, used". The line of an order has both in its `variant`. */
+export const edition_label = ({variant, condition}: Edition) => [variant, condition].filter(Boolean).join(', ');
+export const full_title = (book: Edition & {title: string}) => edition_label(book) ? `${book.title} (${edition_label(book)})` : book.title;
 
 interface Priced extends Pick<Order, 'total' | 'reduced_total' | 'shipping' | 'tax' | 'added_tax'> { lines: {cost: number; quantity: number}[] }
 

@@ -16,7 +16,7 @@ import {t} from './texts';
 
 const input_modes = {cost: 'decimal', stock: 'numeric', cover: 'url'} as const;
 
-/** A scanner ends the ISBN with Enter, which must not save the form. */
+/** A scanner ends an ISBN or a SKU with Enter, which must not save the form. */
 const ignore_enter = (event: KeyboardEvent) => { if (event.key === 'Enter') event.preventDefault(); };
 
 function SaveReport({id}: {id: DraftId}) {
@@ -45,7 +45,7 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
         <Field name={name} label={t.fields[name]} value={text(name)} change={typed => type_into(id, book, name, typed)}
             hint={name === 'cover' && is_cover_hidden ? t.cover_hidden : t.hints[name]} problem={report.invalid?.[name]} locked={Boolean(draft.sent)}
             lines={name === 'description' ? 5 : undefined} list={name === 'topic' ? 'topics' : name === 'tax_class' ? 'tax-classes' : undefined}
-            inputMode={input_modes[name as keyof typeof input_modes]} onKeyDown={name === 'isbn' ? ignore_enter : undefined} />
+            inputMode={input_modes[name as keyof typeof input_modes]} onKeyDown={name === 'isbn' || name === 'sku' ? ignore_enter : undefined} />
     );
     return (
         <form class="stack book-form" onSubmit={event => { event.preventDefault(); save(id); }}>
@@ -66,6 +66,7 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
             </Card>
             <Card title={t.edition}>
                 <div class="row">{field('isbn')}{field('variant')}</div>
+                <div class="row">{field('sku')}{field('condition')}</div>
                 <div class="row">{field('publisher')}{field('published')}</div>
                 {field('tax_class')}
                 <datalist id="tax-classes">{classes.map(name => <option key={name} value={name} />)}</datalist>

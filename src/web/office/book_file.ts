@@ -13,7 +13,7 @@ interface RowProblem { line: number; field?: string; reason: string; code?: stri
 interface Note { code: string; text: string; value: string; line: number; rows: number }
 
 export interface Contents extends Header {
-    rows: {line: number; book: Partial<Book> & {new_variant?: string}}[];
+    rows: {line: number; book: Partial<Book> & {new_variant?: string; exported?: number}}[];
     defaults?: Partial<Book>;
     problems?: RowProblem[];
     refused?: number;
@@ -26,8 +26,13 @@ export type Unreadable = Problem & Header & {code?: string; missing?: string[]; 
 
 /** The name of the column for each field that the staff has chosen; empty: none. */
 export type ChosenColumns = Record<string, string>;
-/** The staff's answers to questions about the file. `partial`: it only changes books that the shop has. */
-export interface Answers { topic?: string; price?: string; encoding?: string; partial?: boolean }
+export const purposes = ['catalogue', 'prices', 'delivery', 'count'] as const;
+export type Purpose = typeof purposes[number];
+export const lists_quantities = (purpose: Purpose): purpose is 'delivery' | 'count' => purpose === 'delivery' || purpose === 'count';
+
+/** The staff's answers to questions about the file. `partial`: a catalogue only changes books that the shop has.
+ *  `add_new`: a file with another purpose adds unknown books. */
+export interface Answers { purpose: Purpose; topic?: string; price?: string; encoding?: string; partial?: boolean; add_new?: boolean }
 
 const headers_max = 50;
 /** By header, the latest first. */
@@ -42,11 +47,11 @@ export function remember_columns(header: Header, chosen?: ChosenColumns) {
     choices.value = chosen ? [[key_of(header), chosen], ...others.slice(0, headers_max - 1)] : others;
 }
 
-function read_file(file: File, {topic, price, encoding, partial}: Answers, chosen: ChosenColumns) {
+function read_file(file: File, {purpose, topic, price, encoding, partial}: Answers, chosen: ChosenColumns) {
     const columns = Object.entries(chosen).map(pair => pair.join('=')).join();
     const cost = parse_price(price ?? '');
     const defaults = [topic?.trim() && `topic=${topic.trim()}`, cost !== undefined && `price=${price_text(cost, '.')}`].filter(Boolean).join();
-    const query = new URLSearchParams({...columns && {columns}, ...defaults && {defaults}, ...encoding && {encoding}, ...partial && {partial: 'true'}});
+    const query = new URLSearchParams({purpose, ...columns && {columns}, ...defaults && {defaults}, ...encoding && {encoding}, ...partial && {partial: 'true'}});
     return staff_request<Contents>(`v1/book-files?${query}`, {method: 'POST', body: file, timeout_ms: 300_000});
 }
 
@@ -56,7 +61,7 @@ async function read_books_or_changes(file: File, answers: Answers, chosen: Chose
         return await read_file(file, answers, chosen);
     } catch (failure) {
         const problem: Unreadable | undefined = failure instanceof Refusal ? failure.problem : undefined;
-        if (answers.partial || problem?.status !== 422 || problem.missing || problem.encoding) throw failure;
+        if (answers.partial || answers.purpose !== 'catalogue' || problem?.status !== 422 || problem.missing || problem.encoding) throw failure;
         const changes = await read_file(file, {...answers, partial: true}, chosen).catch((second: unknown) => {
             const other: Unreadable | undefined = second instanceof Refusal ? second.problem : undefined;
             throw other?.encoding || other?.doubts?.length ? second : failure;

@@ -5,13 +5,14 @@ import {price} from '../common/settings';
 import {parse_copies, parse_isbn, parse_price, price_text} from './numbers';
 import {t} from './texts';
 
-export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'publisher', 'published', 'description', 'cover', 'tax_class'] as const;
+export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'condition', 'sku', 'publisher', 'published', 'description', 'cover', 'tax_class'] as const;
 export type FieldName = typeof field_names[number];
 export type Texts = Partial<Record<FieldName, string>>;
 
 /** The shop's limits, in bytes of UTF-8. */
+export const sku_bytes_max = 64;
 const bytes_max: Partial<Record<FieldName, number>> =
-    {title: 500, authors: 2000, topic: 100, variant: 100, publisher: 200, description: 20_000, cover: 500, tax_class: 50};
+    {title: 500, authors: 2000, topic: 100, variant: 100, condition: 100, sku: sku_bytes_max, publisher: 200, description: 20_000, cover: 500, tax_class: 50};
 const required: FieldName[] = ['title', 'topic', 'cost'];
 
 export const byte_count = (text: string) => new TextEncoder().encode(text).length;

@@ -19,7 +19,7 @@ export function useSteps(version = 0): Step[] {
         {name: 'delivery', address: '?settings=delivery', is_done: deliveries.some(({countries}) => countries?.length || pickup.length)},
         {name: 'tax', address: '?settings=tax', is_done: taxes.length > 0},
         {name: 'payments', address: '?settings=payments', is_done: payments.length > 0},
-        {name: 'books', address: '?upload', is_done: books.length > 0},
+        {name: 'books', address: '?upload=catalogue', is_done: books.length > 0},
         {name: 'order', address: './', is_done: false},
     ];
 }

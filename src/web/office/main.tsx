@@ -17,7 +17,6 @@ import {resume_drafts} from './drafts';
 import {Health} from './findings';
 import {Guide} from './guide';
 import {CoversPage} from './images';
-import {NewOrderPage} from './new_order';
 import {OrderPage} from './order';
 import {OrdersPage} from './orders';
 import {PaperPage, SlipsPage} from './papers';
@@ -105,7 +104,7 @@ function SalesPage({query}: {query: URLSearchParams}) {
     const shop = useShop(), order = query.get('order'), paper = query.get('print');
     if (!shop) return null;
     if (paper) return order === null ? <SlipsPage after={query.get('after')} /> : <PaperPage order={Number(order)} name={paper} />;
-    if (order === 'new' && shop.checkout) return <NewOrderPage offered={shop.checkout} />;
+    if (order === 'new' && shop.checkout) return <Rare page={({NewOrderPage}) => <NewOrderPage offered={shop.checkout!} />} />;
     if (order !== null) return <OrderPage key={order} number={Number(order)} shop={shop} />;
     if (query.has('payments')) return <PaymentsPage />;
     if (query.has('invoices')) return <Rare page={({InvoicesPage}) => <InvoicesPage query={query} />} />;
@@ -124,7 +123,7 @@ function Page({query, role}: {query: URLSearchParams; role?: string}) {
     if (query.has('new')) return <NewBookPage isbn={query.get('isbn')} from={kinds.find(parameter => parameter === query.get('from'))} />;
     if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
-    if (query.has('upload')) return <Rare page={({UploadPage}) => <UploadPage />} />;
+    if (query.has('upload')) return <Rare page={({UploadPage}) => <UploadPage chosen={query.get('upload')!} />} />;
     if (query.has('covers')) return <CoversPage is_owner={role === 'owner'} />;
     return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')}>{role === 'owner' && <><Health /><Guide /></>}</BooksPage>;
 }
@@ -173,9 +172,9 @@ addEventListener('click', event => {
     event.stopPropagation();
 }, {capture: true});
 
-// A scanner types wherever the focus is. Outside a field its digits would be lost, and its Enter would press a button.
+// A scanner types wherever the focus is. Outside a field its code would be lost, and its Enter would press a button.
 addEventListener('keydown', event => {
-    if (!/^\d$/.test(event.key) || event.ctrlKey || event.metaKey || event.altKey || document.activeElement?.matches('input, textarea')) return;
+    if (!/^[\da-z]$/i.test(event.key) || event.ctrlKey || event.metaKey || event.altKey || document.activeElement?.matches('input, textarea')) return;
     const field = document.querySelector<HTMLInputElement>('[data-scanner]');
     field?.focus();
     field?.select();

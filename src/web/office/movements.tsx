@@ -37,7 +37,7 @@ async function read_on(item: number, {movements, next}: History, options: Option
 }
 
 function reason_of({type, reason, order, changed = [], import: mark}: JournalEntry) {
-    if (mark) return [mark.undoes ? t.imports.undo_entry : t.imports.entry, changed.map(label_of).join(', ')].filter(Boolean).join(' · ');
+    if (mark) return [mark.undoes ? t.imports.undo_entry : reason || t.imports.entry, changed.map(label_of).join(', ')].filter(Boolean).join(' · ');
     const of_order = t.order_entries[type];
     if (order && of_order) return <a href={link({order})}>{of_order(order)}</a>;
     if (reason && !type.startsWith('reservation.')) return reason;

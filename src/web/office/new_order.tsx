@@ -2,11 +2,12 @@
 import {useEffect, useState} from 'preact/hooks';
 import type {Book, CheckoutChoices, Quote} from '../common/api';
 import {is_country} from '../common/customer';
-import {full_title} from '../common/order';
+import {edition_label, full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
 import {locale, price} from '../common/settings';
 import {act, forget_result, useAction} from './actions';
+import {books_with_sku, is_special_copy} from './codes';
 import {count_text, parse_copies, parse_isbn, parse_price, price_text} from './numbers';
 import {Bill, Choice, CopiesLine, OrderProblem, Trouble, copies_within, delivery_label, useChecked, useFresh} from './order_parts';
 import {Card, Field, PageHead} from './parts';
@@ -17,7 +18,7 @@ import {t} from './texts';
 const subject = 'new order';
 const texts = t.orders.entering;
 
-/** A scan adds its book at once, unless several have the ISBN. This is no form, because it may be part of one. */
+/** A scan adds its book at once, unless several have the ISBN, or a used or signed copy has it. This is no form, because it may be part of one. */
 export function BookFinder({add}: {add: (book: Book) => void}) {
     const [found, setFound] = useState<{words: string; books: Book[]}>();
     const submit = async (event: Event) => {
@@ -26,8 +27,12 @@ export function BookFinder({add}: {add: (book: Book) => void}) {
         field.value = '';
         if (!words) return;
         const query = new URLSearchParams(isbn ? {isbn} : {q: words, sort: 'relevance', limit: '6'});
-        const {books} = await persist(() => staff_request<{books: Book[]}>(`v1/books?${query}`)).catch(() => ({books: []}));
-        if (isbn && books.length === 1) add(books[0]!);
+        const [own, {books}] = await Promise.all([
+            persist(() => books_with_sku(words)).catch(() => []),
+            persist(() => staff_request<{books: Book[]}>(`v1/books?${query}`)).catch(() => ({books: []})),
+        ]);
+        if (own[0] && !(isbn && books.length > 0)) add(own[0]);
+        else if (isbn && books.length === 1 && !is_special_copy(books[0]!)) add(books[0]!);
         else setFound({words, books});
     };
     return (
@@ -42,7 +47,7 @@ export function BookFinder({add}: {add: (book: Book) => void}) {
                     {found.books.length === 0 && <Notice kind="warn">{t.nothing_found_for(found.words)}</Notice>}
                     {found.books.map(book => (
                         <button key={book.id} type="button" class="button" onClick={() => { add(book); setFound(undefined); }}>
-                            {[full_title(book), book.authors?.[0], price(book.cost)].filter(Boolean).join(' · ')}
+                            {[full_title(book), book.authors?.[0], book.sku, price(book.cost)].filter(Boolean).join(' · ')}
                         </button>
                     ))}
                 </div>
@@ -62,7 +67,7 @@ function useLines(locked: boolean, can_lower: boolean) {
     return {
         lines: chosen.map(({book, typed}) => ({item: book.id, quantity: parse_copies(typed) ?? 0, ...cost_of(book) !== book.cost && {cost: cost_of(book)}})).filter(line => line.quantity > 0),
         is_valid: chosen.every(line => copies_within(Infinity, line.typed) !== undefined && is_priced(line.book)),
-        variant_of: (item: number) => chosen.find(line => line.book.id === item)?.book.variant,
+        variant_of: (item: number) => edition_label(chosen.find(line => line.book.id === item)?.book ?? {}),
         card: (
             <Card>
                 <BookFinder add={book => { if (!locked) set(book, typed => String((parse_copies(typed) ?? 0) + 1)); }} />

@@ -4,6 +4,7 @@ import {useId, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Problem} from '../common/api';
 import {Cover} from '../common/cover';
+import {edition_label} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {link} from '../common/route';
 import {forgotten} from './session';
@@ -68,14 +69,15 @@ export function TopicList() {
 
 /** Cover, title and the details that tell a book from similar ones. */
 export function BookName({book}: {book: Book}) {
+    const codes = [book.isbn, book.sku].filter(Boolean).join(' · ');
     return (
         <div class="book-name">
             <Cover {...book} />
             <div>
                 <a href={link({book: book.id})}>{book.title}</a>
-                {book.variant && <> <span class="pill">{book.variant}</span></>}
+                {edition_label(book) && <> <span class="pill">{edition_label(book)}</span></>}
                 {book.listed === false && <> <span class="pill warn">{t.unlisted}</span></>}
-                <p class="soft small">{book.authors?.join(', ')}<span class="wide">{book.authors && book.isbn && ' · '}{book.isbn}</span></p>
+                <p class="soft small">{book.authors?.join(', ')}<span class="wide">{book.authors && codes && ' · '}{codes}</span></p>
             </div>
         </div>
     );
@@ -88,7 +90,7 @@ export function Explained({problem}: {problem?: Problem & {item?: number}}) {
     const sentence = type === forgotten.type ? t.forgotten : t.problems[type] ?? t.problems[problem.status];
     return (
         <Notice kind="bad">
-            <p>{sentence ?? t.refused} {type === 'isbn-taken' && problem.item && <a href={link({book: problem.item})}>{t.open_other}</a>}</p>
+            <p>{sentence ?? t.refused} {type.endsWith('-taken') && problem.item && <a href={link({book: problem.item})}>{t.open_other}</a>}</p>
             {!sentence && <p lang="en">{problem.detail}</p>}
         </Notice>
     );

@@ -3,9 +3,11 @@
 import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
+import {edition_label} from '../common/order';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
 import {price} from '../common/settings';
+import {is_special_copy} from './codes';
 import {count_text, parse_copies, parse_isbn, split_scan} from './numbers';
 import {BookName, Explained, Field, PageHead} from './parts';
 import {Line, ScanList, book_of, copies_in, is_mistyped, ready_lines} from './scans';
@@ -20,13 +22,13 @@ const is_barcode = (text: string) => /^[\d -]{8,}x?$/i.test(text);
 function Matches({words, choose}: {words: string; choose: (book: Book) => void}) {
     const {value, refused, trouble} = useAnswer<{books: Book[]}>(`v1/books?${new URLSearchParams({q: words, sort: 'relevance', limit: '6'})}`);
     if (trouble) return <Notice kind="warn">{t.trouble}</Notice>;
-    if (value?.books.length === 0) return <Notice kind="warn">{t.nothing_found_for(words)}</Notice>;
+    if (value?.books.length === 0) return <p role="alert">{t.nothing_found_for(words)}</p>;
     return (
         <div class="matches">
             <Explained problem={refused} />
             {value?.books.map(book => (
                 <button key={book.id} type="button" class="button" onClick={() => choose(book)}>
-                    {[book.title, book.variant, book.authors?.[0]].filter(Boolean).join(' · ')}
+                    {[book.title, edition_label(book), book.authors?.[0]].filter(Boolean).join(' · ')}
                 </button>
             ))}
         </div>
@@ -34,15 +36,13 @@ function Matches({words, choose}: {words: string; choose: (book: Book) => void})
 }
 
 function Scanner({list}: {list: ScanList}) {
-    const [words, setWords] = useState('');
     useLayoutEffect(focus_scanner, []);
     // The field is read and emptied at once, not by way of a redraw: the next scan may follow within a millisecond.
     const submit = (event: SubmitEvent) => {
         event.preventDefault();
         const field = (event.currentTarget as HTMLFormElement).querySelector('input')!;
-        const text = field.value.trim(), code = is_barcode(text) ? text : split_scan(text).isbn;
+        const text = field.value.trim(), code = is_barcode(text) ? text : split_scan(text).isbn ?? text;
         field.value = '';
-        setWords(code ? '' : text);
         if (code) list.scan(code);
     };
     return (
@@ -52,7 +52,6 @@ function Scanner({list}: {list: ScanList}) {
                 <input id="scan" class="field" data-scanner autocomplete="off" enterkeyhint="enter" maxLength={100} placeholder={t.scan_hint} />
                 <button class="button">{t.enter}</button>
             </div>
-            {words && <Matches key={words} words={words} choose={book => { list.add({code: '', books: [book]}); setWords(''); }} />}
         </form>
     );
 }
@@ -89,22 +88,27 @@ function Copies({list, line}: {list: ScanList; line: Line}) {
 /** A line whose book is not known yet. */
 function Question({list, line: {id, code, books}}: {list: ScanList; line: Line}) {
     if (!books) return <div><p class="number">{code}</p><p class="soft small">{t.looking_up}</p></div>;
+    const add_book = <a class="button" href={link({new: '', isbn: code, from: list.kind})}>{t.add_this}</a>;
     if (books.length > 0) {
         return (
             <div class="question">
-                <p><strong>{books[0]!.title}</strong><br />{t.which_variant}</p>
+                <p><strong>{books[0]!.title}</strong><br />{books.length > 1 ? t.which_variant : t.only_special}</p>
                 <div class="buttons">
                     {books.map(book => (
-                        <button key={book.id} type="button" class="button" onClick={() => list.choose(id, book)}>{book.variant ?? t.plain_variant} · {price(book.cost)}</button>
+                        <button key={book.id} type="button" class="button" onClick={() => list.choose(id, book)}>
+                            {[edition_label(book) || t.plain_variant, book.sku, price(book.cost)].filter(Boolean).join(' · ')}
+                        </button>
                     ))}
+                    {books.every(is_special_copy) && add_book}
                 </div>
             </div>
         );
     }
+    if (!is_barcode(code)) return <div class="question"><strong class="number">{code}</strong><Matches words={code} choose={book => list.choose(id, book)} /></div>;
     return (
         <div class="question">
             <p><strong class="number">{code}</strong><br />{parse_isbn(code) ? t.unknown_isbn : t.bad_scan}</p>
-            {parse_isbn(code) && <a class="button" href={link({new: '', isbn: code, from: list.kind})}>{t.add_this}</a>}
+            {parse_isbn(code) && add_book}
         </div>
     );
 }
@@ -156,7 +160,7 @@ export function ScanPage({list}: {list: ScanList}) {
     useEffect(() => list.resume(), [sent !== undefined]); // also for a booking of another tab, which may be closed
     return (
         <>
-            <PageHead title={texts.title} hint={texts.hint} />
+            <PageHead title={texts.title} hint={texts.hint}><a class="button" href={link({upload: list.kind})}>{texts.upload}</a></PageHead>
             <div class="columns">
                 <div class="stack">
                     <Scanner list={list} />

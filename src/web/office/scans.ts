@@ -3,6 +3,7 @@
 import type {Book, Problem} from '../common/api';
 import {Refusal, random_key} from '../common/request';
 import {signal, stored} from '../common/signal';
+import {books_with_sku, is_special_copy} from './codes';
 import {parse_isbn} from './numbers';
 import {Key, make, new_key, persist, staff_request} from './session';
 import {t} from './texts';
@@ -11,7 +12,8 @@ export type Kind = 'delivery' | 'count';
 
 export interface Line {
     id: string;
-    code: string;   ///< as scanned, or the 13 digits of an ISBN; empty when the book was chosen by hand
+    code: string;   ///< as scanned or typed, or the 13 digits of an ISBN; empty when the book was chosen by hand
+    scanned?: string; ///< an ISBN as it was scanned, because a SKU may look like one
     copies: number;
     mistyped?: string; ///< typed for `copies`, but no number; it holds up the booking
     books?: Book[]; ///< those with this code; undefined until the shop has answered
@@ -28,7 +30,8 @@ interface State {
 /** The shop's limits for one request. */
 const lookups_max = 100, changes_max = 500;
 
-export const book_of = (line: Line) => line.books?.length === 1 ? line.books[0] : undefined;
+/** An ISBN alone does not name a used or signed copy. */
+export const book_of = ({books = [], code}: Line) => books.length === 1 && !(books[0]!.isbn === code && is_special_copy(books[0]!)) ? books[0] : undefined;
 export const copies_in = (lines: Line[]) => lines.reduce((sum, line) => sum + line.copies, 0);
 export const is_mistyped = (line: Line) => line.mistyped !== undefined;
 /** The lines of the next booking. The others stay in the list. */
@@ -43,6 +46,17 @@ function joined(lines: Line[]) {
         result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped} : line);
     }
     return [...result.values()];
+}
+
+async function books_by_code(lines: Line[]) {
+    const isbns = lines.map(line => line.code).filter(parse_isbn);
+    const books = isbns.length === 0 ? [] : [...(await staff_request<{books: Book[]}>(`v1/books?isbn=${isbns.join()}`)).books];
+    const found = new Map<string, Book[]>();
+    for (const {code, scanned = code} of lines) {
+        const with_isbn = books.filter(book => book.isbn === code);
+        found.set(code, with_isbn.length > 0 ? with_isbn : await books_with_sku(scanned));
+    }
+    return found;
 }
 
 const is_state = (value: unknown): value is State => value instanceof Object && Array.isArray((value as State).lines);
@@ -64,15 +78,10 @@ export class ScanList {
     change(change: Partial<State>) { this.state.value = {...this.state.value, ...change}; }
 
     scan(text: string) {
-        const isbn = parse_isbn(text), code = isbn ?? text;
-        const books = isbn ? this.lines.find(line => line.code === isbn)?.books : [];
-        this.add({code, books});
-        void this.look_up();
-    }
-
-    add(line: Pick<Line, 'code' | 'books'>) {
-        this.lines = [{...line, id: random_key(), copies: 1}, ...this.lines];
+        const code = parse_isbn(text) ?? text;
+        this.lines = [{id: random_key(), code, scanned: text, copies: 1, books: this.lines.find(line => line.code === code)?.books}, ...this.lines];
         if (this.report.value.booked) this.report.value = {};
+        void this.look_up();
     }
 
     edit(id: string, change: Partial<Line>) { this.lines = this.lines.map(line => line.id === id ? {...line, ...change} : line); }
@@ -82,9 +91,9 @@ export class ScanList {
 
     remove(id: string) { this.lines = this.lines.filter(line => line.id !== id); }
 
-    /** Continues after a reload, and asks again for unknown ISBNs: their books may have been added. */
+    /** Continues after a reload, and asks again for the codes that name no book: their books may have been added. */
     resume() {
-        this.lines = this.lines.map(line => line.books?.length === 0 && parse_isbn(line.code) ? {...line, books: undefined} : line);
+        this.lines = this.lines.map(line => book_of(line) ? line : {...line, books: undefined});
         void this.look_up();
         if (this.state.value.sent) void this.finish(true);
     }
@@ -93,12 +102,12 @@ export class ScanList {
         if (this.is_looking_up) return;
         this.is_looking_up = true;
         for (;;) {
-            const codes = this.lines.filter(line => !line.books).map(line => line.code).slice(-lookups_max);
-            if (codes.length === 0) break;
-            const found = await persist(async () => [...(await staff_request<{books: Book[]}>(`v1/books?isbn=${codes.join()}`)).books])
+            const lines = this.lines.filter(line => !line.books).slice(-lookups_max);
+            if (lines.length === 0) break;
+            const found = await persist(() => books_by_code(lines))
                 .catch(({problem}: Refusal) => { this.report.value = {problem}; });
             if (!found) break;
-            this.lines = this.lines.map(line => codes.includes(line.code) ? {...line, books: found.filter(book => book.isbn === line.code)} : line);
+            this.lines = this.lines.map(line => found.has(line.code) ? {...line, books: found.get(line.code)} : line);
         }
         this.is_looking_up = false;
     }

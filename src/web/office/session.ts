@@ -68,6 +68,12 @@ export async function staff_request<T>(path: string, options: Options = {}): Pro
     }
 }
 
+/** Undefined if the shop lacks the feature level for the request, which repeating it would not mend. */
+export const unless_upgrading = <T>(answer: Promise<T>) => answer.catch((failure: unknown) => {
+    if (failure instanceof Refusal && failure.problem.detail.includes('needs feature level')) return undefined;
+    throw failure;
+});
+
 /** Waits while nobody is signed in, and counts in `repeating`. */
 function send_as_staff<T>(sending: Pick<Sending<T>, 'send' | 'until' | 'sent_before'>) {
     let failures = 0;

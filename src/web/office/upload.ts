@@ -3,9 +3,9 @@
 import type {Book, Problem} from '../common/api';
 import {Refusal} from '../common/request';
 import {signal} from '../common/signal';
-import {Answers, Contents, Unreadable, field_label, read_as_remembered, sentence_of} from './book_file';
+import {Answers, Contents, Unreadable, field_label, lists_quantities, read_as_remembered, sentence_of} from './book_file';
 import {byte_count} from './fields';
-import {make, new_key, persist, staff_request} from './session';
+import {make, new_key, persist, staff_request, unless_upgrading} from './session';
 import {t} from './texts';
 
 interface Result {
@@ -24,30 +24,30 @@ interface Imported { results: Result[]; planned?: boolean; import?: number }
 export interface Row extends Partial<Result> { line: number; book: Contents['rows'][0]['book']; match?: number }
 export interface Refused { line: number; reason: string; title?: string }
 
-/** Whether known books take these values of the file. */
-export interface Choice { update: boolean; update_stock: boolean }
-
 /** Row::match by line. */
 export type Matches = Record<number, number>;
 
 export interface Preview {
     planned: boolean; ///< false during an upgrade: the shop takes no matches yet
+    takes_fields: boolean; ///< false during an upgrade: known books take all details or none
     matches: Matches;
     open: Row[]; ///< they are left out until the staff chooses a book
     added: Row[];
     differing: Row[];
-    same: number;
+    same: Row[];
+    unknown: Row[]; ///< they are left out unless Answers::add_new
+    lacking: string[]; ///< 'topic' and 'price', if new books need them
     refused: Refused[];
     refused_count: number; ///< the shop names only the first rows
     contents: Contents;
 }
 
 export type Step =
-    | {name: 'reading' | 'too large'}
+    | {name: 'reading' | 'too large' | 'upgrading'}
     | {name: 'unreadable'; problem?: Unreadable}
     | {name: 'comparing' | 'saving'; done: number; total: number}
     | {name: 'preview'; preview: Preview}
-    | {name: 'saved'; added: number; updated: number; id?: number; refused: Refused[]; problem?: Problem};
+    | {name: 'saved'; added: number; updated: number; id?: number; refused: Refused[]; stopped: boolean; problem?: Problem};
 
 export const upload = signal<{file: File; answers: Answers; step: Step} | null>(null);
 
@@ -70,104 +70,138 @@ function* batches(rows: Row[]) {
     if (batch.length > 0) yield batch;
 }
 
-/** Equal for rows that name their book in the same way, as identity_of() in the shop. */
-const identity_of = ({isbn, variant = '', title, authors, publisher, published}: Partial<Book>) =>
-    isbn ? isbn + variant : title && JSON.stringify([title, variant, authors, publisher, published?.slice(0, 4)]).toLowerCase();
+export const by_line = (a: {line: number}, b: {line: number}) => a.line - b.line;
 
 /** Otherwise a new book without an id could get the id of a later row, which would then overwrite it. */
-const ids_first = (rows: Row[]) => [...rows].sort((a, b) => Number(!a.book.id) - Number(!b.book.id) || a.line - b.line);
+const ids_first = (rows: Row[]) => [...rows].sort((a, b) => Number(!a.book.id) - Number(!b.book.id) || by_line(a, b));
+
+export const name_of = (book: Row['book']) => book.title ?? book.isbn ?? book.sku;
 
 const refusal_of = ({line, book, reason = '', problem = ''}: Row): Refused =>
-    ({line, title: book.title, reason: (t.row_reasons as Record<string, string>)[reason] ?? problem});
+    ({line, title: name_of(book), reason: (t.row_reasons as Record<string, string>)[reason] ?? problem});
 
 /** The id in the file may be another system's, which would turn the book into another one. */
 export const has_doubtful_id = (row: Row) => row.reason === 'other_book' || row.surprises?.includes('other_title');
 
-/** The shop sees one batch at a time, so repeated rows are also looked for here. The one that is saved first counts. */
-function preview_of(contents: Contents, judged: Row[], planned: boolean, matches: Matches): Preview {
-    const first_lines = new Map<unknown, number>();
-    // Rows of different batches may name one book in different ways. Only the staff can tell which one means it.
-    const names = new Map<number, Set<unknown>>();
-    for (const {item, book} of judged) if (item) names.set(item, (names.get(item) ?? new Set()).add(identity_of(book)));
-    const is_contested = ({item = 0, book, match}: Row) => planned && match === undefined && book.id !== item && (names.get(item)?.size ?? 0) > 1;
-    const rows = judged.map((row): Row => {
-        if (has_doubtful_id(row) || is_contested(row)) return {...row, result: 'refused', candidates: [row.item!]};
-        if (row.result === 'refused' && row.reason !== 'repeated') return row;
-        const identity = identity_of({...contents.defaults, ...row.book});
-        const first = first_lines.get(row.item) ?? (row.book.id && !row.book.isbn ? undefined : first_lines.get(identity));
-        if (first !== undefined) return {...row, result: 'refused', reason: undefined, problem: t.repeated_row(first)};
-        for (const key of [row.item, identity]) if (key) first_lines.set(key, row.line);
+type Level = Pick<Preview, 'planned' | 'takes_fields'>;
+
+/** The shop sees one batch at a time. Rows of different batches may name one book in different ways, and only the staff can
+ *  tell which of them means it. Afterwards the first one counts, except in a delivery, whose lines add up. */
+function checked_across_batches(judged: Row[], {purpose}: Answers, {planned}: Level) {
+    const rows_of = new Map<number | undefined, number>(), taken = new Set<number>();
+    for (const {item, reason} of judged) if (item && reason !== 'repeated') rows_of.set(item, (rows_of.get(item) ?? 0) + 1);
+    return judged.map((row): Row => {
+        const is_contested = planned && row.match === undefined && row.book.id !== row.item && (rows_of.get(row.item) ?? 0) > 1;
+        if (has_doubtful_id(row) || row.reason === 'outdated' || is_contested) return {...row, result: 'refused', candidates: row.candidates ?? [row.item!]};
+        if (row.result === 'refused' || purpose === 'delivery') return row;
+        if (row.reason === 'repeated' || taken.has(row.item ?? 0)) return {...row, result: 'refused', reason: 'repeated'};
+        if (row.item) taken.add(row.item);
         return row;
-    }).sort((a, b) => a.line - b.line);
+    });
+}
+
+function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matches): Preview {
     const having = (result: Result['result']) => rows.filter(row => row.result === result);
+    const lacks = (member: string) => rows.some(({reason, book}) => (reason === 'needs_topic' || reason === 'needs_price') && !(member in {...contents.defaults, ...book}));
     const unread = (contents.problems ?? []).map(problem => ({line: problem.line, reason: sentence_of(problem), title: problem.field && field_label(problem.field)}));
     return {
-        planned,
+        ...level,
         matches,
         open: rows.filter(row => row.candidates),
         added: having('added'),
         differing: having('updated'),
-        same: having('same').length,
-        refused: [...unread, ...having('refused').filter(row => !row.candidates).map(refusal_of)].sort((a, b) => a.line - b.line),
+        same: having('same'),
+        unknown: rows.filter(row => row.reason === 'unknown'),
+        lacking: [...lacks('topic') ? ['topic'] : [], ...lacks('cost') ? ['price'] : []],
+        refused: [...unread, ...having('refused').filter(row => !row.candidates).map(refusal_of)].sort(by_line),
         refused_count: (contents.refused ?? 0) + having('refused').length,
         contents,
     };
 }
 
-function body_of(batch: Row[], {defaults, counts_shelf: counted}: Contents, planned: boolean) {
+function body_of(batch: Row[], {defaults, counts_shelf: counted}: Contents, {purpose, add_new}: Answers, {planned}: Level) {
     const matches = batch.flatMap(({match}, row) => match === undefined ? [] : [{row, item: match || undefined}]);
-    return {books: batch.map(row => row.book), defaults, ...planned && {counted, matches}};
+    return {books: batch.map(row => row.book), defaults, ...planned && {counted, matches}, ...purpose !== 'catalogue' && {purpose, add_new}};
 }
 
-const dry_run = (body: object) => persist(() => staff_request<Imported>('v1/book-batches?dry_run=true', {method: 'POST', body, timeout_ms: 20_000}));
+const dry_run = (body: object) => staff_request<Imported>('v1/book-batches?dry_run=true', {method: 'POST', body, timeout_ms: 20_000});
+
+async function ask_level(): Promise<Level> {
+    const books = [{id: 1}], with_fields = await unless_upgrading(dry_run({books, fields: ['cost']}));
+    return {planned: (with_fields ?? await dry_run({books})).planned ?? false, takes_fields: with_fields !== undefined};
+}
 
 /** Changes nothing in the shop. Stops when another file is chosen. `read`: the file's contents, if they are known. */
-export async function examine(file: File, answers: Answers = {}, matches: Matches = {}, read?: Contents) {
+export async function examine(file: File, answers: Answers, matches: Matches = {}, read?: Contents) {
     const show = (step: Step) => { if (upload.value?.answers === answers) upload.value = {file, answers, step}; };
     upload.value = {file, answers, step: {name: 'reading'}};
     // The shop would close the connection, and a browser that is still sending shows no reason.
     if (file.size > file_bytes_max) return show({name: 'too large'});
     try {
+        const level = await persist(ask_level), is_catalogue = answers.purpose === 'catalogue';
+        if (!level.takes_fields && !is_catalogue) return show({name: 'upgrading'});
         const contents = read ?? await read_as_remembered(file, answers);
-        const {planned = false} = await dry_run({books: [{id: 1}]});
-        const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined}, match: matches[row.line]} : row);
+        // The staff's answer replaces what the row says about its book's id and version.
+        const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined, exported: undefined}, match: matches[row.line]} : row);
         const judged: Row[] = [];
         for (const batch of batches(ids_first(rows))) {
             if (upload.value?.answers !== answers) return;
             show({name: 'comparing', done: judged.length, total: rows.length});
-            const {results} = await dry_run({...body_of(batch, contents, planned), update: true, update_stock: true});
+            const {results} = await persist(() => dry_run({...body_of(batch, contents, answers, level), ...is_catalogue && {update: true, update_stock: true}}));
             judged.push(...batch.map((row, index) => ({...row, ...results[index]})));
         }
-        show({name: 'preview', preview: preview_of(contents, judged, planned, matches)});
+        show({name: 'preview', preview: preview_of(contents, checked_across_batches(judged, answers, level).sort(by_line), level, matches)});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});
     }
 }
 
-export const is_taken = (member: string, choice: Choice) => member === 'stock' ? choice.update_stock : choice.update;
+/** The option with which known books take this member of a catalogue. */
+export const option_for = (member: string, {takes_fields}: Level) => takes_fields ? member : member === 'stock' ? 'update_stock' : 'update';
 
-export const rows_to_save = ({added, differing}: Preview, choice: Choice) =>
-    ids_first([...added, ...differing.filter(row => row.changed?.some(member => is_taken(member, choice)))]);
-
-/** Does nothing unless a preview is shown. */
-export async function save_upload(choice: Choice) {
-    if (upload.value?.step.name !== 'preview') return;
-    const {file, answers, step: {preview}} = upload.value;
-    const rows = rows_to_save(preview, choice).map(row => ({...row, match: row.item ?? 0})), saved: Row[] = [];
-    let problem: Problem | undefined, id: number | undefined;
-    for (const batch of batches(rows)) {
-        upload.value = {file, answers, step: {name: 'saving', done: saved.length, total: rows.length}};
-        const body = {...body_of(batch, preview.contents, preview.planned), ...choice, import: id};
-        const outcome = await make<Imported>({method: 'POST', path: 'v1/book-batches', body}, new_key(), 'results');
-        problem = outcome.problem;
-        if (outcome.problem) break;
-        id = outcome.answer.import;
-        saved.push(...batch.map((row, index) => ({...row, ...outcome.answer.results[index]})));
-    }
-    const having = (result: Result['result']) => saved.filter(row => row.result === result);
-    const refused = [...preview.refused, ...preview.open.map(row => refusal_of({...row, reason: 'ambiguous'})), ...having('refused').map(refusal_of)];
-    upload.value = {file, answers, step: {name: 'saved', added: having('added').length, updated: having('updated').length, id, refused, problem}};
+/** `chosen`: the options of a catalogue. A count also records the books whose stock is right. */
+export function rows_to_save(preview: Preview, {purpose}: Answers, chosen: string[]) {
+    const is_taken = (row: Row) => purpose !== 'catalogue' || row.changed?.some(member => chosen.includes(option_for(member, preview)));
+    return ids_first([...preview.added, ...preview.differing.filter(is_taken), ...purpose === 'count' ? preview.same : []]);
 }
 
-// A reload would end the import halfway. The same file could then be uploaded again, as no book is added twice.
+/** With `fields`, the shop also takes what the dry run has kept from a known book, such as a title in capitals. */
+function as_previewed({item, book, changed = []}: Row): Row['book'] {
+    return {id: item, ...Object.fromEntries(Object.entries(book).filter(([member]) => changed.includes(member)))};
+}
+
+function terms_of({purpose}: Answers, {takes_fields}: Level, chosen: string[], file: File) {
+    // 45 characters of a name always fit into the 200 bytes of a reason.
+    if (lists_quantities(purpose)) return {reason: `${t[purpose].reason} ${[...file.name.replace(/\p{C}/gu, '')].slice(0, 45).join('')}`};
+    if (purpose === 'prices' || chosen.length === 0) return {};
+    return takes_fields ? {fields: chosen} : Object.fromEntries(chosen.map(option => [option, true]));
+}
+
+/** Does nothing unless a preview is shown. */
+export async function save_upload(chosen: string[]) {
+    if (upload.value?.step.name !== 'preview') return;
+    const {file, answers, step: {preview}} = upload.value;
+    const has_fields = preview.takes_fields && answers.purpose === 'catalogue', saved: Row[] = [];
+    const rows = rows_to_save(preview, answers, chosen).map(row => ({...row, match: row.item ?? 0, book: has_fields && row.item ? as_previewed(row) : row.book}));
+    let problem: Problem | undefined, id: number | undefined, stopped = false;
+    for (const batch of batches(rows)) {
+        upload.value = {file, answers, step: {name: 'saving', done: saved.length, total: rows.length}};
+        const body = {...body_of(batch, preview.contents, answers, preview), ...terms_of(answers, preview, chosen, file), import: id};
+        const outcome = await make<Imported>({method: 'POST', path: 'v1/book-batches', body}, new_key(), 'results');
+        problem = outcome.problem;
+        const results = outcome.problem ? [] : batch.map((row, index) => ({...row, ...outcome.answer.results[index]}));
+        const refused = results.filter(row => row.result === 'refused' && row.reason !== 'other_row');
+        // The shop takes all rows of such a batch, or none.
+        stopped = problem !== undefined || (lists_quantities(answers.purpose) && refused.length > 0);
+        saved.push(...stopped ? refused : results);
+        if (outcome.problem || stopped) break;
+        id = outcome.answer.import ?? id;
+    }
+    const having = (result: Result['result']) => saved.filter(row => row.result === result);
+    const open = preview.open.map(row => refusal_of({...row, reason: row.reason === 'outdated' ? row.reason : 'ambiguous'}));
+    const refused = [...preview.refused, ...open, ...having('refused').map(refusal_of)];
+    upload.value = {file, answers, step: {name: 'saved', added: having('added').length, updated: having('updated').length, id, refused, stopped, problem}};
+}
+
+// A reload would end the import halfway.
 addEventListener('beforeunload', event => { if (upload.value?.step.name === 'saving') event.preventDefault(); });

@@ -1,35 +1,37 @@
-/** The lists of the upload page that call for a decision: surprises, rows that may mean several books, and earlier imports. */
+/** The lists of the upload page: surprises, rows that need an answer, the copies of a delivery or a count, and earlier imports. */
 import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Import, Problem} from '../common/api';
+import {edition_label, full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {locale} from '../common/settings';
+import type {Purpose} from './book_file';
 import {shown_value} from './fields';
 import {count_text} from './numbers';
 import {Explained, Paged} from './parts';
 import {make, new_key, staff_request} from './session';
 import {t} from './texts';
-import {Matches, Preview, Row, examine, has_doubtful_id, upload} from './upload';
+import {Matches, Preview, Row, by_line, examine, has_doubtful_id, name_of, upload} from './upload';
 
 const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
 
-export function Surprises({preview: {differing, added}}: {preview: Preview}) {
+export function Surprises({preview: {differing, added, same}}: {preview: Preview}) {
     const draw = ({line, book, former, surprises = []}: Row) => (
         <tr key={line}>
-            <td>{former?.title ?? book.title}<p class="soft small">{t.row} {line}</p></td>
+            <td>{former?.title ?? name_of(book)}<p class="soft small">{t.row} {line}</p></td>
             <td>
                 {surprises.map(kind => <p key={kind}>{(t.surprises as Record<string, string>)[kind]}</p>)}
                 {former && surprises.some(kind => kind.startsWith('price')) && <strong>{shown_value(former, 'cost')} → {shown_value(book, 'cost')}</strong>}
             </td>
         </tr>
     );
-    return <Paged title={t.look_first} kind="surprises" all={[...differing, ...added].filter(row => row.surprises)} heads={[t.book, t.why]} draw={page => page.map(draw)} />;
+    return <Paged title={t.look_first} kind="surprises" all={[...differing, ...added, ...same].filter(row => row.surprises)} heads={[t.book, t.why]} draw={page => page.map(draw)} />;
 }
 
 const edition_of = (book: Partial<Book>) =>
-    [book.authors?.join(', '), book.variant, book.publisher, book.published, book.isbn, book.cost !== undefined && shown_value(book, 'cost')].filter(Boolean).join(' · ');
+    [book.authors?.join(', '), edition_label(book), book.publisher, book.published, book.isbn, book.sku, book.cost !== undefined && shown_value(book, 'cost')].filter(Boolean).join(' · ');
 
-function OpenRow({row: {line, book, candidates = []}, match, choose}: {row: Row; match?: number; choose: (item: number) => void}) {
+function OpenRow({row: {line, book, reason, candidates = []}, match, choose}: {row: Row; match?: number; choose: (item: number) => void}) {
     const {value} = useAnswer<{books: Book[]}>(`v1/books?ids=${candidates.join()}`);
     const option = (item: number, title: string, details?: string) => (
         <label key={item} class="option">
@@ -39,8 +41,8 @@ function OpenRow({row: {line, book, candidates = []}, match, choose}: {row: Row;
     );
     return (
         <tr>
-            <td>{book.title}<p class="soft small">{t.row} {line} · {edition_of(book)}</p></td>
-            <td>{value?.books.map(known => option(known.id, known.title, edition_of(known)))}{option(0, t.which.new_book)}</td>
+            <td>{book.title}<p class="soft small">{t.row} {line} · {edition_of(book)}</p>{reason === 'outdated' && <p class="small">{t.row_reasons.outdated}</p>}</td>
+            <td>{value?.books.map(known => option(known.id, known.title, edition_of(known)))}{reason !== 'outdated' && option(0, t.which.new_book)}</td>
         </tr>
     );
 }
@@ -49,18 +51,50 @@ export function OpenRows({preview: {open, contents, matches: given}}: {preview: 
     const [matches, setMatches] = useState(given);
     if (open.length === 0) return null;
     const compare = (chosen: Matches) => void examine(upload.value!.file, {...upload.value!.answers}, chosen, contents);
-    const by_id = open.filter(has_doubtful_id);
-    const trust_ids = () => compare({...Object.fromEntries(by_id.map(row => [row.line, row.item!])), ...matches});
+    const by_id = open.filter(has_doubtful_id), outdated = open.filter(row => row.reason === 'outdated');
+    const confirm_all = (rows: Row[]) => compare({...Object.fromEntries(rows.map(row => [row.line, row.candidates![0]!])), ...matches});
     return (
         <>
             {by_id.length > 0 && <Notice kind="warn">{t.which.ids}</Notice>}
-            <Paged title={t.which.title} kind="open" all={open} heads={[t.which.in_file, t.which.in_shop]}
+            {outdated.length > 0 && <Notice kind="warn">{t.which.outdated}</Notice>}
+            <Paged title={outdated.length === open.length ? t.which.outdated_title : t.which.title} kind="open" all={open} heads={[t.which.in_file, t.which.in_shop]}
                 draw={page => page.map(row => <OpenRow key={row.line} row={row} match={matches[row.line]} choose={item => setMatches({...matches, [row.line]: item})} />)} />
             <div class="buttons">
                 <button type="button" class="button main" disabled={matches === given} onClick={() => compare(matches)}>{t.which.take}</button>
-                {by_id.length > 1 && <button type="button" class="button" onClick={trust_ids}>{t.which.trust_ids}</button>}
+                {by_id.length > 1 && <button type="button" class="button" onClick={() => confirm_all(by_id)}>{t.which.trust_ids}</button>}
+                {outdated.length > 1 && <button type="button" class="button" onClick={() => confirm_all(outdated)}>{t.which.take_outdated}</button>}
                 <span class="soft">{t.which.hint}</span>
             </div>
+        </>
+    );
+}
+
+/** `stock`: draws the copies, and the stock before and after. */
+function QuantityRows({rows, stock}: {rows: Row[]; stock: boolean}) {
+    const ids = rows.flatMap(row => row.item ?? []);
+    const {value} = useAnswer<{books: Book[]}>(ids.length > 0 ? `v1/books?ids=${[...new Set(ids)].join()}` : null);
+    return rows.map(({line, item, book, result, former, stock: after = book.stock ?? 0}) => {
+        const known = value?.books.find(({id}) => id === item);
+        return (
+            <tr key={line}>
+                <td>
+                    {full_title(known ?? {...book, title: former?.title ?? name_of(book) ?? ''})} {result === 'added' && <span class="pill good">{t.counts.added}</span>}
+                    <p class="soft small">{t.row} {line}</p>
+                </td>
+                {stock && <td class="amount">{count_text(book.stock ?? 0)}</td>}
+                {stock && <td class="amount">{result === 'same' ? t.counts.same : <>{count_text(former?.stock ?? 0)} → <strong>{count_text(after)}</strong></>}</td>}
+            </tr>
+        );
+    });
+}
+
+export function Quantities({preview: {differing, added, same}, purpose}: {preview: Preview; purpose: 'delivery' | 'count'}) {
+    const rows = [...differing, ...added].sort(by_line), is_count = purpose === 'count';
+    return (
+        <>
+            <Paged title={t.purposes[purpose].rows} kind="quantities" all={is_count ? [...rows, ...same] : rows} heads={[t.book, t.how_many, t.fields.stock]}
+                draw={page => <QuantityRows rows={page} stock />} />
+            <Paged title={t.not_delivered} kind="missing" all={is_count ? [] : same} heads={[t.book]} draw={page => <QuantityRows rows={page} stock={false} />} />
         </>
     );
 }
@@ -92,7 +126,7 @@ export function EarlierImports() {
     const {value} = useAnswer<{imports: Import[]}>('v1/imports', staff_request);
     const draw = (one: Import) => (
         <tr key={one.id}>
-            <td>{times.format(new Date(one.at))}{one.by && ` · ${one.by}`}<p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
+            <td><strong>{t.purposes[(one.purpose ?? 'catalogue') as Purpose].name}</strong> · {times.format(new Date(one.at))}{one.by && ` · ${one.by}`}<p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
             <td><Undo id={one.id} known={one} /></td>
         </tr>
     );

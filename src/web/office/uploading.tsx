@@ -1,19 +1,33 @@
-/** The page that imports a file: choose it, answer what it lacks, see the preview, confirm. */
-import {useState} from 'preact/hooks';
+/** The page that imports a file: say what it is, choose it, answer what it lacks, see the preview, confirm. */
+import {useLayoutEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
+import {edition_label} from '../common/order';
 import {Notice} from '../common/parts';
-import {link} from '../common/route';
-import {Answers, Column, Header, Unreadable, empty_fields, field_label, note_text, remember_columns, remembered_columns, translated, without_options} from './book_file';
+import {go, link} from '../common/route';
+import {Answers, Column, Contents, Header, Purpose, Unreadable, empty_fields, field_label, lists_quantities, note_text, purposes, remember_columns, remembered_columns, translated, without_options} from './book_file';
 import {FieldName, field_names, label_of, parse_field, shown_value} from './fields';
 import {count_text} from './numbers';
-import {Card, Explained, Field, PageHead, Paged, TopicList} from './parts';
+import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from './parts';
 import {t} from './texts';
-import {Choice, Preview, Refused, Row, Step, examine, file_bytes_max, is_taken, rows_to_save, save_upload, upload} from './upload';
-import {EarlierImports, OpenRows, Surprises, Undo} from './upload_lists';
+import {Matches, Preview, Refused, Row, Step, examine, file_bytes_max, name_of, option_for, rows_to_save, save_upload, upload} from './upload';
+import {EarlierImports, OpenRows, Quantities, Surprises, Undo} from './upload_lists';
 
-function Chooser() {
-    const choose = (files?: FileList | null) => { if (files?.[0]) void examine(files[0]); };
+function PurposeQuestion({purpose}: {purpose?: Purpose}) {
+    return (
+        <Card title={t.which_purpose}>
+            {purposes.map(name => (
+                <label key={name} class="option">
+                    <input type="radio" name="purpose" value={name} checked={name === purpose} onChange={() => go(link({upload: name}), {replace: true})} />
+                    <span><strong>{t.purposes[name].name}</strong><br /><span class="soft small">{t.purposes[name].hint}</span></span>
+                </label>
+            ))}
+        </Card>
+    );
+}
+
+function Chooser({purpose}: {purpose: Purpose}) {
+    const choose = (files?: FileList | null) => { if (files?.[0]) void examine(files[0], {purpose}); };
     return (
         <label class="card drop" onDragOver={event => event.preventDefault()} onDrop={event => { event.preventDefault(); choose(event.dataTransfer?.files); }}>
             <input type="file" class="unseen" onChange={event => choose(event.currentTarget.files)} />
@@ -24,17 +38,17 @@ function Chooser() {
 }
 
 /** Asks for the topic and the price if `missing` has them, and for the encoding if the shop has a `likely` one. */
-function Questions({missing, likely}: {missing: string[]; likely?: string}) {
+function Questions({missing, likely, matches}: {missing: string[]; likely?: string; matches?: Matches}) {
     const {file, answers: given} = upload.value!;
     const [answers, setAnswers] = useState<Answers>({encoding: likely, ...given});
-    const [invalid, setInvalid] = useState<Answers>({});
+    const [invalid, setInvalid] = useState<Partial<Answers>>({});
     const asked = (['topic', 'price'] as const).filter(name => missing.includes(name));
     const member = (name: 'topic' | 'price'): FieldName => name === 'price' ? 'cost' : name;
     const submit = (event: SubmitEvent) => {
         event.preventDefault();
         const problems = asked.map(name => [name, parse_field(member(name), answers[name] ?? '').problem]).filter(([, problem]) => problem);
         setInvalid(Object.fromEntries(problems));
-        if (problems.length === 0) void examine(file, answers);
+        if (problems.length === 0) void examine(file, {...answers}, matches);
     };
     return (
         <form class="stack questions" onSubmit={submit}>
@@ -62,7 +76,7 @@ const column_fields = [...field_names.map(name => name === 'cost' ? 'price' : na
 const is_price = (field: string) => field === 'price' || field === 'cost';
 
 /** Each column with its first values and its field. A change reads the file again. `refused`: the doubts are still open. */
-function Columns({header, refused}: {header: Header; refused?: boolean}) {
+function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_notes'>; refused?: boolean}) {
     const {columns = [], doubts = []} = header, {file, answers} = upload.value!;
     const remembered = remembered_columns(header);
     const [edits, setEdits] = useState<Record<string, string>>({});
@@ -77,9 +91,15 @@ function Columns({header, refused}: {header: Header; refused?: boolean}) {
         remember_columns(header, chosen);
         void examine(file, {...answers});
     };
-    const is_edited = Object.keys(edits).length > 0;
+    const is_edited = Object.keys(edits).length > 0, invoice = header.coded_notes?.find(({code}) => code === 'invoice-prices');
     return (
         <>
+            {invoice && (
+                <Notice kind="warn">
+                    <p>{note_text(invoice)}</p>
+                    <div class="buttons"><button type="button" class="button" onClick={() => read_with({...remembered, price: invoice.value})}>{t.columns.selling_prices}</button></div>
+                </Notice>
+            )}
             {doubts.map(doubt => (
                 <Notice key={doubt.field} kind="warn">
                     <p>{t.columns.doubt(field_label(doubt.field))}</p>
@@ -126,7 +146,7 @@ function NotRead({problem}: {problem?: Unreadable}) {
             {can_answer
                 ? <Card title={t.asks.title}><Questions missing={missing} likely={problem!.encoding} /></Card>
                 : <Notice kind="bad"><p>{translated(t.file_errors, problem!.code, t.unreadable)}</p><details><summary>{t.file_details}</summary><p class="reason" lang="en">{without_options(problem!.detail)}</p></details></Notice>}
-            {missing.length > 0 && !answers.partial && (
+            {missing.length > 0 && answers.purpose === 'catalogue' && !answers.partial && (
                 <Card title={t.partial_title}>
                     <p class="soft">{t.partial_hint}</p>
                     <div class="buttons"><button type="button" class="button" onClick={() => void examine(file, {...answers, partial: true})}>{t.partial}</button></div>
@@ -136,20 +156,20 @@ function NotRead({problem}: {problem?: Unreadable}) {
     );
 }
 
-function Differences({rows, choice}: {rows: Row[]; choice: Choice}) {
+function Differences({rows, is_taken}: {rows: Row[]; is_taken: (member: string) => boolean}) {
     const {value} = useAnswer<{books: Book[]}>(`v1/books?ids=${rows.map(row => row.item).join()}`);
     return rows.map(({line, item, book, changed = [], stock = book.stock}) => {
         const old = value?.books.find(({id}) => id === item);
         // Lists leave the description out, so the old one is not shown.
         return (
             <tr key={line}>
-                <td><a href={link({book: item!})}>{old?.title ?? book.title}</a> {old?.variant && <span class="pill">{old.variant}</span>}</td>
+                <td><a href={link({book: item!})}>{old?.title ?? name_of(book)}</a> {old && edition_label(old) && <span class="pill">{edition_label(old)}</span>}</td>
                 <td>
                     {changed.map(member => (
-                        <p key={member} class={is_taken(member, choice) ? 'difference' : 'difference kept'}>
+                        <p key={member} class={is_taken(member) ? 'difference' : 'difference kept'}>
                             <span class="soft">{label_of(member)}</span>{' '}
                             <span class="old">{old && member !== 'description' ? shown_value(old, member) : '…'}</span> → <span class="new">{shown_value({...book, stock}, member)}</span>
-                            {!is_taken(member, choice) && <> <span class="pill">{t.not_taken}</span></>}
+                            {!is_taken(member) && <> <span class="pill">{t.not_taken}</span></>}
                         </p>
                     ))}
                 </td>
@@ -165,63 +185,116 @@ function RefusedRows({rows}: {rows: Refused[]}) {
     );
 }
 
+/** What known books may take from a catalogue, each with the number of books in which it differs. */
+function FieldChoice({preview, chosen, choose}: {preview: Preview; chosen: string[]; choose: (chosen: string[]) => void}) {
+    const books = new Map<string, number>();
+    for (const {changed = []} of preview.differing)
+        for (const name of new Set(changed.map(member => option_for(member, preview)))) books.set(name, (books.get(name) ?? 0) + 1);
+    if (books.size === 0) return null;
+    const texts = t.choices as Record<string, string>;
+    return (
+        <>
+            <h2>{t.choices.title}</h2>
+            {[...books].sort(([a], [b]) => Number(b === 'cost') - Number(a === 'cost')).map(([name, count]) => (
+                <label key={name} class="option">
+                    <input type="checkbox" name={`take-${name}`} checked={chosen.includes(name)}
+                        onChange={event => choose(event.currentTarget.checked ? [...chosen, name] : chosen.filter(other => other !== name))} />
+                    <span>{name.startsWith('update') ? texts[name] : label_of(name)} ({count_text(count)}){name.endsWith('stock') && <><br /><span class="soft small">{t.choices.stock_hint}</span></>}</span>
+                </label>
+            ))}
+        </>
+    );
+}
+
+function UnknownBooks({preview: {unknown, matches, contents}}: {preview: Preview}) {
+    const {file, answers} = upload.value!;
+    if (unknown.length === 0) return null;
+    return (
+        <Notice kind="warn">
+            <p>{t.unknown_books(unknown.length)} {unknown.slice(0, 5).map(row => name_of(row.book)).join(' · ')}{unknown.length > 5 && ' …'}</p>
+            <div class="buttons"><button type="button" class="button" onClick={() => void examine(file, {...answers, add_new: true}, matches, contents)}>{t.add_unknown}</button></div>
+        </Notice>
+    );
+}
+
+/** A delivery or a count without some of its rows is wrong, so the staff has to say that these are left out. */
+function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
+    const {answers} = upload.value!, {purpose} = answers, rows = rows_to_save(preview, answers, chosen);
+    const [leaves_out, setLeavesOut] = useState(false);
+    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = asks && !leaves_out;
+    const copies = rows.reduce((sum, row) => sum + (row.book.stock ?? 0), 0);
+    return (
+        <>
+            {lists_quantities(purpose) && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(rows.length)}</span></p>}
+            {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={setLeavesOut} />}
+            <div class="buttons confirm">
+                <span class="soft">{rows.length > 0 ? t.nothing_saved_yet : t.nothing_to_save}</span>
+                {rows.length > 0 && (
+                    <button type="button" class="button main" disabled={is_held} onClick={() => void save_upload(chosen)}>
+                        {lists_quantities(purpose) ? t[purpose].book : t.save_books(rows.length, count_text(rows.length))}
+                    </button>
+                )}
+            </div>
+        </>
+    );
+}
+
 function Previewed({preview}: {preview: Preview}) {
+    const {purpose, add_new} = upload.value!.answers;
     const {added, differing, same, refused, refused_count, contents: {defaults, coded_notes = [], lacks_titles}} = preview;
-    const notes = coded_notes.filter(({code}) => code !== 'columns' && code !== 'chosen-column').map(note_text); // the table shows these
-    const empty = empty_fields(preview.contents);
+    const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices'].includes(code)).map(note_text); // <Columns> shows these
+    const empty = [...empty_fields(preview.contents), ...add_new ? preview.lacking : []];
     // During an upgrade the shop does not ask about ids that may be another system's.
     const renames = !preview.planned && differing.some(row => row.book.id && row.changed?.includes('title'));
-    const [choice, setChoice] = useState<Choice>({update: !renames, update_stock: false});
-    const count = rows_to_save(preview, choice).length;
-    const counts = {added: added.length, differing: differing.length, same, refused: refused_count};
-    const option = (name: keyof Choice) => {
-        const books = differing.filter(row => row.changed?.some(member => (member === 'stock') === (name === 'update_stock'))).length;
-        return books > 0 && (
-            <label class="option">
-                <input type="checkbox" name={name} checked={choice[name]} onChange={event => setChoice({...choice, [name]: event.currentTarget.checked})} />
-                <span>{t.choices[name]} ({count_text(books)})<br /><span class="soft small">{t.choices[`${name}_hint`]}</span></span>
-            </label>
+    const [chosen, setChosen] = useState(renames ? [] : [option_for('cost', preview)]);
+    const is_taken = (member: string) => purpose !== 'catalogue' || chosen.includes(option_for(member, preview));
+    const counts = {added: added.length, differing: differing.length, same: same.length, refused: refused_count};
+    const labels = {...t.counts, ...purpose === 'delivery' && t.delivery_counts};
+    const new_row = ({line, book}: Row) => {
+        const edition = edition_label({...book, variant: book.variant ?? book.new_variant});
+        return (
+            <tr key={line}>
+                <td>{book.title} {edition && <span class="pill">{edition}</span>}<p class="soft small">{[book.authors?.join(', '), book.topic ?? defaults?.topic].filter(Boolean).join(' · ')}</p></td>
+                {['cost', 'stock'].map(member => <td key={member} class="amount">{shown_value({stock: 0, ...defaults, ...book}, member)}</td>)}
+            </tr>
         );
     };
-    const new_row = ({line, book}: Row) => (
-        <tr key={line}>
-            <td>{book.title} {(book.variant ?? book.new_variant) && <span class="pill">{book.variant ?? book.new_variant}</span>}<p class="soft small">{[book.authors?.join(', '), book.topic ?? defaults?.topic].filter(Boolean).join(' · ')}</p></td>
-            {['cost', 'stock'].map(member => <td key={member} class="amount">{shown_value({stock: 0, ...defaults, ...book}, member)}</td>)}
-        </tr>
-    );
     return (
         <>
             <ul class="counts">
                 {Object.entries(counts).map(([name, number]) => (
-                    <li key={name} class={number > 0 ? `card ${name}` : 'card'}><p class="figure number">{count_text(number)}</p><p class="soft">{t.counts[name as keyof typeof counts]}</p></li>
+                    <li key={name} class={number > 0 ? `card ${name}` : 'card'}><p class="figure number">{count_text(number)}</p><p class="soft">{labels[name as keyof typeof counts]}</p></li>
                 ))}
             </ul>
             <Surprises preview={preview} />
             <OpenRows preview={preview} />
+            <UnknownBooks preview={preview} />
             {lacks_titles && <Notice kind="info">{t.no_titles}</Notice>}
             {renames && <Notice kind="warn">{t.renames}</Notice>}
-            {empty.length > 0 && <Card title={t.asks.some_rows}><Questions missing={empty} /></Card>}
+            {empty.length > 0 && <Card title={add_new ? t.asks.new_books : t.asks.some_rows}><Questions missing={empty} matches={preview.matches} /></Card>}
             <Columns header={preview.contents} />
+            {lists_quantities(purpose) && <><Quantities preview={preview} purpose={purpose} /><RefusedRows rows={refused} /></>}
             <Card>
-                {option('update')}
-                {option('update_stock')}
-                <div class="buttons confirm">
-                    <span class="soft">{count > 0 ? t.nothing_saved_yet : t.nothing_to_save}</span>
-                    {count > 0 && <button type="button" class="button main" onClick={() => void save_upload(choice)}>{t.save_books(count, count_text(count))}</button>}
-                </div>
+                {purpose === 'catalogue' && <FieldChoice preview={preview} chosen={chosen} choose={setChosen} />}
+                <Confirmation preview={preview} chosen={chosen} />
             </Card>
             {notes.length > 0 && <Card title={t.notes}><ul class="notes soft">{notes.map(note => <li key={note} class="reason">{note}</li>)}</ul></Card>}
-            <RefusedRows rows={refused} />
-            <Paged title={t.differing_rows} kind="differing" all={differing} heads={[t.book, t.shop_to_file]} draw={page => <Differences rows={page} choice={choice} />} />
+            {!lists_quantities(purpose) && (
+                <>
+                    <RefusedRows rows={refused} />
+                    <Paged title={t.differing_rows} kind="differing" all={differing} heads={[t.book, t.shop_to_file]} draw={page => <Differences rows={page} is_taken={is_taken} />} />
+                </>
+            )}
             <Paged title={t.new_rows} kind="added" all={added} heads={[t.book, t.fields.cost, t.fields.stock]} draw={page => page.map(new_row)} />
         </>
     );
 }
 
-function StepView({step}: {step: Step}) {
+function StepView({step, purpose}: {step: Step; purpose: Purpose}) {
     switch (step.name) {
         case 'reading': return <Card><p role="status">{t.reading}</p><progress aria-label={t.reading} /></Card>;
         case 'too large': return <Notice kind="bad">{t.too_large(Math.floor(file_bytes_max / 2 ** 20))}</Notice>;
+        case 'upgrading': return <Notice kind="warn">{t.only_catalogues}</Notice>;
         case 'unreadable': return <><NotRead problem={step.problem} />{step.problem && <Columns header={step.problem} refused />}</>;
         case 'preview': return <Previewed preview={step.preview} />;
         case 'comparing':
@@ -231,7 +304,9 @@ function StepView({step}: {step: Step}) {
         }
         case 'saved': return (
             <>
-                <Notice kind={step.problem ? 'warn' : 'info'}>{step.problem ? t.import_stopped : t.imported} {t.import_counts(count_text(step.added), count_text(step.updated))}</Notice>
+                <Notice kind={step.stopped ? 'warn' : 'info'}>
+                    {!step.stopped ? t.imported : purpose === 'delivery' ? t.delivery_stopped : t.import_stopped} {t.import_counts(count_text(step.added), count_text(step.updated))}
+                </Notice>
                 <Explained problem={step.problem} />
                 <div class="buttons"><a class="button main" href={location.pathname}>{t.to_books}</a>{step.id && <Undo id={step.id} />}</div>
                 <RefusedRows rows={step.refused} />
@@ -240,15 +315,22 @@ function StepView({step}: {step: Step}) {
     }
 }
 
-export function UploadPage() {
-    const now = upload.use();
+/** `chosen`: the purpose in the address. */
+export function UploadPage({chosen}: {chosen: string}) {
+    const now = upload.use(), purpose = purposes.find(name => name === chosen);
+    // A link that names a purpose asks for another file, unless such a file is under way.
+    useLayoutEffect(() => {
+        if (purpose && now && now.step.name !== 'saving' && (now.answers.purpose !== purpose || now.step.name === 'saved')) upload.value = null;
+    }, [purpose]);
     return (
         <div class="narrow">
-            <PageHead title={t.upload} hint={now ? now.file.name : t.upload_hint}>
+            <PageHead title={t.upload} hint={now ? `${t.purposes[now.answers.purpose].name} · ${now.file.name}` : t.upload_hint}>
                 {!now && <a class="button" href="?covers">{t.images.title}</a>}
                 {now && now.step.name !== 'saving' && <button type="button" class="button" onClick={() => { upload.value = null; }}>{t.other_file}</button>}
             </PageHead>
-            <div class="stack">{now ? <StepView step={now.step} /> : <><Chooser /><EarlierImports /></>}</div>
+            <div class="stack">
+                {now ? <StepView step={now.step} purpose={now.answers.purpose} /> : <><PurposeQuestion purpose={purpose} />{purpose && <Chooser purpose={purpose} />}<EarlierImports /></>}
+            </div>
         </div>
     );
 }

@@ -23,7 +23,7 @@ function CartLine({line}: {line: Line}) {
     const [first_cost] = useState(line.cost);
     const is_unlisted = book?.listed === false;
     const stock = is_unlisted ? 0 : book ? available(book) : Infinity;
-    const title = full_title({...line, variant: (book ?? line).variant});
+    const title = full_title({...book ?? line, title: line.title});
     return (
         <li class="line">
             <a href={link({book: line.item})} tabIndex={-1} aria-hidden="true"><Cover id={line.item} title={line.title} cover={book?.cover} /></a>

@@ -101,33 +101,33 @@ struct PageViewBuilder {
     ViewObject card(const shop::Book& book) const {
         constexpr std::int64_t few_max = 5;
         const std::uint64_t id = number(book.id);
+        const std::string edition = shop::edition_label(book);
         ViewList authors(memory);
         for (const std::string& name : book.authors)
             authors.push_back(ViewObject({{"name", name},
                                           {"href", PageAddress{.author = name}.href()},
                                           {"last", &name == &book.authors.back()}},
                                          memory));
-        return ViewObject(
-            {{"id", static_cast<std::int64_t>(id)},
-             {"href", "?book=" + std::to_string(id)},
-             {"title", book.title},
-             {"variant", book.variant},
-             {"full_title", book.variant.empty() ? book.title : book.title + " (" + book.variant + ")"},
-             {"topic", book.topic},
-             {"topic_href", PageAddress{.topic = book.topic}.href()},
-             {"authors", std::move(authors)},
-             {"has_byline", !book.authors.empty() || !book.variant.empty()},
-             {"cost", book.cost},
-             {"stock", book.stock},
-             {"count", book.stock},
-             {"sold_out", book.stock == 0},
-             {"few", book.stock > 0 && book.stock <= few_max},
-             {"listed", book.listed},
-             {"cover", allowed_image(book.cover)},
-             {"scheme", std::to_string(id % 8)},
-             {"pattern", std::to_string((id % 8 + id / 8) % 6)},
-             {"size", cover_title_size(book.title)}},
-            memory);
+        return ViewObject({{"id", static_cast<std::int64_t>(id)},
+                           {"href", "?book=" + std::to_string(id)},
+                           {"title", book.title},
+                           {"variant", edition},
+                           {"full_title", edition.empty() ? book.title : book.title + " (" + edition + ")"},
+                           {"topic", book.topic},
+                           {"topic_href", PageAddress{.topic = book.topic}.href()},
+                           {"authors", std::move(authors)},
+                           {"has_byline", !book.authors.empty() || !edition.empty()},
+                           {"cost", book.cost},
+                           {"stock", book.stock},
+                           {"count", book.stock},
+                           {"sold_out", book.stock == 0},
+                           {"few", book.stock > 0 && book.stock <= few_max},
+                           {"listed", book.listed},
+                           {"cover", allowed_image(book.cover)},
+                           {"scheme", std::to_string(id % 8)},
+                           {"pattern", std::to_string((id % 8 + id / 8) % 6)},
+                           {"size", cover_title_size(book.title)}},
+                          memory);
     }
 
     /// Leaves out unlisted books, and the book whose page this is.
@@ -300,14 +300,15 @@ struct PageViewBuilder {
         ViewObject data{{"@context", "https://schema.org"},
                         {"@type", ViewList{"Book", "Product"}},
                         {"url", absolute(address.href())}};
-        for (const auto& [name, text] : {std::pair{"name", book.title},
-                                         {"sku", std::to_string(number(book.id))},
-                                         {"isbn", book.isbn},
-                                         {"gtin13", book.isbn},
-                                         {"bookEdition", book.variant},
-                                         {"datePublished", book.published},
-                                         {"description", preview_text(book)},
-                                         {"image", absolute_image(book.cover)}})
+        for (const auto& [name, text] :
+             {std::pair{"name", book.title},
+              {"sku", book.sku.empty() ? std::to_string(number(book.id)) : book.sku},
+              {"isbn", book.isbn},
+              {"gtin13", book.isbn},
+              {"bookEdition", book.variant},
+              {"datePublished", book.published},
+              {"description", preview_text(book)},
+              {"image", absolute_image(book.cover)}})
             if (!text.empty()) data[name] = text;
         if (!book.publisher.empty()) data["publisher"] = named("Organization", book.publisher);
         ViewList authors;
@@ -317,6 +318,8 @@ struct PageViewBuilder {
         data["offers"] = {{"@type", "Offer"},
                           {"price", shop::csv_price(book.cost, base::decimals_of(config.currency))},
                           {"priceCurrency", config.currency},
+                          {"itemCondition", book.condition.empty() ? "https://schema.org/NewCondition"
+                                                                   : "https://schema.org/UsedCondition"},
                           {"availability",
                            book.stock == 0 ? "https://schema.org/OutOfStock" : "https://schema.org/InStock"},
                           {"inventoryLevel", {{"@type", "QuantitativeValue"}, {"value", book.stock}}}};

@@ -1,0 +1,18 @@
+/** Finds books by what a scanner reads: an ISBN, or the shop's own code, the SKU. */
+import type {Book} from '../common/api';
+import {Options} from '../common/request';
+import {byte_count, sku_bytes_max} from './fields';
+import {staff_request, unless_upgrading} from './session';
+
+/** None or one. */
+export async function books_with_sku(sku: string, options?: Options) {
+    if (byte_count(sku) > sku_bytes_max) return [];
+    const found = await unless_upgrading(staff_request<{books: Book[]}>(`v1/books?${new URLSearchParams({sku})}`, options));
+    return found ? [...found.books] : [];
+}
+
+const special_words = new RegExp('(^|[ -/])(used|second.?hand|pre.owned|damaged|signed|autograph|inscribed|ex.lib|'
+    + 'gebraucht|antiquari|mängel|beschädigt|(hand)?signiert|occasion|dédicac|signé|abîmé)', 'i');
+
+/** A used or signed copy, as is_special_copy() in the shop. The ISBN on its cover may as well be that of a new copy. */
+export const is_special_copy = ({condition, variant = ''}: Book) => Boolean(condition) || special_words.test(variant);
