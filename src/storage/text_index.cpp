@@ -156,32 +156,6 @@ Clause sample_clause(const Vocabulary& vocabulary, const TextQuery& query, bool 
     return conjunction(std::move(clauses));
 }
 
-/// Replaces each term that `text` lacks by its nearest word. Returns the new query and the number of edits;
-/// nothing if that takes too many.
-std::optional<std::pair<std::string, std::size_t>> fit_query(const TextQuery& query, std::string_view text) {
-    const TextWords words(text);
-    std::string fitted;
-    std::size_t edits = 0;
-    for (const Term& term : query.terms) {
-        std::string_view nearest = term.text;
-        if (!words.has(term)) {
-            const std::size_t allowed = std::min(edits_allowed(term), edits_per_query_max - edits);
-            if (allowed == 0) return std::nullopt;
-            EditDistance distance(term.word, allowed);
-            std::size_t fewest = allowed + 1;
-            for (const std::string_view word : words.all()) {
-                const std::size_t needed = distance.to(word).edits;
-                if (needed < fewest) nearest = word;
-                fewest = std::min(fewest, needed);
-            }
-            if (fewest > allowed) return std::nullopt;
-            edits += fewest;
-        }
-        fitted.append(fitted.empty() ? "" : " ").append(nearest);
-    }
-    return std::pair{std::move(fitted), edits};
-}
-
 /// Queries in which an unknown word is split into two known ones, or joined with its neighbour to a known
 /// one.
 std::vector<std::string> respacings(const Vocabulary& vocabulary, const TextQuery& query) {
@@ -224,6 +198,30 @@ std::unique_ptr<sqlite::Database> open_index() {
 }
 
 } // namespace
+
+std::optional<std::pair<std::string, std::size_t>> fit_query(const TextQuery& query, std::string_view text) {
+    const TextWords words(text);
+    std::string fitted;
+    std::size_t edits = 0;
+    for (const Term& term : query.terms) {
+        std::string_view nearest = term.text;
+        if (!words.has(term)) {
+            const std::size_t allowed = std::min(edits_allowed(term), edits_per_query_max - edits);
+            if (allowed == 0) return std::nullopt;
+            EditDistance distance(term.word, allowed);
+            std::size_t fewest = allowed + 1;
+            for (const std::string_view word : words.all()) {
+                const std::size_t needed = distance.to(word).edits;
+                if (needed < fewest) nearest = word;
+                fewest = std::min(fewest, needed);
+            }
+            if (fewest > allowed) return std::nullopt;
+            edits += fewest;
+        }
+        fitted.append(fitted.empty() ? "" : " ").append(nearest);
+    }
+    return std::pair{std::move(fitted), edits};
+}
 
 struct TextIndex::Impl {
     std::unique_ptr<sqlite::Database> database = open_index();

@@ -8,11 +8,16 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <bookstore/storage/text_query.hpp>
 
 namespace bookstore::storage {
+
+/// Replaces each term that `text` lacks by its nearest word. Returns the new query and the number of edits;
+/// nothing if that takes too many.
+std::optional<std::pair<std::string, std::size_t>> fit_query(const TextQuery& query, std::string_view text);
 
 /// Does not store the texts. All results depend only on the texts that are in the index now. Callbacks must
 /// not use the index. Thread: the loop.

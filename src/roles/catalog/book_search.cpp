@@ -6,7 +6,10 @@
 #include <string_view>
 #include <utility>
 
+#include <boost/algorithm/string.hpp>
+
 #include <bookstore/base/text.hpp>
+#include <bookstore/shop/spelling.hpp>
 
 #include "roles/catalog/relevance.hpp"
 
@@ -23,10 +26,29 @@ bool has_rising_ids(Sort sort) {
     return sort == Sort::id || sort == Sort::relevance;
 }
 
-/// Parses the book's details only if they have the name somewhere.
+/// One entry of `authors` may name several people: "Ann Example, Bo Sample and Cy Test".
+bool names_author(std::string entry, const std::string& key) {
+    const auto is_author = [&](const std::string& name) { return shop::author_key(name) == key; };
+    if (is_author(entry)) return true;
+    for (const char* joint : {" and ", " & ", " und ", " et ", " with ", "/"})
+        boost::replace_all(entry, joint, ";");
+    std::vector<std::string> names, listed;
+    boost::split(names, entry, [](char c) { return c == ';'; });
+    boost::split(listed, entry, [](char c) { return c == ';' || c == ','; });
+    return std::ranges::any_of(names, is_author) ||
+           (key.find(' ') != std::string::npos && std::ranges::any_of(listed, is_author));
+}
+
+/// Parses the book's details only if they have the name's last ASCII letters somewhere, in any case.
 bool has_author(const StoredBook& book, const std::string& name) {
-    return book.details.find(record::to_json(name)) != std::string::npos &&
-           std::ranges::count(book.book().authors, name) > 0;
+    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz";
+    const std::string key = shop::author_key(name);
+    std::string_view run = std::string_view(key).substr(0, key.find_last_of(letters) + 1);
+    run.remove_prefix(run.find_last_not_of(letters) + 1);
+    const auto same = [](char stored, char sought) { return (stored | 0x20) == sought; };
+    return std::ranges::search(book.details, run, same).size() == run.size() &&
+           std::ranges::any_of(book.book().authors,
+                               [&](const auto& entry) { return names_author(entry, key); });
 }
 
 bool passes_filters(const Query& query, const StoredBook& book) {
@@ -119,7 +141,8 @@ public:
           after_(after),
           state_(state),
           books_(index.books(query.unlisted)),
-          words_(query.words ? TextQuery(*query.words) : TextQuery(query.author).completed()),
+          words_(query.words ? TextQuery(*query.words)
+                             : TextQuery(shop::author_key(query.author)).completed()),
           uses_text_(query.words || words_.matches(query.author)),
           page_(query, query.words ? &words_ : nullptr, static_cast<std::size_t>(query.limit),
                 page_bytes_max) {}
@@ -141,10 +164,15 @@ private:
     void offer_unranked() {
         const bool rising = has_rising_ids(query_.sort);
         const bool falling = query_.sort == Sort::newest;
+        const StoredBook* coded = book_with_sku();
         const bool may_sort = !rising && (!falling || query_.topic);
-        if (const auto few = may_sort ? few_candidates() : std::nullopt)
+        if (auto few = may_sort || coded != nullptr ? few_candidates() : std::nullopt) {
+            if (coded != nullptr) {
+                std::erase_if(*few, [&](const Candidate& other) { return other.book == coded; });
+                few->push_back({coded});
+            }
             offer_sorted(*few);
-        else if (uses_text_ && (rising || falling))
+        } else if (uses_text_ && (rising || falling))
             offer_matches(after_.id);
         else if (rising)
             offer_from_state();
@@ -160,11 +188,18 @@ private:
     Candidates books_with_isbn() const {
         Candidates found;
         if (!query_.words) return found;
-        if (const auto isbn =
-                query_.sort == Sort::relevance ? isbn_among(*query_.words) : shop::parse_isbn(*query_.words))
+        // The SKU of a used copy often contains its ISBN.
+        const bool has_other_words = query_.sort == Sort::relevance && book_with_sku() == nullptr;
+        if (const auto isbn = has_other_words ? isbn_among(*query_.words) : shop::parse_isbn(*query_.words))
             for (const StoredBook* book : state_.with_isbn(*isbn))
                 if (book->unlisted == query_.unlisted) found.push_back({book});
         return found;
+    }
+
+    /// A SKU may be a word or a year, too, so its book does not replace the other matches.
+    const StoredBook* book_with_sku() const {
+        const StoredBook* book = query_.words ? state_.with_sku(boost::trim_copy(*query_.words)) : nullptr;
+        return book != nullptr && passes_filters(query_, *book) ? book : nullptr;
     }
 
     /// All books of the search or of the topic, if either has at most books_sorted_max.
@@ -317,6 +352,14 @@ private:
         }
     }
 
+    std::vector<const StoredBook*> partial_matches(const TextQuery& words) const {
+        const auto is_wanted = [&](std::uint64_t id) { return passes_filters(query_, books_.at(id)); };
+        std::vector<const StoredBook*> sample;
+        for (const std::uint64_t id : books_.text().partial_matches(words, is_wanted))
+            sample.push_back(&books_.at(id));
+        return sample;
+    }
+
     /// Changes words_, which find nothing: drops fillers, else corrects, else drops other words.
     void forgive() {
         const TextQuery typed = words_, telling = without_fillers(typed);
@@ -335,10 +378,7 @@ private:
             if (!has_dropped) corrected_ = title;
         }
         if (corrected_.empty()) {
-            const auto is_wanted = [&](std::uint64_t id) { return passes_filters(query_, books_.at(id)); };
-            if (sample.empty())
-                for (const std::uint64_t id : books_.text().partial_matches(telling, is_wanted))
-                    sample.push_back(&books_.at(id));
+            if (sample.empty()) sample = partial_matches(telling);
             add_titles_within(typed, sample);
             words_ = most_telling_part(typed, sample, books_.text());
         } else {
@@ -348,26 +388,54 @@ private:
             std::ranges::transform(words_.terms, std::back_inserter(words_used_), &TextQuery::Term::text);
     }
 
+    /// The books that lack a word of the query and yet may be meant. `best` is the best rank of a match.
+    Candidates near_matches(const Relevance& relevance, std::uint64_t best) const {
+        Candidates found;
+        if (!relevance.may_be_chance(best)) return found;
+        std::vector<const StoredBook*> sample =
+            partial_matches(without_fillers(relevance.words().completed()));
+        add_titles_within(relevance.words(), sample);
+        std::ranges::sort(sample);
+        sample.erase(std::unique(sample.begin(), sample.end()), sample.end());
+        for (const StoredBook* book : sample) {
+            auto rank = relevance.names_volume() ? relevance.series_rank(*book) : std::nullopt;
+            if (!rank && best != Relevance::unranked) rank = relevance.near_rank(*book); // else see forgive()
+            if (rank && !book_matches(words_, *book)) found.push_back({book, true, *rank});
+        }
+        return found;
+    }
+
     /// Each page ranks and corrects again, so its cursor needs only a rank and an id.
     FoundPage ranked_page() {
         words_ = words_.widened();
         FoundPage first = first_matches(words_);
-        const bool finds_nothing = first.books.empty() && !first.next;
-        if (finds_nothing) {
+        Relevance relevance(query_.words.value_or(""));
+        const StoredBook* coded = book_with_sku();
+        Candidates ranked;
+        if (first.books.empty() && !first.next) ranked = near_matches(relevance, Relevance::unranked);
+        if (first.books.empty() && !first.next && ranked.empty() && coded == nullptr) {
             forgive();
             first = first_matches(words_);
+            relevance = Relevance(words_.text());
         }
-        const Relevance relevance(finds_nothing ? words_.text() : query_.words.value_or(""));
         std::vector<std::uint64_t> further;
         if (first.next) further = further_ranked(relevance, first, first.next->id);
         if (after_.number < Relevance::unranked) {
             for (const std::uint64_t id : further)
                 first.books.push_back(&books_.at(id));
-            Candidates ranked;
             for (const StoredBook* book : first.books)
                 ranked.push_back({book, true, relevance.rank(*book)});
+            if (!first.books.empty() && words_used_.empty())
+                std::ranges::copy(
+                    near_matches(relevance, std::ranges::min(ranked, {}, &Candidate::rank).rank),
+                    std::back_inserter(ranked));
+            std::erase_if(ranked, [&](const Candidate& other) { return other.book == coded; });
+            if (coded != nullptr) ranked.push_back({coded});
             offer_sorted(ranked);
         }
+        if (coded != nullptr)
+            further.insert(std::ranges::lower_bound(further, shop::number(coded->id)),
+                           shop::number(coded->id));
         if (first.next && !page_.has_ended())
             offer_matches(after_.number < Relevance::unranked ? first.next->id : after_.id, further);
         FoundPage page = page_.take();

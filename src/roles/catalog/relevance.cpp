@@ -2,6 +2,10 @@
 
 #include <algorithm>
 #include <bit>
+#include <charconv>
+#include <cmath>
+
+#include <boost/algorithm/string/replace.hpp>
 
 #include <bookstore/base/text.hpp>
 
@@ -50,7 +54,39 @@ bool is_filler(const TextQuery::Term& term) {
     return term.spellings.empty() || has_phrase(fillers, term.word);
 }
 
+constexpr std::string_view volume_words = "book volume vol part no number nr band bd buch teil tome livre";
+
+/// The words that tell one series from another: "narnia" of "The Chronicles of Narnia".
+std::string series_key(std::string_view text) {
+    TextQuery name = without_fillers(TextQuery(title_key(text)));
+    std::erase_if(name.terms, [](const TextQuery::Term& term) {
+        return has_phrase(volume_words, term.word) ||
+               has_phrase("series trilogy saga chronicles reihe serie", term.word);
+    });
+    return name.text();
+}
+
 } // namespace
+
+Volume Volume::of(std::string_view text) {
+    constexpr std::array<std::string_view, 20> numerals{
+        "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten",
+        "i",   "ii",  "iii",   "iv",   "v",    "vi",  "vii",   "viii",  "ix",   "x"};
+    text = text.substr(0, text.find_last_not_of(' ') + 1);
+    const std::size_t digits =
+        std::min(text.find_first_not_of(".-", text.find_last_not_of("0123456789.-") + 1), text.size());
+    std::string name = title_key(text.substr(0, digits));
+    const auto last_word = [&] { return std::string_view(name).substr(name.rfind(' ') + 1); };
+    const auto numeral = std::ranges::find(numerals, last_word()) - numerals.begin();
+    const bool is_spelt = digits == text.size() && numeral < std::ssize(numerals);
+    if (is_spelt) name.resize(std::min(name.size(), name.rfind(' ')));
+    const bool is_marked = has_phrase(volume_words, last_word()) || text.find('#') != std::string_view::npos;
+    double number = static_cast<double>(numeral % 10 + 1);
+    const char* const end = text.data() + text.size();
+    const auto read = std::from_chars(text.data() + digits, end, number);
+    if (is_spelt ? !is_marked : read.ec != std::errc() || read.ptr != end || number >= 999) return {};
+    return {series_key(name), static_cast<std::uint64_t>(std::lround(number * 10)), is_marked};
+}
 
 /// The other texts are read only when the title is not enough.
 bool book_matches(const TextQuery& words, const StoredBook& book) {
@@ -96,8 +132,11 @@ TextQuery most_telling_part(const TextQuery& query, const std::vector<const Stor
 Relevance::Relevance(std::string_view typed)
     : folded_(base::fold(typed, base::Umlauts::as_base_letter)),
       key_(title_key(typed)),
+      series_(series_key(typed)),
       words_(typed),
-      whole_words_(words_.completed()) {}
+      whole_words_(words_.completed()),
+      telling_(without_fillers(whole_words_)),
+      volume_(Volume::of(typed)) {}
 
 bool Relevance::is_title_among(const std::vector<const StoredBook*>& books) const {
     return std::ranges::any_of(books, [&](const StoredBook* book) {
@@ -108,7 +147,47 @@ bool Relevance::is_title_among(const std::vector<const StoredBook*>& books) cons
 std::uint64_t Relevance::rank(const StoredBook& book) const {
     const std::string key = title_key(book.title);
     const Match match = std::min(title_match(book, key), author_match(book));
-    return static_cast<std::uint64_t>(match) * ranks_per_kind + key.size();
+    return std::min(first_rank(match) + key.size(), series_rank(book).value_or(unranked));
+}
+
+/// A query that only labels match names a topic, a publisher or a variant.
+bool Relevance::may_be_chance(std::uint64_t best) const {
+    if (names_volume()) return best >= first_rank(Match::series);
+    const bool has_fillers = telling_.terms.size() < words_.terms.size();
+    return words_.terms.size() > 1 && best < first_rank(Match::widened) &&
+           best >= first_rank(has_fillers ? Match::numbered : Match::whole_words);
+}
+
+std::optional<std::uint64_t> Relevance::near_rank(const StoredBook& book) const {
+    const auto fitted = storage::fit_query(telling_, searched_text(book));
+    if (!fitted) return std::nullopt;
+    if (const std::uint64_t plain = rank(book); plain < first_rank(Match::first_words)) return plain;
+    const Relevance fit(fitted->first);
+    const bool is_title = without_fillers(TextQuery(main_title_key(book))).text() == fit.key_;
+    if (!is_title && fit.author_match(book) != Match::author) return std::nullopt;
+    return first_rank(fitted->second == 0 ? Match::but_for_fillers : Match::but_for_letters);
+}
+
+/// A series with a longer name, "Tom Rook and Friends", follows the series "Tom Rook".
+std::optional<std::uint64_t> Relevance::series_rank(const StoredBook& book) const {
+    const std::string title = boost::replace_all_copy(book.title, " - ", ":");
+    std::string_view before;
+    for (std::size_t at = 0, end = 0; at < title.size(); at = end + 1) {
+        end = std::min(title.find_first_of(":;()[]", at), title.size());
+        const std::string_view part = std::string_view(title).substr(at, end - at);
+        Volume volume = Volume::of(part);
+        if (volume.is_marked && volume.series.empty()) volume.series = series_key(before); // "Rook: Book 2"
+        before = part;
+        if (!volume.tenths) continue;
+        const std::string& name =
+            names_volume() && volume.tenths == volume_.tenths ? volume_.series : series_;
+        if (!has_phrase(volume.series, name) ||
+            (volume.series != name && name.find(' ') == std::string::npos))
+            continue;
+        return first_rank(volume.is_marked || part != title ? Match::series : Match::numbered) +
+               (volume.series == name ? 0 : ranks_per_kind / 2) + *volume.tenths;
+    }
+    return std::nullopt;
 }
 
 Relevance::Match Relevance::title_match(const StoredBook& book, std::string_view key) const {
@@ -118,7 +197,8 @@ Relevance::Match Relevance::title_match(const StoredBook& book, std::string_view
     const std::string main = main_title_key(book);
     if (same_letters(main, key_))
         return main == key_before(book.title, "([") ? Match::title_but_for_series : Match::main_title;
-    if (same_letters(without_article(main), key_)) return Match::main_title_but_for_article;
+    if (same_letters(without_article(main), key_) || without_article(main) == without_article(key_))
+        return Match::main_title_but_for_article;
     if (!key.starts_with(key_)) key = without_article(key);
     const bool begins = key.starts_with(key_);
     if (begins && key.substr(key_.size()).starts_with(' ')) return Match::first_words;

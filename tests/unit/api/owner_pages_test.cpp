@@ -84,7 +84,7 @@ TEST_CASE("the settings for the shop's look are checked", "[api][pages][limits]"
         CHECK(shop.staff.patch("/v1/settings", patch).expect(400).text("/errors/0/code") == code);
 }
 
-TEST_CASE("books are selected by the exact name of an author, in every order", "[api][pages]") {
+TEST_CASE("books are selected by the whole name of an author, in every order", "[api][pages]") {
     Shop shop;
     for (const std::string name :
          {"Ann Lee", "J.R.R. O'Brien-Müller", "???", "村上 春樹", "A & \"B\"", "&"}) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <random>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <catch2/catch.hpp>
 
 #include <bookstore/protocol/json.hpp>
@@ -377,6 +378,127 @@ TEST_CASE_METHOD(SearchTest, "large topics and frequent words hide no title", "[
     CHECK(best("novels").at(0) == books_.size() - 1);
     CHECK(all(page_query(Sort::relevance, "novels", 400)).size() == books_.size());
     CHECK(best("sea cheap").at(0) == books_.size());
+}
+
+TEST_CASE_METHOD(SearchTest, "a match by chance does not hide the better one", "[roles][search]") {
+    add("The Month of Our Walk in the Rainforest");
+    add("Month of Rain");
+    add("Plum Jam", {"Jon Test", "Di Fielding"});
+    add("High Water", {"John Field"});
+    add("A Book of Salt and Other Roads");
+    add("Salt Roads");
+    add("The Colour Wheel Company");
+    add("Color Wheel");
+    add("Gray Owls and Their Nests");
+    add("Nests of the Tawny Owl");
+    add("Gray Owl").listed = false;
+    add("Grey Owl: A Life");
+    open();
+    for (const auto& [words, ids] : {std::pair{"month of the rain", ItemNumbers{2, 1}},
+                                     {"the month of rain", {2, 1}},
+                                     {"jon field", {4, 3}},
+                                     {"salt roads book", {6, 5}},
+                                     {"gray owl", {9, 12}},
+                                     {"colour wheel company", {7}},
+                                     {"color", {8}}}) {
+        INFO(words);
+        CHECK(all(page_query(Sort::relevance, words, 1)) == ids);
+    }
+    CHECK(page(page_query(Sort::relevance, "jon field")).corrected.empty());
+    CHECK(all(page_query(Sort::id, "jon field")) == ItemNumbers{3});
+    Query elsewhere = page_query(Sort::relevance, "jon field");
+    elsewhere.author = "Jon Test";
+    CHECK(all(elsewhere) == ItemNumbers{3});
+}
+
+TEST_CASE_METHOD(SearchTest, "a title is found without its article behind more matches than are ranked",
+                 "[roles][search]") {
+    for (std::size_t i = 0; i < books_ranked_max + 10; ++i)
+        add("The Month of the Rainbow");
+    add("Month of Rain");
+    open();
+    const ItemNumbers found = all(page_query(Sort::relevance, "the month of rain", 600));
+    CHECK(found.size() == books_.size());
+    CHECK(found.at(0) == books_.size());
+}
+
+TEST_CASE_METHOD(SearchTest, "a series comes in its order, and a number finds its volume",
+                 "[roles][search]") {
+    const std::string form =
+        GENERATE("Ida Finch and the % (Ida Finch, #@)", "% (The Ida Finch Series Book @)", "Ida Finch @ - %",
+                 "Ida Finch: Vol.@: %", "% [Ida Finch, Band @]");
+    INFO(form);
+    add("Ida Finch: A Colouring Book");
+    add("Ida Finch Quiz");
+    for (const auto& [name, number] :
+         {std::pair{"Owl", "10"}, {"Mill", "2.5"}, {"Old Harbour", "2"}, {"Very Long Summer", "1"}})
+        add(boost::replace_first_copy(boost::replace_first_copy(form, "%", name), "@", number));
+    add("Ida Finch Puzzle Book 2");
+    add("Ida Finch Box (Ida Finch, #1-2)");
+    open();
+    CHECK(all(page_query(Sort::relevance, "ida finch", 3)) == ItemNumbers{6, 5, 4, 3, 7, 1, 2, 8});
+    for (const char* words : {"ida finch book 2", "ida finch 2", "Ida Finch #2", "ida finch volume two",
+                              "ida finch part II", "ida fnich book 2"}) {
+        INFO(words);
+        CHECK(best(words).at(0) == 5);
+    }
+    CHECK(best("ida finch book 10") == ItemNumbers{3});
+}
+
+TEST_CASE_METHOD(SearchTest, "a number in a title is not always a volume", "[roles][search]") {
+    for (const char* title : {"Cellar 13", "Cellar: A Novel", "Cellar 9", "Cellar: 100 Wines", "Cellar 1999",
+                              "Dust (Sector 7, #2)", "Long Shadows (Sector 7, #1)"})
+        add(title);
+    open();
+    CHECK(best("cellar") == ItemNumbers{2, 4, 3, 1, 5});
+    CHECK(best("sector 7") == ItemNumbers{7, 6});
+    CHECK(page(page_query(Sort::relevance, "celar 13")).corrected == "cellar 13");
+}
+
+TEST_CASE_METHOD(SearchTest, "an author is found in any spelling, and among others", "[roles][search]") {
+    for (const char* entry :
+         {"J. K. O'Test", "O'Test, J.K.", "j.k.  o\u2019test", "J.K. O'TEST and Bo Lee",
+          "Bo Lee & J. K. O'Test", "Cy Ash, J. K. O'Test und Bo Lee", "Lee, Bo; O'Test, J. K.",
+          "J. K. O'Tester", "K. J. O'Test", "J. K. Lee and Bo O'Test"})
+        add("Fog", {entry});
+    add("J. K. O'Test", {"Bo Lee"});
+    open();
+    for (const Sort sort : {Sort::id, Sort::relevance, Sort::title, Sort::price}) {
+        Query query = page_query(sort, {}, 2);
+        for (const char* name : {"J. K. O'Test", "o'test, j.k.", "J.K.O\u2019Test"}) {
+            INFO(name);
+            query.author = name;
+            CHECK(all(query) == ItemNumbers{1, 2, 3, 4, 5, 6, 7});
+        }
+        query.author = "O'Test";
+        CHECK(all(query).empty());
+        query.author = "J.K. O'Test and Bo Lee";
+        CHECK(all(query) == ItemNumbers{4});
+    }
+}
+
+TEST_CASE_METHOD(SearchTest, "a SKU finds its book, and hides no other", "[roles][search]") {
+    add("Winter 1947");
+    add("Tote Bag").sku = "1947";
+    add("Bookmark").sku = "BM-07";
+    add("A Blue Mug").sku = "MUG";
+    add("Mug");
+    shop::Book& hidden = add("Poster");
+    hidden.sku = "P-1";
+    hidden.listed = false;
+    add("Emma").isbn = "9780131103627";
+    add("Emma, worn").sku = "9780131103627-U1";
+    open();
+    CHECK(best("9780131103627-U1") == ItemNumbers{8});
+    for (const Sort sort : {Sort::id, Sort::relevance, Sort::title, Sort::newest}) {
+        CHECK(all(page_query(sort, " bm-07", 1)) == ItemNumbers{3});
+        CHECK(all(page_query(sort, "BM-0")).empty());
+        CHECK(all(page_query(sort, "P-1")).empty());
+    }
+    CHECK(all(page_query(Sort::relevance, "1947", 1)) == ItemNumbers{2, 1});
+    CHECK(all(page_query(Sort::id, "1947", 1)) == ItemNumbers{1, 2});
+    CHECK(all(page_query(Sort::relevance, "mug", 1)) == ItemNumbers{4, 5});
+    CHECK(all(page_query(Sort::id, "mug", 1)) == ItemNumbers{4, 5});
 }
 
 } // namespace
