@@ -219,6 +219,16 @@ class Orders(unittest.TestCase):
         office.click('.page-head a', 'All packing slips')
         self.assertRegex('\n'.join(office.sheets()[-2:]), 'Ann.*signed.*\n.*Bob')
 
+    def test_the_counter_takes_a_sku_and_asks_about_a_used_copy(self) -> None:
+        office = self.office
+        self.add('Flush', isbn=isbn(42), sku='FL-2', condition='worn')
+        office.open('/office?order=new')
+        office.type('#scan', f'{isbn(42)}\n')
+        office.find('.matches button', 'Flush (worn)')
+        self.assertEqual([], office.all('.returned li'))
+        office.type('#scan', 'fl-2\n')
+        office.find('.returned li', 'Flush (worn)')
+
     def test_a_refund_from_the_dashboard_is_not_suggested_again(self) -> None:
         item = self.add('Kim')
         checkout = self.checkout({item: 2}, payment='stripe')
