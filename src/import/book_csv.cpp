@@ -46,23 +46,18 @@ std::string csv_cell(const Book& book, int decimals) {
         return csv_text(value);
 }
 
-std::string ended_line(std::string cells) {
-    cells.pop_back();
-    return cells += "\r\n";
-}
-
 } // namespace
 
 std::string book_csv_header() {
     std::string line(csv_byte_order_mark);
     files::for_each_column([&]<typename F>(F) { (line += F::name == "cost" ? "price" : F::name) += ','; });
-    return ended_line(std::move(line));
+    return line += "version\r\n";
 }
 
 std::string book_csv_line(const Book& book, int decimals) {
     std::string line;
     files::for_each_column([&]<typename F>(F) { (line += csv_cell<F>(book, decimals)) += ','; });
-    return ended_line(std::move(line));
+    return (line += book.change_number == 0 ? "" : std::to_string(book.change_number)) += "\r\n";
 }
 
 } // namespace bookstore::shop

@@ -7,6 +7,7 @@
 
 #include "import/cells.hpp"
 #include "import/columns.hpp"
+#include "import/purposes.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -49,10 +50,30 @@ bool looks_garbled(std::string_view text) {
            text.find("\xef\xbf\xbd") != std::string_view::npos;
 }
 
-record::Problem problem_with_detail(std::string Book::* member, const std::string& text) {
+template <typename T>
+record::Problem problem_with_detail(T Book::* member, const T& value) {
     Book book;
-    book.*member = text;
+    book.*member = value;
     return book.problem();
+}
+
+bool means_no_code(std::string_view text) {
+    return is_among(lower_ascii(text), "- n/a na none nan null keine 0");
+}
+
+bool is_bookland(std::string_view code) {
+    return is_among(code.substr(0, 3), "978 979 9.7 9,7");
+}
+
+/// Whether a code that is no valid ISBN was not meant to be one: "MAG 20", or the barcode of a magazine.
+bool is_own_code(Field kind, const std::string& text) {
+    const auto digits = std::ranges::count_if(text, is_digit);
+    if (parse_isbn_cell(text, false).destroyed) return kind != "isbn" && !is_bookland(text);
+    if (is_among(text, formula_errors)) return kind != "isbn";
+    if (digits == 13 && is_bookland(std::string_view(text).substr(text.find_first_of(decimal_digits))))
+        return false;
+    if (is_bookland(text) || lower_ascii(text).starts_with("isbn")) return digits < 9;
+    return kind != "isbn" || !is_digit(text.front()) || digits < 9 || digits > 10;
 }
 
 } // namespace
@@ -85,9 +106,14 @@ BookRow BookValues::row_of(const RawBook& raw) {
     row.problems = raw.problems;
     row.form = raw.form;
     row.keeps_cost = raw.keeps_cost;
+    forgive_details(row);
     if (!row.problems.empty()) return row;
     defaults_.apply_to(row.book);
     take_values(raw, row);
+    forgive_details(row);
+    if (raw.has("id"))
+        row.exported = static_cast<std::uint64_t>(
+            std::max<std::int64_t>(parse_count(raw.text("version"), 0).value_or(0), 0));
     require_values(raw, row);
     if (const auto problem = row.book.problem(); problem && row.problems.empty())
         refuse_value("unreadable-row", row, "", *problem);
@@ -108,13 +134,27 @@ BookRow BookValues::row_of(const RawBook& raw) {
     return row;
 }
 
+void BookValues::forgive_details(BookRow& row) {
+    std::erase_if(row.problems, [&](const RowProblem& problem) {
+        if (!is_detail(problem.field, options_)) return false;
+        notes_.count("member-left-out", problem.line,
+                     "the value of " + problem.field + " is not allowed and is left out", problem.value);
+        return true;
+    });
+}
+
 /// Nothing if the row has no such value, or an unusable one.
 template <typename F>
 std::optional<typename F::Type> BookValues::value_of(const RawBook& raw, BookRow& row) {
     if constexpr (F::name == "isbn") {
         return isbn_of(raw, row);
     } else if constexpr (F::name == "authors") {
-        return raw.authors.empty() ? std::nullopt : std::optional(raw.authors);
+        if (raw.authors.empty()) return std::nullopt;
+        const auto problem = problem_with_detail(&Book::authors, raw.authors);
+        return problem ? refuse_value("out-of-range", row, "authors", *problem, raw.authors.front())
+                       : std::optional(raw.authors);
+    } else if constexpr (F::name == "sku") {
+        return sku_of(raw, row);
     } else if constexpr (std::is_same_v<typename F::Type, std::string>) {
         return text_of(raw, F::name, static_cast<std::size_t>(F::rules.max));
     } else if constexpr (std::is_same_v<typename F::Type, bool>) {
@@ -152,8 +192,13 @@ void BookValues::require_values(const RawBook& raw, BookRow& row) {
     if (!has_price && !raw.why_no_price.empty())
         notes_.count("no-price", row.line, "no price is taken: " + raw.why_no_price);
     if (options_.partial) {
-        if (row.problems.empty() && !raw.has("id") && !raw.has("title") && row.book.isbn.empty())
+        if (row.problems.empty() && !raw.has("id") && row.book.title.empty() && row.book.isbn.empty() &&
+            row.book.sku.empty())
             refuse_value("no-identity", row, "", "has no id, ISBN or title, so it names no book");
+        if (lists_quantities(options_.purpose) && !raw.has("stock"))
+            refuse_value("missing", row, "stock",
+                         "the quantity is missing; --columns=stock=NAME names its column, and "
+                         "--defaults=stock=1 counts each row as one copy");
         return;
     }
     const auto lacks = [&](const std::string& field, const std::string& reason) {
@@ -243,17 +288,14 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
         auto [isbn, destroyed] = parse_isbn_cell(text, kind == "isbn");
         // A spreadsheet that opens 9.78123E+12 shows and saves 9781230000000, whose check digit may be right.
         destroyed = destroyed || (raw.from_spreadsheet && text.size() == 13 && text.ends_with("0000000"));
-        const bool is_bookland = text.starts_with("978") || text.starts_with("979") ||
-                                 text.starts_with("9.7") || text.starts_with("9,7");
-        if (isbn && !destroyed && (kind != "sku" || (is_bookland && text.size() >= 13))) {
+        if (isbn && !destroyed && (kind != "sku" || (is_bookland(text) && text.size() >= 13))) {
             if (text.size() < 10)
                 notes_.count("isbn-padded", row.line,
                              "the ISBN has lost its leading zeros, which are put back", text);
             return isbn;
         }
-        if (kind == "isbn" && is_among(lower_ascii(text), "- n/a na none nan null keine 0")) continue;
-        if (kind == "sku" || !problem.empty()) continue;
-        if (kind == "barcode" && !is_bookland) {
+        if (kind == "sku" || means_no_code(text) || !problem.empty()) continue;
+        if (is_own_code(kind, text)) {
             other = text;
             continue;
         }
@@ -271,8 +313,23 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
         notes_.count("isbn-left-out", row.line, "the ISBN is wrong or destroyed, and is left out",
                      raw.codes.front().second);
     if (!other.empty())
-        notes_.count("isbn-left-out", row.line, "the barcode is no ISBN and is left out", other);
+        notes_.count("own-code", row.line,
+                     "the code is no ISBN; if it has a digit, it is the SKU of a book without one", other);
     return std::nullopt;
+}
+
+/// The row's SKU unless that is its ISBN, else an own code that stands in place of an ISBN.
+std::optional<std::string> BookValues::sku_of(const RawBook& raw, BookRow& row) const {
+    std::string sku(raw.text("sku"));
+    if (raw.is_own && !sku.empty()) return sku;
+    if (means_no_code(sku)) sku.clear();
+    for (const auto& [kind, text] : raw.codes)
+        if (sku.empty() && row.book.isbn.empty() && !options_.columns.contains("sku") &&
+            !means_no_code(text) && std::ranges::any_of(text, is_digit) && is_own_code(kind, text))
+            sku = text;
+    const IsbnCell code = parse_isbn_cell(sku, false);
+    if (code.destroyed) return refuse_text(row, "sku", sku, " was destroyed by a spreadsheet");
+    return sku.empty() || code.isbn == row.book.isbn ? std::nullopt : std::optional(sku);
 }
 
 /// A book can be sold without its date, its cover and the end of its description, so these only give notes.
@@ -296,6 +353,15 @@ std::optional<std::string> BookValues::text_of(const RawBook& raw, Field field, 
     if (field == "cover" && (text.size() > bytes_max || problem_with_detail(&Book::cover, text)))
         return leave_out("the cover is no http or https address of at most " + std::to_string(bytes_max) +
                          " bytes");
+    if (field == "condition" &&
+        (is_among(key_of(text), "new brandnew neu neuware verlagsneu neuf neuve nuevo nuovo novo nieuw") ||
+         (!raw.is_own && means_no_code(text))))
+        return raw.has("id") || defaults_.has("condition") ? std::optional<std::string>("") : std::nullopt;
+    if (const auto first = trimmed(split(text, ",;|>").front());
+        field == "topic" && text.size() > bytes_max && first.size() <= bytes_max) {
+        notes_.count("topic-cut", raw.line, "of a long list of categories, the first is taken", first);
+        return std::string(first);
+    }
     if (field == "description" && text.size() > bytes_max) {
         notes_.count("description-cut", raw.line,
                      "the description is cut to " + std::to_string(bytes_max) + " bytes");

@@ -37,6 +37,8 @@ private:
     std::optional<std::int64_t> price_of(const RawBook& raw, BookRow& row);
     std::optional<std::int64_t> whole_number_of(const RawBook& raw, Field field, BookRow& row) const;
     std::optional<std::string> isbn_of(const RawBook& raw, BookRow& row);
+    std::optional<std::string> sku_of(const RawBook& raw, BookRow& row) const;
+    void forgive_details(BookRow& row);
     std::optional<std::string> text_of(const RawBook& raw, Field field, std::size_t bytes_max);
     void require_values(const RawBook& raw, BookRow& row);
     char decimal_sign() const;

@@ -14,6 +14,8 @@
 #include "import/book_values.hpp"
 #include "import/cells.hpp"
 #include "import/formats.hpp"
+#include "import/purposes.hpp"
+#include "import/repeats.hpp"
 
 namespace bookstore::shop {
 namespace {
@@ -28,9 +30,10 @@ CatalogFileOptions checked(CatalogFileOptions options) {
                 throw std::invalid_argument("'" + field + "' is no field of a book; allowed are " +
                                             allowed_columns());
     if (options.defaults.contains("id") || options.defaults.contains("title") ||
-        options.defaults.contains("isbn"))
+        options.defaults.contains("isbn") || options.defaults.contains("sku"))
         throw std::invalid_argument(
-            "each book has an id, a title and an ISBN of its own; there is no default for them");
+            "each book has an id, a title, an ISBN and a SKU of its own; there is no default for them");
+    options.partial = options.partial || options.purpose != Purpose::catalogue;
     return options;
 }
 
@@ -100,6 +103,8 @@ record::Patch<ImportedBook> to_patch(const BookRow& row) {
     }
     patch.values.keeps_cost = row.keeps_cost;
     if (row.keeps_cost) patch.members.emplace_back("keeps_cost");
+    patch.values.exported = row.exported;
+    if (row.exported != 0) patch.members.emplace_back("exported");
     return patch;
 }
 
@@ -133,6 +138,7 @@ private:
     CatalogFileOptions options_;
     files::Notes notes_;
     files::BookValues values_;
+    files::Repeats repeats_{options_, notes_};
     files::TextReader text_;
     files::RawBooks books_;
     std::deque<files::RawBook> sampled_;
@@ -156,6 +162,7 @@ CatalogFile::Reader::Reader(ByteSource source, CatalogFileOptions options)
 bool CatalogFile::Reader::read_ahead() {
     auto raw = explaining_errors([&] { return books_(); });
     if (!raw) return false;
+    files::apply_purpose(*raw, options_, notes_);
     values_.observe_date(*raw);
     sampled_.push_back(std::move(*raw));
     return true;
@@ -189,14 +196,17 @@ void CatalogFile::Reader::require_topic_and_price() {
 }
 
 std::optional<BookRow> CatalogFile::Reader::next() {
-    if (sampled_.empty() && !read_ahead()) return std::nullopt;
-    const files::RawBook raw = std::move(sampled_.front());
-    sampled_.pop_front();
-    while (values_.lacks_date_order(raw) && sampled_.size() < rows_sampled_max && read_ahead()) {
+    while (repeats_.wants_row() && (!sampled_.empty() || read_ahead())) {
+        const files::RawBook raw = std::move(sampled_.front());
+        sampled_.pop_front();
+        while (values_.lacks_date_order(raw) && sampled_.size() < rows_sampled_max && read_ahead()) {
+        }
+        BookRow row = values_.row_of(raw);
+        give_id(raw, row);
+        repeats_.push(std::move(row));
     }
-    BookRow row = values_.row_of(raw);
-    row.number = ++rows_;
-    give_id(raw, row);
+    auto row = repeats_.pop();
+    if (row) row->number = ++rows_;
     return row;
 }
 
@@ -213,7 +223,7 @@ void CatalogFile::Reader::give_id(const files::RawBook& raw, BookRow& row) {
         given = highest_id_ + 1;
         row.book.id = ItemId{given};
     }
-    if (boost::icl::contains(ids_, given))
+    if (boost::icl::contains(ids_, given) && !lists_quantities(options_.purpose) && !repeats_.adds_up())
         return refuse("repeated-id", "the id " + std::to_string(given) + " was used before");
     ids_.insert(given);
     highest_id_ = std::max(highest_id_, given);

@@ -127,6 +127,51 @@ bool is_full_name(std::string_view name) {
     return blank != std::string_view::npos && name.size() - blank > 2 && !name.ends_with('.');
 }
 
+constexpr std::string_view name_suffixes = "Jr. Jr Sr. Sr II III IV PhD Ph.D. MD M.D. Inc.";
+
+bool names_firm_or_role(std::string_view name) {
+    constexpr std::string_view words = "of the for für des inc ltd llc gmbh co sons company press books "
+                                       "publishing publishers verlag society "
+                                       "association council department ministry institute university museum "
+                                       "library group staff editor editors "
+                                       "eds hrsg hg trans translator illustrator others";
+    const std::string lower = lower_ascii(name);
+    return lower.ends_with(" ed.") || lower.ends_with(" al.") ||
+           name.find_first_of("0123456789()[]\\") != std::string_view::npos ||
+           std::ranges::any_of(split(lower, " ,."),
+                               [&](std::string_view word) { return is_among(word, words); });
+}
+
+/// "Le Guin, Ursula K." -> "Ursula K. Le Guin". Keeps what may be two people: "Homer, Robert Fagles", and in
+/// a list also "Marx, Engels".
+std::string in_natural_order(std::string_view name, bool is_list) {
+    const auto parts = split(name, ",");
+    const std::string last(trimmed(parts.front())), first(trimmed(parts.back()));
+    const auto words = split(last, " ");
+    const bool has_particle =
+        words.size() <= 3 && is_among(lower_ascii(words.front()), "le la de du di da del van von");
+    const bool is_certain =
+        parts.size() == 2 && !first.empty() && !is_among(first, name_suffixes) && !names_firm_or_role(name) &&
+        (words.size() == 1 || has_particle) &&
+        (first.ends_with('.') || (first.find(' ') == std::string::npos && (!is_list || has_particle)));
+    return is_certain ? join({first, last}, " ") : std::string(name);
+}
+
+/// "Ann Example, Bo Sample and Cy Test". Keeps "Ann and Bo Example" and "Marks & Spencer" whole.
+std::vector<std::string> people_in(std::string_view text, bool is_list) {
+    std::string marked(text);
+    for (const char* word : {", and ", " and ", " & ", " und ", " et "})
+        marked = replaced(marked, word, ";");
+    if (marked.size() == text.size()) return {in_natural_order(text, is_list)};
+    for (const char* separators : {";,", ";"}) {
+        std::vector<std::string> names;
+        for (const std::string_view part : split(marked, separators))
+            names.push_back(in_natural_order(trimmed(part), false));
+        if (std::ranges::all_of(names, is_full_name) && !names_firm_or_role(text)) return names;
+    }
+    return {std::string(text)};
+}
+
 } // namespace
 
 std::vector<std::string_view> split(std::string_view text, std::string_view separators) {
@@ -282,7 +327,7 @@ std::optional<bool> parse_truth(std::string_view text) {
 }
 
 IsbnCell parse_isbn_cell(std::string_view text, bool pad) {
-    std::string code = lower_ascii(text);
+    std::string code = lower_ascii(base::is_ascii(text) ? std::string(text) : without_wide_digits(text));
     if (code.starts_with("isbn")) code.erase(0, code.find(':') == std::string::npos ? 4 : code.find(':') + 1);
     for (const std::string_view dash : {"-", " ", "\u00a0", "\u2010", "\u2011", "\u2013"})
         code = replaced(code, dash, "");
@@ -335,22 +380,21 @@ std::vector<std::string> split_authors(std::string_view text, bool commas) {
         if (2 * std::ranges::count_if(parts, is_full_name, trimmed) >= std::ssize(parts))
             return split_authors(replaced(text, "/", ";"), false);
     }
-    if (!has_others && !commas) return {std::string(text)};
+    if (!has_others && !commas) return people_in(text, false);
     std::vector<std::string> names;
     std::size_t full_names = 0;
     for (const std::string_view part : split(text, has_others ? ";|\n" : ",")) {
         const std::string_view name = trimmed(part);
         if (name.empty()) continue;
-        if (!has_others && !names.empty() &&
-            is_among(name, "Jr. Jr Sr. Sr II III IV PhD Ph.D. MD M.D. Inc.")) {
+        if (!has_others && !names.empty() && is_among(name, name_suffixes)) {
             (names.back() += ", ") += name;
             continue;
         }
-        names.emplace_back(name);
+        std::ranges::move(people_in(name.substr(name.starts_with("and ") ? 4 : 0), false),
+                          std::back_inserter(names));
         if (is_full_name(name)) ++full_names;
     }
-    if (has_others || 2 * full_names > names.size()) return names;
-    return {std::string(text)};
+    return has_others || 2 * full_names > names.size() ? names : people_in(text, true);
 }
 
 std::string join_exported_authors(const std::vector<std::string>& authors) {

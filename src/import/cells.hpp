@@ -13,6 +13,7 @@
 namespace bookstore::shop::files {
 
 inline constexpr std::string_view decimal_digits = "0123456789";
+inline constexpr std::string_view formula_errors = "#N/A #NV #DIV/0! #VALUE! #WERT! #REF!";
 
 constexpr bool is_digit(char c) {
     return c >= '0' && c <= '9';
@@ -90,7 +91,8 @@ struct DateCell {
 DateCell parse_date_cell(std::string_view text, DateOrder order = DateOrder::unknown);
 
 /// Splits at semicolons, bars, line ends, and slashes between full names. With `commas`, also at commas,
-/// unless the text looks like "Le Guin, Ursula K.".
+/// unless the text looks like "Le Guin, Ursula K.". Splits at "and" between full names, and puts first names
+/// first where that is certain.
 std::vector<std::string> split_authors(std::string_view text, bool commas);
 
 /// The form of exports: "; " between names, and a backslash before a semicolon or backslash in a name.

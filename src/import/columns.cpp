@@ -10,6 +10,7 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
+#include "import/purposes.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -52,7 +53,12 @@ constexpr auto column_names = std::to_array<Names>({
     {System::square, "topic", "categories category reportingcategory"},
     {System::square, "option", "variationname"},
     {System::square, "location", "currentquantity"},
+    {System::square, "status", "squareonlineitemvisibility"},
     {System::square, "archived", "archived"},
+
+    {System::wix, "topic", "collection"},
+
+    {System::own, "version", "version"},
 
     {System::goodreads, "", "id cost"},
     {System::goodreads, "coauthors", "additionalauthors"},
@@ -61,10 +67,11 @@ constexpr auto column_names = std::to_array<Names>({
 
     {System::unknown, "title",
      "title titel booktitle buchtitel titre titulo titolo itemname productname producttitle name "
-     "artikelname produktname bezeichnung artikelbezeichnung book buch"},
+     "bookname artikelname produktname bezeichnung artikelbezeichnung book buch"},
     {System::unknown, "topic",
      "topic thema category kategorie categories kategorien genre subject sachgebiet "
-     "warengruppe rubrik section department categorie categoria productcategory rayon wg materia"},
+     "warengruppe rubrik section department categorie categoria productcategory rayon wg materia "
+     "sellercatalog1"},
     {System::unknown, "price",
      "sellingprice salesprice retailprice retail ourprice shopprice verkaufspreis ladenpreis vk vkpreis "
      "vkbrutto bruttopreis preisbrutto preisinklmwst grossprice priceinclvat priceincvat priceincltax "
@@ -76,15 +83,20 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "stock",
      "stock bestand lagerbestand quantity qty instock onhand quantityonhand qtyonhand "
      "stockquantity inventory copies menge anzahl stueckzahl stueck exemplare lager quantite "
-     "cantidad qte quantita aantal voorraad"},
+     "cantidad qte quantita aantal voorraad currentstock stocklevel stockonhand unitsinstock"},
     {System::unknown, "isbn", "isbn13 isbn isbnean eanisbn isbnnr isbnnummer isbnnumber isbnno isbn10"},
     {System::unknown, "barcode", "ean ean13 gtin gtin13 barcode strichcode"},
-    {System::unknown, "sku", "sku artikelnummer sellersku"},
+    {System::unknown, "sku", "sku artikelnummer sellersku listingid customlabel"},
+    {System::unknown, "condition", "condition bookcondition itemcondition zustand erhaltung etat condizione"},
+    {System::unknown, "volume", "volume vol volumenumber band bandnummer tome"},
+    {System::unknown, "shelf",
+     "location shelf shelflocation bin warehouse standort lagerort regal emplacement"},
+    {System::unknown, "status", "status linestatus itemstatus lieferstatus statut visible visibility"},
     {System::unknown, "authors",
      "authors autoren author autor autorin authorname primaryauthor verfasser writer auteur auteurs autore "
      "autores autori autorinnen contributor contributors contributor1"},
     {System::unknown, "variant", "variant variante variation"},
-    {System::unknown, "publisher", "publisher verlag imprint editeur"},
+    {System::unknown, "publisher", "publisher publishername verlag imprint editeur"},
     {System::unknown, "published",
      "published publicationdate pubdate datepublished publisheddate releasedate "
      "erscheinungsdatum erscheinungstermin erschienen yearpublished publicationyear "
@@ -98,20 +110,22 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "currency", "currency waehrung"},
 });
 
-/// Only in a delivery or a count: in a catalogue, "Received" may be a date.
-constexpr std::string_view quantity_keys =
-    "counted count delivered received shipped quantitycounted quantitydelivered quantityreceived "
-    "quantityshipped qtycounted qtydelivered qtyreceived qtyshipped countedquantity deliveredquantity "
-    "receivedquantity countedqty deliveredqty receivedqty newstock gezaehlt geliefert erhalten zaehlung "
-    "zaehlmenge liefermenge istmenge istbestand zaehlbestand inventurmenge inventurbestand gezaehltemenge "
-    "geliefertemenge mengegezaehlt mengegeliefert zugang wareneingang supplied qtysupplied quantitysupplied "
-    "suppliedqty dispatched despatched qtelivree quantitelivree";
+/// The names of quantities in deliveries and counts, as stem_of() writes them.
+constexpr std::string_view
+    supplied_stems =
+        "delivered received shipped ship supplied supply dispatched despatched sent invoiced actual "
+        "counted geliefert gelieferte liefer erhalten zugang wareneingang ist livree recue",
+    counted_stems =
+        "counted count actual actualcount actualstock physical physicalcount found newstock gezaehlt "
+        "gezaehlte zaehlung zaehl zaehlbestand ist istbestand inventur inventurbestand comptee",
+    ordered_stems = "ordered order ord bestellt bestell bestellte commandee",
+    backorder_stems = "backorder backordered backorders bo outstanding rueckstand nachlieferung reliquat";
 
-/// Lower-case letters, digits and question marks: "In stock?" is no number of copies.
-std::string key_of(std::string_view name) {
-    std::string key = base::is_ascii(name) ? lower_ascii(name) : base::fold(name, base::Umlauts::spelled_out);
-    std::erase_if(key,
-                  [](char c) { return !is_ascii_letter(c) && !is_digit(c) && c != '?' && (c & 0x80) == 0; });
+/// "Ship Qty" -> "ship"
+std::string stem_of(std::string_view name) {
+    std::string key = key_of(name);
+    for (const char* word : {"quantity", "quantite", "qty", "qte", "menge", "anzahl", "copies", "units", "?"})
+        key = replaced(key, word, "");
     return key;
 }
 
@@ -176,7 +190,8 @@ bool has_any_part(std::string_view key, std::string_view parts) {
 
 /// "price" or "stock" for an unknown name such as "Web price" or "Qty in shop"; else empty.
 Field resembled_field(const std::string& key) {
-    if (has_any_part(key, "cost purchase trade wholesale net excl einkauf total order min date type code"))
+    if (has_any_part(key, "cost purchase trade wholesale net excl einkauf total order min date type code "
+                          "carton pack sold reserved change adjust"))
         return "";
     if (has_any_part(key, "price preis prix retail")) return "price";
     return has_any_part(key, "qty quantit copies available menge bestand") ? "stock" : "";
@@ -205,47 +220,117 @@ Meaning meaning_of(System system, const ColumnName& name, std::string_view whole
     return *usual;
 }
 
+bool has_key(const std::vector<ColumnName>& names, std::string_view keys) {
+    return std::ranges::any_of(names, [&](const ColumnName& name) { return is_among(name.key, keys); });
+}
+
 System system_of(const std::vector<ColumnName>& names) {
-    const auto has = [&](std::string_view keys) {
-        return std::ranges::any_of(names, [&](const ColumnName& name) { return is_among(name.key, keys); });
-    };
+    const auto has = [&](std::string_view keys) { return has_key(names, keys); };
     if (has("handle urlhandle") && has("title") && has("option1value variantprice vendor"))
         return System::shopify;
     if (has("name") && has("regularprice regulaererpreis") && !has("title")) return System::woocommerce;
     if (has("itemname") && has("token variationname")) return System::square;
     if (has("bookid") && has("exclusiveshelf myrating") && !has("id")) return System::goodreads;
     if (has("sellersku") && has("productidtype")) return System::amazon;
-    return has("listed") || (has("taxclass") && has("topic")) ? System::own : System::unknown;
+    if (has("handleid ribbon") && has("fieldtype collection")) return System::wix;
+    const bool is_ours =
+        has("id") && has("version") && std::ranges::all_of(names, [](const ColumnName& name) {
+            return !field_named(name.key).empty() || is_among(name.key, "version reserved");
+        });
+    return is_ours || has("listed") || (has("taxclass") && has("topic")) ? System::own : System::unknown;
+}
+
+bool looks_like_invoice(const std::vector<ColumnName>& names) {
+    return has_key(names,
+                   "discount disc discountpercent rabatt remise linetotal lineamount linevalue nettotal "
+                   "netamount extendedprice extprice invoice invoiceno invoicenumber rechnungsnummer") ||
+           (has_key(names, "unitprice einzelpreis") &&
+            has_key(names, "total amount totalprice betrag gesamt gesamtpreis summe"));
+}
+
+/// Whether more than half of the column's values fit.
+bool has_mostly(const Sample& rows, std::size_t index, auto fits) {
+    int balance = 0;
+    for (const TextRecord* row : rows)
+        if (const std::string_view text = text_at(*row, index); !text.empty()) balance += fits(text) ? 1 : -1;
+    return balance > 0;
+}
+
+/// The meaning of a column without a usual name, by its values and by parts of its name.
+Meaning guessed_meaning(const std::string& key, const Sample& rows, std::size_t index, bool has_isbn) {
+    const auto is_isbn = [&](std::string_view text) {
+        return (text.size() >= 13 || has_any_part(key, "isbn")) &&
+               parse_isbn_cell(unwrapped(text), false).isbn;
+    };
+    const auto is_count = [](std::string_view text) { return parse_count(text, 0).has_value(); };
+    const auto is_name = [](std::string_view text) { return std::ranges::none_of(text, is_digit); };
+    Field field;
+    if (key.empty() || is_digit(key.front())) return {}; // the file may have no header
+    if (!has_isbn && !has_any_part(key, "related replac parent other") && has_mostly(rows, index, is_isbn))
+        field = "barcode";
+    else if (resembled_field(key) == "stock" && has_mostly(rows, index, is_count))
+        field = "stock";
+    else if (has_any_part(key, "author autor auteur verfasser") && has_mostly(rows, index, is_name) &&
+             !has_any_part(
+                 key, "first last sur vor nach prenom bio about url link country nation gender ised ized"))
+        field = "authors";
+    return {field, guessed_rank + index, field.empty() ? 0 : has_any_part(key, "full complet") ? -2 : -3};
+}
+
+/// `has_words`: the values are no numbers, like those of a column "Received" with dates.
+Meaning for_purpose(Meaning meaning, const ColumnName& name, std::string_view text, Purpose purpose,
+                    bool has_words) {
+    constexpr std::size_t quantity_rank = 30'000;
+    if (purpose == Purpose::prices && is_among(meaning.field, "stock location available status shelf"))
+        return {};
+    if (!lists_quantities(purpose)) return meaning;
+    const std::string stem = stem_of(name.key), whole = stem_of(text);
+    const std::string_view exact = purpose == Purpose::delivery ? supplied_stems : counted_stems;
+    if (is_among(stem, exact) || is_among(whole, exact) || name.key.starts_with("newquantity"))
+        return has_words ? Meaning{"status"} : Meaning{"stock", quantity_rank, 1};
+    if (meaning.field == "cost") return {};
+    if (purpose == Purpose::count) return meaning;
+    if (is_among(stem, "note notes remark remarks comment comments bemerkung hinweis meldung"))
+        return {"remark"};
+    if (stem == "count") return {"stock", quantity_rank};
+    if (option_field(meaning.field) != "stock") return meaning;
+    // Other stock is the supplier's, but "stock" is also this shop's own word for a number of copies.
+    if (name.key == "stock") return {"stock", meaning.rank, -1};
+    const bool is_plain =
+        stem.empty() || is_among(stem, "numberof noof stueckzahl stueck exemplare cantidad quantita aantal");
+    return is_plain && !is_among(whole, ordered_stems) && !is_among(whole, backorder_stems) ? meaning
+                                                                                            : Meaning{};
 }
 
 /// Fields that exclude each other: a till's "Cost" beside its price is what the shop paid.
 Field group_of(Field field) {
-    return field == "cost" ? "price" : field == "barcode" || field == "sku" ? "isbn" : field;
+    return field == "cost" ? "price" : field == "barcode" ? "isbn" : field;
 }
 
 /// Whether all columns of the field count, and not only the best one.
 bool takes_several(System system, Field field) {
-    if (group_of(field) == "isbn" || is_among(field, "option attribute status location")) return true;
+    if (is_among(field, "isbn barcode sku option attribute status location condition volume shelf remark"))
+        return true;
     return system != System::unknown && system != System::own &&
            is_among(field, "topic description cover published");
 }
 
-Column column_of(System system, const ColumnName& name, const std::string& text, bool has_backorders,
+Column column_of(Meaning meaning, const ColumnName& name, const std::string& text, bool is_invoice,
                  const CatalogFileOptions& options) {
-    constexpr std::size_t quantity_rank = 30'000;
     constexpr int country_weight = 3, currency_weight = 10, cost_weight = -20;
-    Meaning meaning = meaning_of(system, name, text);
     if (meaning.field == "cost") meaning.weight = cost_weight;
-    if (options.lists_quantities) {
-        // Beside a backorder, the plain quantity is the ordered one.
-        if (is_among(name.key, quantity_keys) || name.key.starts_with("newquantity"))
-            meaning = {"stock", quantity_rank, has_backorders ? 1 : 0};
-        if (is_among(meaning.field, "price cost topic description cover tax_class listed")) meaning = {};
-    }
+    const int named_weight = meaning.field == "stock" ? meaning.weight : 0;
+    bool is_retail =
+        meaning.weight > 0 || is_among(name.key, "listprice listenpreis rrp srp ussrp uvp msrp coverprice");
+    if (meaning.field == "price" && !is_retail && is_invoice) --meaning.weight;
+    if (meaning.field == "price" && !is_retail && options.purpose == Purpose::delivery) meaning = {};
     for (const auto& given : options.columns)
         if (group_of(field_named(given.first)) == group_of(option_field(meaning.field))) meaning = {};
-    for (const auto& [given, theirs] : options.columns)
-        if (!theirs.empty() && folded(theirs) == folded(text)) meaning = {field_named(given)};
+    for (const auto& [given, theirs] : options.columns) {
+        if (theirs.empty() || folded(theirs) != folded(text)) continue;
+        meaning = {field_named(given), 0, named_weight};
+        is_retail = true;
+    }
     Column column{0,
                   text,
                   meaning.field,
@@ -253,7 +338,8 @@ Column column_of(System system, const ColumnName& name, const std::string& text,
                   "",
                   is_among(name.key, "authors autoren autorinnen auteurs autores autori contributors") ||
                       name.remark == "s",
-                  meaning.weight};
+                  meaning.weight,
+                  is_retail};
     if (const auto country = country_marked(name.remark); column.field == "price" && !country.empty())
         column.weight +=
             country == country_of(options.locale, options.currency) ? country_weight : -country_weight;
@@ -266,18 +352,41 @@ Column column_of(System system, const ColumnName& name, const std::string& text,
 
 /// Notes `other`, which is not taken, if it could give the price or the stock.
 void add_rival(Columns& columns, const Column& other, const CatalogFileOptions& options) {
-    const Field field = other.field.empty() ? resembled_field(key_of(other.name)) : other.field;
+    Field field = other.field.empty() ? resembled_field(key_of(other.name)) : other.field;
+    // Unless a name says which copies came or were counted, each further quantity is a doubt.
+    const Column* stock = columns.find("stock");
+    const bool is_open = lists_quantities(options.purpose) && stock != nullptr && stock->weight <= 0;
+    if (const std::string stem = stem_of(other.name); is_open && other.field.empty())
+        if (options.purpose == Purpose::count
+                ? has_any_part(stem, "count actual physical zaehl inventur") &&
+                      !has_any_part(stem, "discount account country date by")
+                : is_among(stem, backorder_stems) || (stock->weight < 0 && is_among(stem, ordered_stems)))
+            field = "stock";
     if (!is_among(field, "price stock")) return;
     const auto taken = std::ranges::find(
         columns.taken, field, [](const Column& column) { return group_of(option_field(column.field)); });
     if (taken == columns.taken.end() || options.columns.contains(std::string(taken->field))) return;
     const bool is_export = columns.system != System::unknown && columns.system != System::own;
     if (is_export && other.field.empty()) return;
-    const bool is_equal = other.field.empty() ? taken->field == "cost" : taken->weight == other.weight;
+    const bool is_equal = other.field.empty() || (other.rank >= guessed_rank && taken->rank < guessed_rank)
+                              ? taken->field == "cost" || (is_open && field == "stock")
+                              : taken->weight == other.weight;
     columns.rivals.push_back({field, taken->index, other.index, is_equal});
 }
 
 } // namespace
+
+std::string key_of(std::string_view name) {
+    std::string key = base::is_ascii(name) ? lower_ascii(name) : base::fold(name, base::Umlauts::spelled_out);
+    std::erase_if(key,
+                  [](char c) { return !is_ascii_letter(c) && !is_digit(c) && c != '?' && (c & 0x80) == 0; });
+    return key;
+}
+
+std::string_view text_at(const TextRecord& row, std::size_t index) {
+    const std::string_view text = index < row.cells.size() ? trimmed(row.cells[index].text) : "";
+    return text == "-" ? "" : text;
+}
 
 std::string folded(std::string_view text) {
     if (base::is_ascii(text)) return lower_ascii(trimmed(text));
@@ -291,27 +400,38 @@ std::string folded(std::string_view text) {
 Field option_field(Field field) {
     if (field == "location") return "stock";
     if (field == "status" || field == "archived") return "listed";
+    if (field == "volume") return "variant";
     if (field == "coauthors") return "authors";
-    return field == "barcode" || field == "sku" ? "isbn" : field_named(field);
+    return field == "barcode" ? "isbn" : field_named(field);
 }
 
 Field usual_field(std::string_view name) {
     return meaning_of(System::unknown, ColumnName(name), name).field;
 }
 
-Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& options) {
+Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& options, const Sample& rows) {
     std::vector<ColumnName> parsed;
     parsed.reserve(names.size());
     for (const Cell& name : names)
         parsed.emplace_back(name.text);
     Columns columns;
     columns.system = system_of(parsed);
-    const bool has_backorders = std::ranges::any_of(parsed, [](const ColumnName& name) {
-        return has_any_part(name.key, "backorder outstanding rueckstand nachlieferung reliquat");
+    const bool is_unknown = columns.system == System::unknown,
+               is_invoice = is_unknown && looks_like_invoice(parsed);
+    const bool has_isbn = !rows.empty() && std::ranges::any_of(names, [](const Cell& name) {
+        return group_of(usual_field(name.text)) == "isbn";
     });
+    const auto is_word = [](std::string_view text) {
+        return !parse_count(text, ',') && !parse_count(text, '.');
+    };
     std::vector<Column> candidates;
     for (std::size_t i = 0; i < names.size(); ++i) {
-        candidates.push_back(column_of(columns.system, parsed[i], names[i].text, has_backorders, options));
+        Meaning meaning = meaning_of(columns.system, parsed[i], names[i].text);
+        if (meaning.field.empty() && is_unknown && !rows.empty())
+            meaning = guessed_meaning(key_of(names[i].text), rows, i, has_isbn);
+        meaning =
+            for_purpose(meaning, parsed[i], names[i].text, options.purpose, has_mostly(rows, i, is_word));
+        candidates.push_back(column_of(meaning, parsed[i], names[i].text, is_invoice, options));
         candidates.back().index = i;
     }
     std::ranges::stable_sort(candidates, {},
@@ -322,17 +442,22 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         const auto rival = std::ranges::find(columns.taken, group_of(column.field),
                                              [](const Column& other) { return group_of(other.field); });
         if (column.field == "stock" && columns.find("location") != nullptr) continue;
+        if (column.field == "location" && columns.find("stock") != nullptr) continue;
         if (rival == columns.taken.end() || takes_several(columns.system, column.field)) {
             is_taken[column.index] = true;
             columns.taken.push_back(column);
         } else if (is_among(column.field, "price stock")
                        ? folded(rival->name) == folded(column.name)
                        : rival->rank == column.rank && rival->field == column.field) {
-            columns.duplicate = column.name;
+            if (options.purpose == Purpose::catalogue || !is_detail(column.field, options))
+                columns.duplicate = column.name;
         }
     }
     for (const Column& column : candidates)
         if (!is_taken[column.index]) add_rival(columns, column, options);
+    columns.keeps_cost = is_invoice && std::ranges::any_of(columns.taken, [](const Column& column) {
+                             return group_of(column.field) == "price" && !column.is_retail;
+                         });
     if (const Column* stock = columns.find("stock"))
         columns.counts_shelf = parsed[stock->index].key != "stock" &&
                                !has_any_part(key_of(stock->name), "available verfuegbar disponible");
@@ -342,6 +467,16 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         if (!is_taken[i] && !name.empty() && !is_read_only) columns.ignored.push_back(names[i].text);
     }
     return columns;
+}
+
+RawBook Columns::empty_book(std::uint64_t line) const {
+    const Column* stock = find("stock");
+    RawBook book;
+    book.line = line;
+    book.keeps_cost = keeps_cost;
+    book.is_own = system == System::own;
+    book.lists_supplied = stock != nullptr && stock->weight > 0;
+    return book;
 }
 
 const Column* Columns::find(Field field) const {
@@ -359,7 +494,7 @@ std::size_t Columns::score() const {
 
 bool Columns::identify_books() const {
     return std::ranges::any_of(
-        taken, [](const Column& column) { return is_among(group_of(column.field), "id isbn title"); });
+        taken, [](const Column& column) { return is_among(group_of(column.field), "id isbn sku title"); });
 }
 
 std::string Columns::renamed() const {

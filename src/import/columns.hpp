@@ -10,7 +10,7 @@
 namespace bookstore::shop::files {
 
 /// `own` is book_csv_header().
-enum class System { unknown, own, shopify, woocommerce, square, goodreads, amazon };
+enum class System { unknown, own, shopify, woocommerce, square, goodreads, amazon, wix };
 
 struct Column {
     std::size_t index = 0;
@@ -20,6 +20,7 @@ struct Column {
     std::string currency;   ///< in the name of a price: "Price (EUR)"
     bool is_plural = false; ///< "Authors", whose commas may separate names
     int weight = 0;         ///< of a price or stock: how clearly the name says so. It counts before the rank.
+    bool is_retail = false; ///< of a price: it cannot be a purchase price
 };
 
 /// A column that could give the price or the stock instead of the one that is taken.
@@ -36,25 +37,41 @@ struct Columns {
     std::string duplicate;            ///< a name that leaves open which of two columns to take
     std::vector<Rival> rivals;
     bool counts_shelf = false; ///< CatalogFile::counts_shelf()
+    bool keeps_cost = false;   ///< the price is an invoice's
 
+    /// A row of the table without its values.
+    RawBook empty_book(std::uint64_t line) const;
     /// The best column of a field, or null.
     const Column* find(Field field) const;
     /// The number of different fields of a book.
     std::size_t score() const;
-    /// Whether there is an id, an ISBN or a title.
+    /// Whether there is an id, an ISBN, a SKU or a title.
     bool identify_books() const;
     /// "title from 'Name', price from 'RRP'", without the columns that have their field's name.
     std::string renamed() const;
 };
 
+/// The first rows below a header.
+using Sample = std::vector<const TextRecord*>;
+
+/// Column::rank from which a column has no usual name.
+inline constexpr std::size_t guessed_rank = 40'000;
+
+/// Empty also for a dash, which people write for "none".
+std::string_view text_at(const TextRecord& row, std::size_t index);
+
 /// CatalogFileOptions::columns takes precedence over the usual names. Accepts names that are not UTF-8.
-Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& options);
+Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& options,
+                      const Sample& rows = {});
 
 /// The key of CatalogFileOptions::columns for a column with this field or role; else empty.
 Field option_field(Field field);
 
 /// The field for which `name` is a usual name in any system; else empty.
 Field usual_field(std::string_view name);
+
+/// Lower-case letters, digits and question marks: "In stock?" is no number of copies.
+std::string key_of(std::string_view name);
 
 /// `text` for comparison: case-folded, without surrounding blanks.
 std::string folded(std::string_view text);

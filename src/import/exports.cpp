@@ -35,19 +35,25 @@ void set_cell(RawBook& book, Field field, std::string text) {
 } // namespace
 
 std::optional<RawBook> RowMapper::book_of(const TextRecord& row) {
-    RawBook book;
-    book.line = row.line;
+    RawBook book = columns_.empty_book(row.line);
     for (const Column& column : columns_.taken)
         if (column.index < row.cells.size()) take_cell(column, row.cells[column.index], book);
     const Column* price = columns_.find("price");
     book.currency =
         price != nullptr && !price->currency.empty() ? price->currency : std::string(book.text("currency"));
     const System system = columns_.system;
-    if (system == System::shopify || system == System::woocommerce || system == System::square)
+    if (system == System::shopify || system == System::woocommerce || system == System::square ||
+        system == System::wix)
         take_shop_values(row, book);
     if (system == System::shopify && !complete_shopify(row, book)) return std::nullopt;
     if (system == System::woocommerce && !complete_woocommerce(row, book)) return std::nullopt;
     if (system == System::square) complete_square(row, book);
+    if (const auto code = parse_count(book.text("condition"), 0); code && system == System::amazon)
+        book.cells["condition"] = {*code == 11 ? "new"
+                                   : *code >= 1 && *code <= 8
+                                       ? std::string(split("like new,very good,good,acceptable", ",")
+                                                         .at(static_cast<std::size_t>((*code - 1) % 4)))
+                                       : "used"};
     for (const std::string_view name : split(book.text("coauthors"), ","))
         book.add_author(name);
     return book;
@@ -61,7 +67,7 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
         return book.refuse("formula", field,
                            name + " is " + shown(cell.text) + ", a formula without a result",
                            excerpt(cell.text));
-    if (cell.kind == Cell::Kind::date && field != "published")
+    if (cell.kind == Cell::Kind::date && field != "published" && field != "status")
         return book.refuse("became-date", field,
                            name + " is the date " + cell.text + "; the spreadsheet has converted it. " +
                                "Format the cell as text and type it again",
@@ -92,14 +98,17 @@ std::vector<std::string> RowMapper::texts_of(const TextRecord& row, Field field)
 }
 
 void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
-    set_cell(book, "topic", first_category(book.text("topic"), columns_.system != System::shopify));
+    const std::string_view topic = book.text("topic");
+    set_cell(book, "topic",
+             columns_.system == System::wix ? std::string(split(topic, ";").front())
+                                            : first_category(topic, columns_.system != System::shopify));
     std::string description(book.text("description"));
     if (columns_.system == System::woocommerce) description = replaced(description, "\\n", "\n");
     set_cell(book, "description", html_to_text(description));
     if (book.has("status")) {
         const bool hidden = std::ranges::any_of(texts_of(row, "status"), [](const std::string& status) {
             return is_among(lower_ascii(unwrapped(status)),
-                            "draft hidden archived unlisted false falsch 0 -1 2");
+                            "draft hidden unavailable archived unlisted false falsch 0 -1 2");
         });
         book.put("listed", {hidden ? "false" : "true"});
     }
@@ -113,11 +122,6 @@ void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
             book.put("stock", {text});
     }
     if (book.has("location")) book.put("stock", {std::to_string(copies)});
-    if (parse_count(book.text("stock"), 0).value_or(0) < 0) {
-        notes_.count("negative-stock", book.line, "the stock is below zero and is taken as 0",
-                     book.text("stock"));
-        set_cell(book, "stock", "0");
-    }
 }
 
 /// Only the first row of a product has its title. The others are variants or pictures.
@@ -164,10 +168,6 @@ bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
                                         : "a group of products or a product of another shop is skipped");
         return false;
     }
-    if (!book.has("stock") && book.text("available") == "1")
-        notes_.count("stock-unknown", book.line,
-                     "the product is in stock, but the file has no number of copies; a new book is sold out "
-                     "unless --defaults=stock=1 gives it one");
     if (book.text("type").find("downloadable") != std::string_view::npos)
         notes_.count("digital", book.line, "the product is digital, and the shop delivers no files");
     if (book.has("sale"))
@@ -203,7 +203,7 @@ void RowMapper::complete_square(const TextRecord& row, RawBook& book) {
     const std::string variant = join(texts_of(row, "option"), " / ");
     if (!is_among(variant, "Regular Normal")) book.put("variant", {variant}); // an item without variations
     if (const auto archived = parse_truth(book.text("archived")))
-        book.put("listed", {*archived ? "false" : "true"});
+        book.cells["listed"] = {*archived || book.text("listed") == "false" ? "false" : "true"};
     if (texts_of(row, "location").size() > 1)
         notes_.add("stock-summed", "The stock is the sum of all locations.");
 }

@@ -283,6 +283,9 @@ public:
                    "The file is ONIX" + (is_among(release, "2.1 3.0 3.1") ? " " + std::string(release) : "") +
                        ". Its stock figures are the supplier's and are not taken.",
                    "ONIX");
+        for (const auto& [field, name] : options.columns)
+            if (!name.empty())
+                notes_.add("no-columns", "ONIX has no columns; --columns=FIELD= only leaves a field out.");
     }
 
     std::optional<RawBook> next() {

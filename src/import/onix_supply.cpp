@@ -207,22 +207,23 @@ void OnixSupply::take_price(const XmlElement& product, RawBook& book) {
 
 /// Lists 64 and 65, and 54 of ONIX 2.1. The shop may still sell its copies of a book that is out of print.
 void OnixSupply::take_availability(const XmlElement& product, std::string_view status, RawBook& book) {
-    bool is_barred = is_among(status, "01 11 15 16 17"), has_supplier = false, can_be_ordered = false;
+    bool is_barred = is_among(status, "01 11 12 15 16 17"), has_supplier = false, can_be_ordered = false;
     for (const auto& [detail, coverage] : supply_details(product, country_)) {
         if (coverage == Coverage::excluded) continue;
         const std::string_view code =
             first_of({detail->value("productavailability"), detail->value("availabilitycode")});
-        is_barred = is_barred || is_among(code, "01 46 49 AB WS");
+        is_barred = is_barred || is_among(code, "01 34 46 49 AB WS");
         has_supplier = true;
         can_be_ordered =
-            can_be_ordered || !is_among(code, "09 10 11 12 40 41 42 43 44 45 47 48 50 51 52 NP OI OP OR PP");
+            can_be_ordered || !is_among(code, "09 10 11 12 30 31 32 33 40 41 42 43 44 45 47 48 50 51 52 "
+                                              "AD EX NP NY OF OI OP OR PP RF RM RP RU TP TU UR");
     }
     if (is_barred) {
         book.put("listed", {"false"});
         notes_.count("not-for-sale", book.line,
                      "the product is cancelled, recalled or withdrawn from sale, and is taken as unlisted",
                      book.text("title"));
-    } else if (is_among(status, "02 03 06 07 08") || (has_supplier && !can_be_ordered)) {
+    } else if (is_among(status, "02 03 05 06 07 08 10 13 18") || (has_supplier && !can_be_ordered)) {
         notes_.count("unavailable", book.line,
                      "the product is not yet or no longer available from the supplier", book.text("title"));
     }

@@ -5,6 +5,7 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
+#include "import/html_text.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -16,8 +17,20 @@ std::string on_one_line(std::string text) {
     return text;
 }
 
+/// Windows-1252 that was read as Latin-1 has control characters for its quotes, dashes and "œ". After "Â",
+/// "Ã" and "â" they are parts of UTF-8 instead, and stay.
+std::string with_windows_letters(std::string text) {
+    for (int code = 0x80; code < 0xa0 && text.find('\xc2') != std::string::npos; ++code) {
+        const std::string control{'\xc2', static_cast<char>(code)};
+        const std::size_t at = text.find(control);
+        if (at != std::string::npos && (at < 2 || !is_among(text.substr(at - 2, 2), "Â Ã â")))
+            text = replaced(text, control, html_entity("#" + std::to_string(code)));
+    }
+    return text;
+}
+
 std::string normalised_cell(std::uint64_t line, Field field, std::string_view text) {
-    auto normalised = base::normalise(text);
+    auto normalised = base::normalise(with_windows_letters(std::string(text)));
     if (!normalised)
         throw NotUtf8("line " + std::to_string(line) + ": " + std::string(field), std::string(text));
     return field == "description" ? std::move(*normalised) : on_one_line(std::move(*normalised));
@@ -34,13 +47,14 @@ Field field_named(std::string_view name) {
 void RawBook::put(Field field, const Cell& cell) {
     if (cell.text.empty() || has(field)) return;
     std::string value = normalised_cell(line, field, cell.text);
-    if (field == "isbn" || field == "barcode" || field == "sku") {
+    if (field == "isbn" || field == "barcode" || (field == "sku" && !is_own)) {
         if (value.starts_with('[') && value.ends_with(']')) // LibraryThing
             value = value.substr(1, value.size() - 2);
         if (const std::string_view code = unwrapped(value); !code.empty()) codes.emplace_back(field, code);
-    } else if (!value.empty()) {
-        cells.emplace(field, Cell{std::move(value), cell.kind, cell.currency, {}, cell.decimals});
+        value = std::string(field == "sku" ? trimmed(unwrapped(value)) : "");
     }
+    if (!value.empty())
+        cells.emplace(field, Cell{std::move(value), cell.kind, cell.currency, {}, cell.decimals});
 }
 
 void RawBook::add_author(std::string_view name) {

@@ -48,6 +48,8 @@ struct RawBook {
     std::string form;        ///< BookRow::form
     bool keeps_cost = false; ///< BookRow::keeps_cost
     bool from_spreadsheet = false;
+    bool is_own = false;         ///< from the shop's export
+    bool lists_supplied = false; ///< the name of the stock's column says that these copies came
 
     /// Keeps an earlier value of the field. Ignores a blank one. Throws NotUtf8.
     void put(Field field, const Cell& cell);
@@ -83,6 +85,7 @@ public:
     std::vector<FileColumn> columns;
     std::vector<ColumnDoubt> doubts;
     bool counts_shelf = false;
+    bool has_shelves = false; ///< a column tells where the copies stand
 
 private:
     FileNote* find_or_add(std::string_view code, const std::string& text, std::string_view value);

@@ -12,6 +12,7 @@
 #include "import/cells.hpp"
 #include "import/exports.hpp"
 #include "import/formats.hpp"
+#include "import/purposes.hpp"
 #include "import/workbook.hpp"
 
 namespace bookstore::shop::files {
@@ -21,12 +22,6 @@ using Rows = std::function<std::optional<TextRecord>()>;
 
 std::string line_of(const TextRecord& row) {
     return "line " + std::to_string(row.line) + ": ";
-}
-
-/// Empty also for a dash, which people write for "none".
-std::string_view text_at(const TextRecord& row, std::size_t index) {
-    const std::string_view text = index < row.cells.size() ? trimmed(row.cells[index].text) : "";
-    return text == "-" ? "" : text;
 }
 
 bool begins_with_digit(std::string_view text) {
@@ -59,6 +54,21 @@ std::string printable_name(const std::string& name) {
 
 void note_columns(const Columns& columns, Notes& notes) {
     notes.counts_shelf = notes.counts_shelf || columns.counts_shelf;
+    notes.has_shelves = notes.has_shelves || columns.find("shelf") != nullptr;
+    for (const Column& column : columns.taken) {
+        if (column.rank >= guessed_rank)
+            notes.add("guessed-column",
+                      join({"The column", shown(column.name), "has no usual name, and is taken as",
+                            std::string(option_field(column.field)) + "."},
+                           " "),
+                      column.name);
+        if (columns.keeps_cost && is_among(column.field, "price cost"))
+            notes.add("invoice-prices",
+                      "The file looks like an invoice, so " + shown(column.name) +
+                          " may be a purchase price: known books keep their price, and new ones need a "
+                          "check. --columns=price=NAME takes it for all.",
+                      column.name);
+    }
     if (const std::string renamed = columns.renamed(); !renamed.empty())
         notes.add("columns", "Columns: " + renamed + ".");
     for (const std::string& name : columns.ignored) {
@@ -71,9 +81,6 @@ void note_columns(const Columns& columns, Notes& notes) {
                       price->name);
     }
 }
-
-/// The first rows below a header.
-using Sample = std::vector<const TextRecord*>;
 
 /// Adds the columns and their first values to Notes::columns.
 void describe_columns(const Columns& columns, const std::vector<Cell>& names, const Sample& rows,
@@ -131,7 +138,8 @@ void report_doubts(const Columns& columns, const std::vector<Cell>& names, const
                    text_at(*row, rival.other) != text_at(*row, rival.taken);
         });
         const std::string option = join({"--columns", field, "NAME"}, "=");
-        if (rival.is_equal && (differs || options.lists_quantities))
+        if (rival.is_equal && !is_detail(rival.field, options) &&
+            (differs || lists_quantities(options.purpose)))
             questions.push_back(join({"both", shown(taken), "and", shown(other),
                                       field == "stock" ? "are quantities;" : "could be the price;",
                                       "choose one with", option},
@@ -178,6 +186,7 @@ public:
         Sample sample;
         for (std::size_t i = header_end_; i < ahead_.size(); ++i)
             sample.push_back(&ahead_[i]);
+        columns_ = columns_named(names_, options_, sample);
         describe_columns(columns_, names_, sample, notes_);
         check_header(ahead_[header_first_]);
         constexpr std::array origins{"",
@@ -186,7 +195,8 @@ public:
                                      ", exported by WooCommerce",
                                      ", exported by Square",
                                      ", exported by Goodreads",
-                                     ", exported by Amazon"};
+                                     ", exported by Amazon",
+                                     ", exported by Wix"};
         notes_.add("format",
                    "The file is " + format + origins.at(static_cast<std::size_t>(columns_.system)) + ".",
                    separator_ == 0 ? "xlsx" : "CSV");
@@ -198,18 +208,31 @@ public:
         if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
         note_columns(columns_, notes_);
         report_doubts(columns_, names_, sample, options_, notes_);
-        ahead_.erase(ahead_.begin(), ahead_.begin() + static_cast<std::ptrdiff_t>(header_end_));
+        for (; top_.size() < header_end_; ahead_.pop_front())
+            top_.push_back(std::move(ahead_.front()));
     }
 
     std::optional<RawBook> next() {
         while (!ahead_.empty() || read_ahead()) {
             TextRecord row = std::move(ahead_.front());
             ahead_.pop_front();
+            if (const std::string heading(trimmed(text_at(row, 0)));
+                options_.purpose == Purpose::delivery && is_remark(row) &&
+                (after_totals_ || heading.ends_with(':'))) {
+                lists_missing_ =
+                    says_not_delivered(key_of(heading)) || (lists_missing_ && !heading.ends_with(':'));
+                after_totals_ = true;
+            }
             after_totals_ =
                 row.problem.empty() && (looks_like_totals(row) || (after_totals_ && is_remark(row)));
             if (after_totals_) {
                 notes_.count("skipped-row", row.line, "a row of totals, or a remark below it, is skipped",
                              text_at(row, 0));
+                continue;
+            }
+            if (row.problem.empty() && (repeats_top(row) || has_only_formulas(row))) {
+                notes_.count("skipped-row", row.line,
+                             "a repeated header, or a row without a book, is skipped", text_at(row, 0));
                 continue;
             }
             std::string problem = row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
@@ -224,6 +247,7 @@ public:
             fill_merged_cells(row);
             if (auto book = mapper_.book_of(row)) {
                 book->from_spreadsheet = true;
+                if (lists_missing_) book->cells["status"] = {"backorder"};
                 return book;
             }
         }
@@ -245,6 +269,32 @@ private:
             row.cells.resize(std::max(row.cells.size(), column.index + 1));
             row.cells[column.index] = merged->second;
         }
+    }
+
+    /// Each page of a printed list begins with the same rows.
+    bool repeats_top(const TextRecord& row) const {
+        const auto has_name = [&](const Column& column) {
+            return key_of(text_at(row, column.index)) == key_of(column.name);
+        };
+        return std::ranges::all_of(columns_.taken, has_name) ||
+               std::ranges::any_of(top_, [&](const TextRecord& above) {
+                   return std::ranges::equal(above.cells, row.cells, {}, &Cell::text, &Cell::text);
+               });
+    }
+
+    /// Formulas that were filled down below the last book give zeros and errors.
+    bool has_only_formulas(const TextRecord& row) const {
+        for (std::size_t i = 0; i < row.cells.size(); ++i) {
+            const std::string_view text = text_at(row, i);
+            if (text.empty() || is_among(text, formula_errors)) continue;
+            const auto [number, mark] = split_quantity(text);
+            if (!begins_with_digit(number) || !(mark.empty() || mark == "%" || is_currency_mark(mark)))
+                return false;
+            const bool is_taken = std::ranges::count(columns_.taken, i, &Column::index) > 0;
+            if (number.find_first_not_of(is_taken ? "0.," : "0123456789.,") != std::string::npos)
+                return false;
+        }
+        return true;
     }
 
     /// One cell in a table of several columns, such as "Printed on Monday".
@@ -305,15 +355,18 @@ private:
             options_.partial ? columns_.identify_books() : columns_.find("title") != nullptr;
         if (missing.empty() && !is_enough)
             missing.emplace_back(options_.partial ? "id, isbn or title" : "title");
+        if (missing.empty() && options_.purpose == Purpose::prices && columns_.find("price") == nullptr &&
+            columns_.find("cost") == nullptr)
+            missing.emplace_back("price");
         if (!missing.empty())
-            throw CatalogFileError(line_of(header) + "no column is named " + join(missing, ", ") +
-                                       "; it names " + join(names, ", ") +
-                                       ". `bookstorectl import --columns=title=NAME,...` takes other names",
-                                   "no-column");
+            throw CatalogFileError(
+                line_of(header) + "no column is named " + join(missing, ", ") + "; it names " +
+                    join(names, ", ") + ". `bookstorectl import --columns=" +
+                    (missing.front() == "price" ? "price" : "title") + "=NAME,...` takes other names",
+                "no-column");
         // A workbook stores 12.00 as 12, so its cells do not tell an amount from the smallest unit.
         const Column* cost = columns_.find("cost");
-        if (cost != nullptr && separator_ == 0 && options_.decimals > 0 && !options_.lists_quantities &&
-            !options_.columns.contains("cost"))
+        if (cost != nullptr && separator_ == 0 && options_.decimals > 0 && !options_.columns.contains("cost"))
             throw CatalogFileError(
                 line_of(header) + "the column " + shown(cost->name) +
                     " may have amounts or the smallest unit of the currency; name it Price if it "
@@ -338,6 +391,7 @@ private:
                 return counted() + "a text with a separator in it needs quotes";
         for (const Column& column : columns_.taken)
             if (column.index >= row.cells.size() && is_among(column.field, "title topic cost price stock") &&
+                (options_.purpose == Purpose::catalogue || !is_detail(column.field, options_)) &&
                 !options_.defaults.contains(std::string(column.field)))
                 return counted() + "a separator is missing, or the row is cut off";
         return {};
@@ -385,11 +439,13 @@ private:
     const CatalogFileOptions& options_;
     Notes& notes_;
     std::deque<TextRecord> ahead_;
+    std::vector<TextRecord> top_;                   ///< the header and the rows above it
     std::size_t header_first_ = 0, header_end_ = 1; ///< places in ahead_, until start()
     std::vector<Cell> names_;
     Columns columns_;
     RowMapper mapper_;
     bool after_totals_ = false;
+    bool lists_missing_ = false; ///< the rows stand under a heading such as "To follow:"
 };
 
 /// The number of a member as the JSON text has it, if it has a fraction and no exponent. The parsed value
@@ -411,6 +467,7 @@ std::optional<std::string> written_fraction(std::string_view json, const std::st
 /// Nothing for arrays and objects.
 std::optional<Cell> json_cell(const boost::json::value& value) {
     if (const auto* text = value.if_string()) return Cell{std::string(*text)};
+    if (value.is_null()) return Cell{};
     if (value.is_bool()) return Cell{value.get_bool() ? "true" : "false"};
     if (value.is_int64()) return Cell{std::to_string(value.get_int64()), Cell::Kind::number};
     if (value.is_uint64()) return Cell{std::to_string(value.get_uint64()), Cell::Kind::number};
@@ -455,13 +512,16 @@ private:
         std::vector<const boost::json::value*> values;
         for (const auto& member : parsed.get_object()) {
             const auto* text = member.value().if_string();
-            if (member.value().is_null() || (text != nullptr && text->empty())) continue;
+            // An empty "supplied" must not leave the quantity to another member.
+            const bool is_empty = member.value().is_null() || (text != nullptr && text->empty());
+            if (is_empty && !lists_quantities(options_.purpose)) continue;
             names.push_back({std::string(member.key())});
             values.push_back(&member.value());
         }
         const Columns& columns = columns_of(names, values);
         if (!columns.duplicate.empty())
             return book.refuse("unreadable-row", "", "two members are named " + shown(columns.duplicate));
+        book = columns.empty_book(book.line);
         for (const Column& column : columns.taken)
             take_member(column, *values[column.index], json, book);
         if (book.currency.empty()) book.currency = book.text("currency");
@@ -504,10 +564,11 @@ private:
             known_.clear();
             known_bytes_ = key.size();
         }
-        const Columns& columns = known_.emplace(std::move(key), columns_named(names, options_)).first->second;
         TextRecord row;
         for (const auto* value : values)
             row.cells.push_back(json_cell(*value).value_or(Cell{boost::json::serialize(*value)}));
+        const Columns& columns =
+            known_.insert_or_assign(std::move(key), columns_named(names, options_, {&row})).first->second;
         describe_columns(columns, names, {&row}, notes_);
         report_doubts(columns, names, {&row}, options_, notes_);
         note_columns(columns, notes_);

@@ -139,6 +139,13 @@ bool opens_list_of_books(std::string_view object) {
                                std::ranges::none_of(parts, names_book));
 }
 
+/// Whether the text ends like `}, {`.
+bool ends_between_objects(std::string_view text) {
+    const std::string end =
+        replaced(text.substr(text.size() - std::min<std::size_t>(text.size(), 8)), " ", "");
+    return end.ends_with("},{");
+}
+
 } // namespace
 
 CatalogFileError not_utf8_error(const std::string& subject, std::string_view text, std::string_view sample) {
@@ -373,7 +380,9 @@ std::optional<TextRecord> JsonReader::next() {
             if (!record.problem.empty()) skip_to_object();
         } else {
             record.problem = "is not a JSON object";
-            text_.skip_line(0);
+            for (std::size_t bytes = 0;
+                 c != TextReader::end && c != '\n' && (c != ',' || text_.peek() != '{'); c = text_.get())
+                limit_skipping(++bytes, record.line);
         }
         return record;
     }
@@ -403,6 +412,13 @@ std::string JsonReader::read_object(std::string& object) {
         if (c == TextReader::end) return "the object is not complete";
         if (c == '\n' && in_string) return "a string is not closed";
         if (c == '\n' && text_.peek() == '{') return "the object is not closed";
+        // In a list on one line, a broken object must not swallow the following ones.
+        const bool is_name = c == '"' && in_string && is_ascii_letter(static_cast<char>(text_.peek())) &&
+                             ends_between_objects(object);
+        if (is_name || (c == '{' && !in_string && depth == 1 && trimmed(object).ends_with(','))) {
+            text_.unread(is_name ? "{\"" : "{", text_.line());
+            return is_name ? "a string is not closed" : "the object is not closed";
+        }
         object += static_cast<char>(c);
         if (c == '[' && depth == 1 && !in_string && !in_response_ && opens_list_of_books(object)) {
             in_response_ = true;

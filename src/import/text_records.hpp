@@ -140,7 +140,7 @@ private:
 };
 
 /// JSON objects on one or several lines, concatenated, in an array, or in a member such as "books" of a
-/// response. After an invalid object it continues at the next line that begins with one.
+/// response. After an invalid object it continues with the next one.
 class JsonReader {
 public:
     explicit JsonReader(TextReader& text) : text_(text) {}

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <chrono>
 #include <cmath>
+#include <filesystem>
 #include <map>
 
 #include "import/cells.hpp"
@@ -61,16 +62,27 @@ std::optional<std::size_t> column_index(std::string_view reference) {
     return column == 0 ? std::nullopt : std::optional(column - 1);
 }
 
+/// The name of the part to which a part in `folder` refers.
+std::string linked_part(const std::filesystem::path& folder, const XmlElement& link) {
+    return (folder / link.attribute("Target").substr(0, 1'000)).lexically_normal().relative_path().string();
+}
+
 } // namespace
 
 Workbook::Workbook(const ByteSource& source) : archive_(nullptr, zip_discard) {
     open_archive(source);
-    if (stored_name("xl/workbook.xml").empty())
+    std::string main = "xl/workbook.xml";
+    if (stored_name(main).empty() && !stored_name("_rels/.rels").empty()) {
+        XmlReader links(part("_rels/.rels"), "Relationship");
+        while (const auto link = links.next())
+            if (link->attribute("Type").ends_with("/officeDocument")) main = linked_part("", *link);
+    }
+    if (stored_name(main).empty() || !main.ends_with(".xml"))
         throw CatalogFileError(
             "is a zip archive but no xlsx workbook; unpack it, or, if it is a spreadsheet of "
             "another kind (ods, xlsb, Numbers), save it as xlsx or \"CSV UTF-8\"",
             "format");
-    read_directory();
+    read_directory(main);
 }
 
 Workbook::~Workbook() = default;
@@ -118,20 +130,20 @@ void Workbook::charge(std::uint64_t bytes) {
     bytes_left_ -= bytes;
 }
 
-void Workbook::read_directory() {
+void Workbook::read_directory(const std::string& main) {
+    const std::filesystem::path path(main), folder = path.parent_path();
     std::map<std::string, std::string, std::less<>> targets; // by the relationship's id
     std::string texts, styles;
-    XmlReader links(part("xl/_rels/workbook.xml.rels"), "Relationships");
+    XmlReader links(part((folder / "_rels" / path.filename()).string() + ".rels"), "Relationships");
     const XmlElement relationships = links.next().value_or(XmlElement());
     for (const XmlElement& link : relationships.children) {
-        const std::string target(link.attribute("Target"));
-        const std::string name = target.starts_with('/') ? target.substr(1) : "xl/" + target;
+        const std::string name = linked_part(folder, link);
         const std::string_view type = link.attribute("Type");
         if (type.ends_with("/worksheet")) targets.emplace(link.attribute("Id"), name);
         if (type.ends_with("/sharedStrings")) texts = name;
         if (type.ends_with("/styles")) styles = name;
     }
-    XmlReader book(part("xl/workbook.xml"), "workbookPr sheet");
+    XmlReader book(part(main), "workbookPr sheet");
     while (const auto element = book.next()) {
         from_1904_ = from_1904_ || is_among(element->attribute("date1904"), "1 true");
         const auto target = targets.find(element->attribute("id"));
@@ -139,7 +151,7 @@ void Workbook::read_directory() {
         if (names_.size() == sheets_max)
             refuse_large("of more than " + std::to_string(sheets_max) + " sheets");
         names_.push_back(excerpt(element->attribute("name")));
-        parts_.push_back(target->second.substr(0, 1'000));
+        parts_.push_back(target->second);
     }
     if (names_.empty()) throw CatalogFileError("is a workbook without a visible sheet");
     if (!texts.empty()) read_texts(texts);

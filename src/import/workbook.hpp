@@ -54,7 +54,7 @@ private:
     void open_archive(const ByteSource& source);
     ByteSource part(const std::string& name);
     void charge(std::uint64_t bytes);
-    void read_directory();
+    void read_directory(const std::string& main);
     void read_texts(const std::string& name);
     void read_styles(const std::string& name);
     Cell cell_of(const XmlElement& cell);

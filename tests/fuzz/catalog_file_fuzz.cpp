@@ -36,6 +36,9 @@ void fuzz_one(std::string_view input) {
     if ((choice & 8) != 0) options.defaults = {{"topic", "t"}, {"price", "1.50"}, {"stock", "1"}};
     if ((choice & 32) != 0) options.currency = "EUR";
     options.partial = (choice & 64) != 0;
+    options.merges_repeats = (choice & 128) != 0;
+    if (options.partial)
+        options.purpose = static_cast<shop::Purpose>(input.size() % shop::purpose_names.size());
     const std::size_t piece = (choice & 16) != 0 ? 1 : input.size();
     try {
         shop::CatalogFile rows(source_of(input, piece), options);

@@ -117,13 +117,13 @@ class PublicOffice(unittest.TestCase):
         self.assertEqual(200, self.ask('/v1/books', client=guesser).status)
 
     def test_the_rows_of_a_file_are_what_a_batch_takes(self) -> None:
-        file = 'Name;Autor;isbn;Regal\nKim;Rudyard Kipling;0-14-118363-2;4\nWalden;;123;5\n'.encode()
+        file = 'Name;Autor;isbn;Farbe\nKim;Rudyard Kipling;0-14-118363-2;4\nWalden;;9780141183634;5\n'.encode()
         read = self.upload(file, '?columns=title%3DName,authors%3DAutor&defaults=topic%3Dbooks,price%3D9,90').json()
         book = {'title': 'Kim', 'isbn': '9780141183633', 'authors': ['Rudyard Kipling']}
         self.assertEqual([{'line': 2, 'book': book}], read['rows'])
         self.assertEqual({'topic': 'books', 'cost': 990}, read['defaults'])
         self.assertEqual([(3, 'isbn')], [(problem['line'], problem['field']) for problem in read['problems']])
-        self.assertEqual((1, ['Regal']), (read['refused'], read['ignored_columns']))
+        self.assertEqual((1, ['Farbe']), (read['refused'], read['ignored_columns']))
         batch = self.ask('/v1/book-batches', self.shop.administrator, {'books': [book], 'defaults': read['defaults']})
         self.assertEqual(['added'], [result['result'] for result in batch.json()['results']])
 

@@ -90,7 +90,7 @@ struct CatalogFileOptions {
     /// Maps a field to the file's name for it. The field's own name is then ignored. An empty name
     /// takes no column for the field.
     std::map<std::string, std::string> columns;
-    /// Maps a field to the value of empty cells, written as in a cell. Not for id and title.
+    /// Maps a field to the value of empty cells, written as in a cell. Not for id, title, isbn and sku.
     std::map<std::string, std::string> defaults;
     /// Numbers books without an id, beginning here and continuing after the highest id so far. If not set,
     /// such books keep the id 0.
@@ -99,18 +99,22 @@ struct CatalogFileOptions {
     /// The shop's ISO 4217 code. It selects among the prices of ONIX, and prices that are marked with another
     /// currency are refused. Empty: unknown.
     std::string currency;
-    /// The file is a list of changes: a row only needs an id, an ISBN or a title.
+    /// The file is a list of changes: a row only needs an id, an ISBN, a SKU or a title.
     bool partial = false;
-    /// The file is a delivery or a count. "Delivered" and "Counted" then also name the stock, and a file with
-    /// two columns of quantities is refused unless `columns` chooses one.
-    bool lists_quantities = false;
+    /// It decides what the columns mean. Every purpose but a catalogue implies `partial`.
+    Purpose purpose = Purpose::catalogue;
+    /// Rows with one identity_of() add up if they are quantities or shelves. Other such rows get the problem
+    /// "repeated".
+    bool merges_repeats = false;
     /// YYYY-MM-DD. It selects among the prices of ONIX. Empty: the day on which the message was sent.
     std::string today;
     /// The shop's, such as "de-AT". Its country selects among the prices of ONIX, and its language names the
     /// forms.
     std::string locale;
-    /// Books of ONIX wait for later records with their ISBN until they take this much memory.
+    /// Books of ONIX, and rows that add up, wait for later rows until they take this much memory.
     std::size_t waiting_bytes_max = 32u << 20;
+    /// Hashes that find repeated rows: one for a book, two for its SKU. So many need less than 40 MB.
+    std::size_t repeats_max = 3'000'000;
 };
 
 struct RowProblem {
@@ -136,6 +140,7 @@ struct BookRow {
     /// matching.
     std::string form{};
     bool keeps_cost = false; ///< the price can start a new book, but must not replace one that the shop has
+    std::uint64_t exported = 0; ///< the column "version" of the shop's own export
 };
 
 /// The row for shop::ImportBooks: its `members`, and a numbered id as `new_id`.

@@ -132,7 +132,7 @@ TEST_CASE("problems are reported with line and field, and the other rows are rea
 }
 
 TEST_CASE("all problems of a row are reported", "[shop][catalog_file]") {
-    const Contents read = contents(header + "1,,sea,x,-5\n");
+    const Contents read = contents(header + "1,,sea,x,y\n");
     REQUIRE(read.problems.size() == 3);
     CHECK_THAT(read.problems[0], Contains("title"));
     CHECK_THAT(read.problems[1], Contains("cost"));
@@ -269,9 +269,7 @@ TEST_CASE("a change with an id is refused for a destroyed ISBN", "[shop][catalog
 TEST_CASE("a count in Square's export does not take the old quantity", "[shop][catalog_file]") {
     const std::string file = "Token,Item Name,Current Quantity Pier,New Quantity Pier\nT1,Emma,3,20\n";
     CatalogFileOptions options;
-    options.partial = options.lists_quantities = true;
-    CHECK_THROWS_WITH(contents(file, options), Contains("--columns=stock=NAME"));
-    options.columns = {{"stock", "New Quantity Pier"}};
+    options.purpose = Purpose::count;
     CHECK(contents(file, options).books.at(0).stock == 20);
 }
 

@@ -280,5 +280,35 @@ TEST_CASE("volumes, names, audiences, forms and recalls follow the code lists", 
     CHECK(row_of(tag("b394", "07")).book.listed);
 }
 
+TEST_CASE("each publishing status and availability has its meaning", "[import][onix]") {
+    const auto meaning = [](const std::string& more) {
+        const Contents read = contents(onix_titled("Emma", more), shop_in("GBP"));
+        return !read.books.at(0).listed ? 'u' : read.notes.find("no longer") != std::string::npos ? 'n' : '-';
+    };
+    std::string statuses; // unlisted, a note, or nothing
+    for (int code = 100; code <= 118; ++code)
+        statuses += meaning(tag("b394", std::to_string(code).substr(1)));
+    CHECK(statuses == "-unn-nnnn-nuun-uuun");
+    for (const auto& [code, listed] : {std::pair{"21", true}, {"31", true}, {"34", false}, {"49", false}}) {
+        const Contents read = contents(
+            onix_titled("Emma", "", tag("j396", code) + onix_price("02", "5", "GBP")), shop_in("GBP"));
+        CHECK(read.books.at(0).listed == listed);
+        CHECK((read.notes.find("Line 1") == std::string::npos) == (std::string_view(code) == "21"));
+    }
+}
+
+TEST_CASE("fields of ONIX can be left out", "[import][onix]") {
+    CatalogFileOptions options;
+    options.partial = true;
+    const auto row = [&] { return to_patch(CatalogFile(bytes(onix3_reference), options).next().value()); };
+    for (const char* field : {"cover", "topic", "authors", "isbn"}) {
+        CHECK(row().has(field));
+        options.columns[field] = "";
+        CHECK_FALSE(row().has(field));
+    }
+    options.columns["topic"] = "Subject";
+    CHECK_THAT(contents(onix3_reference, options).notes, Contains("ONIX has no columns"));
+}
+
 } // namespace
 } // namespace bookstore::shop::onix_test

@@ -41,8 +41,10 @@ inline Contents contents(const std::string& file, const CatalogFileOptions& opti
         for (const RowProblem& problem : row->problems)
             all.problems.push_back(to_string(problem));
         if (!row->problems.empty()) continue;
-        const std::string line = book_csv_line(row->book, options.decimals);
-        all.lines.push_back(line.substr(0, line.size() - 2));
+        Book shown = row->book;
+        shown.sku = shown.condition = "";
+        const std::string line = book_csv_line(shown, options.decimals);
+        all.lines.push_back(line.substr(0, line.size() - std::string_view(",,,\r\n").size()));
         all.books.push_back(std::move(row->book));
     }
     all.ignored = rows.ignored_columns();

@@ -71,9 +71,9 @@ TEST_CASE("three digits after a separator are thousands only if the file shows i
 }
 
 TEST_CASE("ISBNs are read in the forms of people and spreadsheets", "[import]") {
-    const char* cell =
-        GENERATE("9780141439587", "978-0-14-143958-7", "ISBN 0-14-143958-0", "141439580", "=\"0141439580\"",
-                 "'9780141439587", "9780141439587.0", "9.780141439587E+12", "9,780,141,439,587");
+    const char* cell = GENERATE("9780141439587", "978-0-14-143958-7", "ISBN 0-14-143958-0", "141439580",
+                                "=\"0141439580\"", "'9780141439587", "9780141439587.0", "9.780141439587E+12",
+                                "9,780,141,439,587", "\uff19\uff17\uff180141439587");
     INFO(cell);
     CHECK(with_cell("ISBN", cell).books.at(0).isbn == "9780141439587");
 }
@@ -81,7 +81,8 @@ TEST_CASE("ISBNs are read in the forms of people and spreadsheets", "[import]") 
 TEST_CASE("a wrong ISBN refuses its row, and another code does not", "[import]") {
     for (const char* cell : {"9.78014E+12", "9,78014E+12", "9.78014143958e+12", "9780140000000"})
         CHECK_THAT(with_cell("ISBN", cell).problems.at(0), Contains("destroyed by a spreadsheet"));
-    CHECK_THAT(with_cell("ISBN", "141439581").problems.at(0), Contains("check digit"));
+    for (const char* cell : {"141439581", "see 9780141439587", "#DIV/0!"})
+        CHECK_THAT(with_cell("ISBN", cell).problems.at(0), Contains("check digit"));
     CHECK_THAT(with_cell("EAN", "9780141439588").problems.at(0), Contains("check digit"));
     CHECK(with_cell("isbn13\tisbn", "9.78014E+12\t141439580").books.at(0).isbn == "9780141439587");
     CHECK(with_cell("ISBN", "=\"\"").books.at(0).isbn.empty());
@@ -89,7 +90,7 @@ TEST_CASE("a wrong ISBN refuses its row, and another code does not", "[import]")
     CHECK(with_id.books.at(0).isbn.empty());
     CHECK_THAT(with_id.notes, Contains("the ISBN is wrong or destroyed"));
     CHECK(with_cell("SKU", "0141439580").books.at(0).isbn.empty());
-    CHECK_THAT(with_cell("EAN", "4006381333931").notes, Contains("the barcode is no ISBN"));
+    CHECK_THAT(with_cell("EAN", "4006381333931").notes, Contains("the code is no ISBN"));
 }
 
 TEST_CASE("dates are read as far as they are certain", "[import]") {
@@ -131,10 +132,12 @@ TEST_CASE("commas separate authors unless they invert a name", "[import]") {
     CHECK(authors("Authors", "Karl Marx, Friedrich Engels") == Texts{"Karl Marx", "Friedrich Engels"});
     CHECK(authors("Authors", "William Strunk, Jr., E. B. White") ==
           Texts{"William Strunk, Jr.", "E. B. White"});
-    CHECK(authors("Authors", "Le Guin, Ursula K.") == Texts{"Le Guin, Ursula K."});
+    CHECK(authors("Authors", "Le Guin, Ursula K.") == Texts{"Ursula K. Le Guin"});
+    CHECK(authors("Authors", "Marx, Engels") == Texts{"Marx, Engels"});
     CHECK(authors("Author", "Vargas Llosa, Jorge Mario") == Texts{"Vargas Llosa, Jorge Mario"});
-    CHECK(authors("Autor", "Marx, Karl; Engels, Friedrich") == Texts{"Marx, Karl", "Engels, Friedrich"});
-    CHECK_THAT(with_cell("Author", times(201, "x")).problems.at(0), Contains("200 bytes"));
+    CHECK(authors("Autor", "Marx, Karl; Engels, Friedrich") == Texts{"Karl Marx", "Friedrich Engels"});
+    CHECK_THAT(with_cell("Author", times(201, "x")).notes,
+               Contains("authors is not allowed and is left out"));
 }
 
 TEST_CASE("rows that a stray quote has joined are reported", "[import]") {
@@ -239,6 +242,7 @@ TEST_CASE("an export reads back unchanged", "[import]") {
               "1988-04",
               "https://a.example/a,b.jpg",
               text};
+    full.sku = full.condition = text;
     Book plain{ItemId{8}, text, "t", 5, 0};
     plain.authors = {text};
     plain.published = "0975";
@@ -330,12 +334,11 @@ TEST_CASE("columns, doubts, problems and notes are given as data", "[import]") {
 
 TEST_CASE("a delivery books the supplied copies, whatever its prices are", "[import]") {
     CatalogFileOptions options;
-    options.partial = options.lists_quantities = true;
+    options.purpose = Purpose::delivery;
     for (const char* file :
          {"Title,Quantity,Shipped,Back ordered\nEmma,9,2,7", "Titel;Menge;Geliefert;Rückstand\nEmma;9;2;7",
-          "Title,Price,RRP,Qty\nEmma,#REF!,5,2"})
+          "Title,Price,RRP,Qty\nEmma,#REF!,5,2", "Title,Qty,Supplied\nEmma,9,2"})
         CHECK(contents(file, options).books.at(0).stock == 2);
-    CHECK(error_of("Title,Qty,Supplied\nEmma,9,2", options).code == "ambiguous-columns");
 }
 
 TEST_CASE("other rows show the order of day and month", "[import]") {

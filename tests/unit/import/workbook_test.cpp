@@ -119,7 +119,8 @@ TEST_CASE("a workbook's Cost is not taken as cents unless it is named", "[import
     options.columns = {{"cost", "Cost"}};
     CHECK(contents(file, options).books.at(0).cost == 12);
     options.columns.clear();
-    options.partial = options.lists_quantities = true; // a delivery does not use it
+    options.purpose = Purpose::delivery; // it does not use the column
+    options.defaults["stock"] = "1";
     CHECK(contents(file, options).books.size() == 1);
 }
 
@@ -230,6 +231,27 @@ TEST_CASE("a workbook may have backslashes in its paths, and as many formats as 
     CHECK(contents(zipped(parts), shop_in("USD")).books.at(0).published == "2003-05-06");
     styles.insert(styles.find("</cellXfs>"), times(35'000, "<xf/>"));
     CHECK(error_of(zipped(parts)).code == "too-large");
+}
+
+TEST_CASE("the parts of a workbook may lie in any folder", "[import][xlsx]") {
+    const std::string folder = GENERATE("", "book/", "a/b/");
+    Parts parts{{"_rels/.rels", "<Relationships><Relationship Type='x/officeDocument' Target='/" + folder +
+                                    "workbook.xml'/></Relationships>"}};
+    for (const auto& [name, content] : workbook_parts(emma_row))
+        parts[name == "xl/3.xml" ? name : folder + name.substr(3)] = content;
+    CHECK(contents(zipped(parts), shop_in("USD")).books.at(0).title == "Emma");
+}
+
+TEST_CASE("a date in a column that a delivery does not need refuses no row", "[import][xlsx]") {
+    const std::string date = "<c s='1'><v>37747</v></c>";
+    Parts parts =
+        workbook_parts("<row>" + date + "<c><v>3</v></c><c><v>9780141439587</v></c>" + date + "</row>");
+    std::string& sheet = parts["xl/3.xml"];
+    sheet.replace(sheet.find("Price"), 5, "Qty");
+    sheet.replace(sheet.find("Published"), 9, GENERATE("Received", "RRP", "Author"));
+    CatalogFileOptions options;
+    options.purpose = Purpose::delivery;
+    CHECK(contents(zipped(parts), options).lines == Texts{",,,0.00,3,true,,978-0141439587,,,,,,"});
 }
 
 } // namespace

@@ -136,6 +136,10 @@ void BookFileOptions::read(http::Parameters& given) {
         given.text({.name = "partial", .type = "boolean", .initial = "false"}).value_or("false");
     if (flag != "true" && flag != "false") given.refuse("partial must be true or false.");
     partial = flag == "true";
+    std::string wanted(shop::purpose_names.front());
+    given.choice("purpose", wanted, shop::purpose_names);
+    purpose = shop::parse_purpose(wanted).value_or(purpose);
+    merges_repeats = true;
 }
 
 http::Response read_book_file(std::string_view file, const shop::CatalogFileOptions& options,

@@ -79,6 +79,16 @@ TEST_CASE("the text of a default may have commas", "[roles][book_files]") {
     CHECK(read_input<BookFileOptions>(request).error().status == 400);
 }
 
+TEST_CASE("a file is read for its purpose, and its repeated rows add up", "[roles][book_files]") {
+    http::Request request;
+    request.query = {{"purpose", "delivery"}};
+    const auto options = *read_input<BookFileOptions>(request);
+    CHECK_THAT(read_book_file("SKU,On hand,Shipped\nZ-1,90,2\nZ-1,90,3\n", options, {}, false).body,
+               Catch::StartsWith(R"({"rows":[{"line":2,"book":{"stock":5,"sku":"Z-1"}}])"));
+    request.query = {{"purpose", "gift"}};
+    CHECK(read_input<BookFileOptions>(request).error().status == 400);
+}
+
 TEST_CASE("prices are read with the decimals of the shop's currency", "[roles][book_files]") {
     Uploads uploads;
     uploads.send();

@@ -1,0 +1,275 @@
+// What columns mean in catalogues, price lists, deliveries and counts, and flaws that cost only a detail.
+#include <catch2/catch.hpp>
+
+#include "reading.hpp"
+
+namespace bookstore::shop::purposes_test {
+namespace {
+
+using Catch::Contains;
+using Copies = std::vector<std::int64_t>;
+
+CatalogFileOptions meant_as(Purpose purpose) {
+    CatalogFileOptions options = shop_in("EUR");
+    options.purpose = purpose;
+    options.merges_repeats = true;
+    return options;
+}
+
+/// # and @ become two ISBNs. No row may be refused.
+Contents all_of(std::string_view file, const CatalogFileOptions& options = meant_as(Purpose::catalogue)) {
+    std::string text;
+    for (const char c : file)
+        text += c == '#' ? "9780141439587" : c == '@' ? "9780141439518" : std::string(1, c);
+    Contents read = contents(text, options);
+    CHECK(read.problems == Texts{});
+    return read;
+}
+
+template <typename T>
+std::vector<T> each(T Book::* member, const Contents& read) {
+    std::vector<T> values;
+    std::ranges::transform(read.books, std::back_inserter(values), member);
+    return values;
+}
+
+BookRow first_row(const std::string& file, const CatalogFileOptions& options) {
+    return CatalogFile(bytes(file), options).next().value();
+}
+
+TEST_CASE("a delivery has the copies that came", "[import]") {
+    const char* file = GENERATE(
+        "ISBN,On Hand,Ship Qty\n#,90,4\n@,70,0", "EAN;Lagerbestand;Liefermenge\n#;90;4\n@;70;0",
+        "ISBN,Stock,Qty\n#,90,4\n@,70,0", "ISBN,Qty (ordered),Qty (shipped)\n#,6,4\n@,1,0",
+        "ISBN,Qty,Status\n#,4,Shipped\n@,6,Back-ordered", "EAN;Menge;Status\n#;4;geliefert\n@;6;storniert",
+        "ISBN,Qty,Remarks\n#,4,top box\n@,6,Out of print", "ISBN,Qty,Received\n#,4,yes\n@,6,no",
+        "ISBN,Qty,Shipped,Status\n#,9,4,Backordered\n@,6,-,Cancelled",
+        "ISBN,Ordered,Supplied\n#,4,4\nisbn,ORDERED,Supplied ,\n@,2,",
+        "Note 7\nISBN,Qty,Delivered\n#,5,4\nSubtotal,5,4\nNote 7\nISBN,Qty,Delivered\n@,2,",
+        R"([{"isbn":"#","qty":5,"supplied":4},{"isbn":"@","qty":2,"supplied":null}])",
+        "ISBN,Qty,Received\n#,4,2030-05-06\n@,0,2030-05-06", "ISBN,RRP,List price,Qty\n#,soon,7,4\n@,8,9,0",
+        "ISBN,Qty\n#,4\nTo follow:,\n@,6", "EAN;Menge\n#;4\nSumme;4\nNachlieferung;\n@;6",
+        "id,stock\n7,1\n8,0\n7,3", "SKU,Quantity\nZ-1,3\nZ-2,0\nz-1,1");
+    INFO(file);
+    CHECK(each(&Book::stock, all_of(file, meant_as(Purpose::delivery))) == Copies{4, 0});
+}
+
+TEST_CASE("a count has the counted copies", "[import]") {
+    const char* file =
+        GENERATE("ISBN,Stock,Actual\n#,9,4\n@,2,0", "EAN;Bestand;Gezählt\n#;9;4\n@;2;0",
+                 "ISBN,Physical count,On hand\n#,4,9\n@,0,2", "ISBN,Shelf,Qty\n#,A,1\n@,A,0\n#,B,3");
+    INFO(file);
+    CHECK(each(&Book::stock, all_of(file, meant_as(Purpose::count))) == Copies{4, 0});
+}
+
+TEST_CASE("a doubtful quantity is a question", "[import]") {
+    CatalogFileOptions delivery = meant_as(Purpose::delivery), count = meant_as(Purpose::count);
+    for (const std::string names : {"Stock,Ordered", "Qty,Backordered", "Shipped,Received"})
+        CHECK(error_of("Title," + names + "\nEmma,9,2", delivery).code == "ambiguous-columns");
+    for (const std::string names : {"Stock,Qty", "Stock,Second count", "Counted,Actual"})
+        CHECK(error_of("Title," + names + "\nEmma,9,2", count).code == "ambiguous-columns");
+    for (const auto& [file, options] : {std::pair{"Title,On hand\nEmma,9", delivery},
+                                        {"Title,Ordered\nEmma,9", delivery},
+                                        {"Title,Stock,Actual\nEmma,9,", count}})
+        CHECK_THAT(contents(file, options).problems.at(0),
+                   Contains("--columns=stock=NAME") && Contains("--defaults=stock=1"));
+    const std::string partly = "Title,Qty,Status\nEmma,9,partly shipped\nKim,2,Cancelled";
+    CHECK(first_row(partly, delivery).problems.at(0).code == "unclear-status");
+    delivery.columns = {{"stock", "Qty"}};
+    CHECK(each(&Book::stock, all_of(partly, delivery)) == Copies{9, 0});
+    CHECK_THAT(all_of(partly, delivery).notes, Contains("Line 3 ('Kim'): the line did not come"));
+    count.defaults["stock"] = "1";
+    CHECK(each(&Book::stock, all_of("ISBN\n#\n@\n#", count)) == Copies{2, 1});
+    CHECK(to_patch(first_row("Title\nEmma", count)).has("stock"));
+}
+
+TEST_CASE("a purchase price does not replace a selling price", "[import]") {
+    CatalogFileOptions options = meant_as(GENERATE(Purpose::catalogue, Purpose::prices));
+    for (const char* file : {"Title,Qty,Unit Price,Discount,Line Total\nEmma,2,6,40%,12",
+                             "Titel;Preis;Rabatt %\nEmma;6;40", "Title,Unit price,Amount\nEmma,6,12"}) {
+        CHECK(first_row(file, options).keeps_cost);
+        CHECK_THAT(all_of(file, options).notes, Contains("looks like an invoice"));
+        CHECK_FALSE(to_patch(first_row(file, meant_as(Purpose::delivery))).has("cost"));
+    }
+    const std::string both = "Title,Qty,Unit Price,RRP,Discount\nEmma,2,6,10,40%";
+    CHECK_FALSE(first_row(both, options).keeps_cost);
+    CHECK(first_row(both, options).book.cost == 1'000);
+    CHECK(first_row(both, meant_as(Purpose::delivery)).book.cost == 1'000);
+    options.columns = {{"price", "Unit Price"}};
+    CHECK_FALSE(first_row(both, options).keeps_cost);
+}
+
+TEST_CASE("a price list needs a price and has no stock", "[import]") {
+    const CatalogFileOptions options = meant_as(Purpose::prices);
+    CHECK(first_row("SKU,Price,Stock,Qty,Status\nZ-1,5,many,3,sold", options).members ==
+          Texts{"cost", "sku"});
+    CHECK_THAT(error_of("Title,Trade price\nEmma,5", options).what(), Contains("--columns=price=NAME"));
+}
+
+TEST_CASE("the shelves of a catalogue add up, and other repeats are refused", "[import]") {
+    for (const char* file :
+         {"ISBN,Title,Location,Price,Qty\n#,Emma,Shop,7,3\n@,Kim,Shop,8,1\n#,Emma,Attic,7,8",
+          "Titel;Regal;Preis;Bestand\nEmma;1;7;3\nKim;1;8;1\nEMMA;2;7;8",
+          "id,Title,Bin,Price,Qty\n1,Emma,a,7,3\n2,Kim,a,8,1\n1,Emma,b,7,8"})
+        CHECK(each(&Book::stock, all_of(file)) == Copies{11, 1});
+    CatalogFileOptions options = meant_as(Purpose::catalogue);
+    const std::string shelves = "Title,Shelf,Price,Qty\nEmma,A,7,3\nKim,A,7,1\nEmma,B,";
+    const auto repeated = Contains("line 4: repeats the book of an earlier row");
+    CHECK_THAT(contents(shelves + "9,8", options).problems.at(0), repeated);
+    CHECK_THAT(contents(shelves + "7,10000000000", options).problems.at(0), repeated);
+    const std::string twice = "Title,Price\nEmma,7\nKim,7\nEmma,7";
+    CHECK_THAT(contents(twice, options).problems.at(0), repeated);
+    CHECK(all_of("id,Title,Price\n1,Emma,7\n2,Emma,7").books.size() == 2);
+
+    CatalogFile rows(bytes(shelves + "7,8\nOdes,A,7,1"), options);
+    for (const std::uint64_t number : {1u, 2u, 3u})
+        CHECK(rows.next().value().number == number);
+    options.waiting_bytes_max = 100;
+    CHECK_THAT(contents(shelves + "7,8", options).problems.at(0), repeated);
+    options.repeats_max = 0;
+    CHECK_THAT(all_of(twice, options).notes, Contains("too long to find all repeated rows"));
+}
+
+TEST_CASE("copies differ by SKU, condition and volume", "[import]") {
+    const Contents listed = all_of("listingid\ttitle\tprice\tbookcondition\tpublishername\tisbn\tvolume\n"
+                                   "51\tEmma\t9\tFine\tTern\t#\t\n52\tEmma\t4\tFine\tTern\t#\t\n"
+                                   "53\tRome\t9\tNew\tElm\t\t1\n54\tRome\t9\tneu\tElm\t\tII");
+    CHECK(each(&Book::sku, listed) == Texts{"51", "52", "53", "54"});
+    CHECK(each(&Book::condition, listed) == Texts{"Fine", "Fine", "", ""});
+    CHECK(each(&Book::variant, listed) == Texts{"", "", "Vol. 1", "II"});
+    CHECK(listed.books.at(0).publisher == "Tern");
+    for (const char* file :
+         {"Handle,Title,Variant SKU,Variant Price\ne,Emma,'E-1,5", "Name,SKU,Regular price\nEmma,E-1,5",
+          "Token,Item Name,SKU,Price\nT,Emma,E-1,5", R"({"title":"Emma","price":5,"sku":"E-1"})"})
+        CHECK(all_of(file).books.at(0).sku == "E-1");
+    CHECK(
+        each(&Book::condition,
+             all_of(
+                 "item-name,seller-sku,price,product-id-type,item-condition\nEmma,a,5,2,11\nKim,b,5,2,3")) ==
+        Texts{"", "good"});
+    const Contents shared = all_of(
+        "SKU,Title,Variant,Price\nE,Emma,Cloth,9\nE,Emma,Paper,5\nn/a,Kim,,5\n#,Odes,,5\n4.01E+12,Map,,5");
+    CHECK(each(&Book::sku, shared) == Texts{"E", "", "", "", ""});
+    CHECK_THAT(shared.notes, Contains("Line 3 ('E'): an earlier row has the SKU"));
+}
+
+TEST_CASE("only the shop's export has versions", "[import]") {
+    Book book{ItemId{7}, "Emma", "t", 5, 1, 31};
+    book.sku = "9780141439587";
+    CHECK_THAT(book_csv_header(), Catch::EndsWith(",sku,condition,version\r\n"));
+    for (const std::string& file :
+         Texts{book_csv_header() + book_csv_line(book, 2), "id,price,version\n7,5,31",
+               R"({"id":7,"title":"Emma","cost":5,"version":31,"sku":"9780141439587"})"}) {
+        const auto patch = to_patch(first_row(file, meant_as(Purpose::prices)));
+        CHECK((patch.has("exported") && patch.values.exported == 31 && !patch.has("isbn")));
+    }
+    for (const char* file :
+         {"title,price,listed,version\nEmma,5,true,2", "id,Name,Price,Version\n7,Emma,5,2"})
+        CHECK(first_row(file, shop_in("EUR")).exported == 0);
+}
+
+TEST_CASE("an own code in place of an ISBN is the SKU", "[import]") {
+    const Contents read = all_of("ISBN,Title,Price,On hand\nnone yet,Map,1,-2\nZINE "
+                                 "3,Zine,1,1\n9770001112223,Review,1,1\n4711,Card,1,1");
+    CHECK(each(&Book::sku, read) == Texts{"", "ZINE 3", "9770001112223", "4711"});
+    CHECK(each(&Book::isbn, read) == Texts(4));
+    CHECK(read.books.at(0).stock == 0);
+    CHECK_THAT(read.notes, Contains("the code is no ISBN") && Contains("below zero"));
+    CHECK(all_of("ISBN,SKU,Title,Price\nZINE 3,Z3,Zine,1").books.at(0).sku == "Z3");
+    CHECK(first_row("ISBN,Title,Price\n9780141439588,Emma,1", shop_in("EUR")).problems.at(0).code ==
+          "isbn-wrong");
+}
+
+TEST_CASE("sold and hidden books are not for sale", "[import]") {
+    const char* file = GENERATE(
+        "Title,Price,Qty,Status\nEmma,5,1,For sale\nKim,5,1,SOLD",
+        "Titel;Preis;Status\nEmma;5;\nKim;5;verkauft", "Title,Price,Visibility\nEmma,5,visible\nKim,5,Hidden",
+        "Token,Item Name,Square Online Item Visibility,Price,Archived\nT,Emma,visible,5,N\nU,Kim,hidden,5,N",
+        "Token,Item Name,Square Online Item Visibility,Price\nT,Emma,visible,5\nU,Kim,unavailable,5",
+        "Token,Item Name,Square Online Item Visibility,Price,Archived\nT,Emma,visible,5,N\nU,Kim,visible,5,Y",
+        "handleId,fieldType,name,price,visible\na,Product,Emma,5,true\nb,Product,Kim,5,FALSE");
+    INFO(file);
+    const Contents read = all_of(file);
+    CHECK(each(&Book::listed, read) == std::vector{true, false});
+    CHECK(read.books.at(1).stock == 0);
+    CHECK_THAT(read.notes, Contains("Line 3 ('Kim'): the book is sold or hidden"));
+}
+
+TEST_CASE("Wix has words for its stock", "[import]") {
+    CatalogFileOptions options = shop_in("EUR");
+    options.defaults["stock"] = "1";
+    const Contents read =
+        all_of("handleId,fieldType,name,description,collection,price,discountValue,inventory\n"
+               "a,Product,Emma,<p>Wit</p>,Novels;Offers,5.0,0,InStock\n"
+               "b,Product,Kim,,,5.0,0,OutOfStock\nc,Product,Odes,,,5.0,0,6",
+               options);
+    CHECK(each(&Book::stock, read) == Copies{1, 0, 6});
+    CHECK(read.lines.at(0) == ",Emma,Novels,5.00,1,true,Wit,,,,,,,");
+    CHECK_THAT(read.notes, Contains("no number of copies") && !Contains("invoice"));
+}
+
+TEST_CASE("a flaw in a detail costs only that detail", "[import]") {
+    for (const std::string separator : {", ", "; ", " > "})
+        CHECK(all_of("Title\tCategories\tPrice\nEmma\tNovels" + times(20, separator + "Offers") + "\t5")
+                  .books.at(0)
+                  .topic == "Novels");
+    for (const std::string column : {"Topic", "Author", "Publisher", "SKU", "Description"}) {
+        const Contents read = all_of("Title,Price," + column + "\nEmma,5,a\x01z");
+        CHECK(read.lines == Texts{",Emma,books,5.00,0,true,,,,,,,,"});
+        CHECK_THAT(read.notes, Contains("is not allowed and is left out"));
+    }
+    CHECK(all_of("Title,Price,Description\nC\xc2\x9cur,5,1\xc2\x96"
+                 "2\xc2\x85")
+              .lines == Texts{",Cœur,books,5.00,0,true,'1–2…,,,,,,,"});
+    CHECK(all_of("Title,Price,Description\nEmma,5,itâ\xc2\x80\xc2\x99s").books.at(0).description.empty());
+}
+
+TEST_CASE("rows of formulas without a book are skipped", "[import]") {
+    for (const std::string row : {",,,0,35%", ",0,\"0,00 €\",0,", "#N/A,,,#DIV/0!,35%"}) {
+        const Contents read =
+            contents("Titre,Stock,Prix,Valeur,Marge\nEmma,2,5,10,35%\n" + row, shop_in("EUR"));
+        CHECK((read.books.size() == 1 && read.problems.empty()));
+    }
+}
+
+TEST_CASE("a broken object in a list on one line costs one book", "[import]") {
+    for (const std::string broken :
+         {R"({"title":"7" Singles","price":5})", R"({"title":"Odes","price":5)", "null"}) {
+        INFO(broken);
+        const Contents read = contents(R"([{"title":"Emma","price":5},)" + broken +
+                                           R"(,{"title":"Kim","price":5},{"title":"Rome","price":5}])",
+                                       shop_in("EUR"));
+        CHECK(each(&Book::title, read) == Texts{"Emma", "Kim", "Rome"});
+        CHECK(read.problems.size() == 1);
+    }
+}
+
+TEST_CASE("columns are recognised by their values and by parts of their names", "[import]") {
+    const char* file = GENERATE(
+        "Title,Author/Editor,ISBN/Barcode,Price,Number of copies\nEmma,Jane Austen,#,5,2",
+        "Title,Author ID,Book author,Code,Price,Copies sold,Qty in shop\nEmma,7,Jane Austen,#,5,90,2",
+        R"({"title":"Emma","main_author":"Jane Austen","ref":"#","price":5,"available":2})");
+    INFO(file);
+    CHECK(all_of(file).lines == Texts{",Emma,books,5.00,2,true,,978-0141439587,Jane Austen,,,,,"});
+    CHECK_THAT(all_of(file).notes, Contains("has no usual name, and is taken as isbn"));
+    CHECK(error_of("Title,Price,Qty shop,Qty attic\nEmma,5,1,2", shop_in("EUR")).code == "ambiguous-columns");
+    CHECK(error_of("9780141439587\n9780141439518", meant_as(Purpose::count)).code == "no-column");
+}
+
+TEST_CASE("names are split and turned only where that is certain", "[import]") {
+    const auto authors = [](const std::string& cell) {
+        return all_of("Title\tPrice\tAuthor\nEmma\t5\t" + cell).books.at(0).authors;
+    };
+    for (const char* cell :
+         {"Ida Roe and Al Poe", "Ida Roe & Al Poe", "Roe, Ida und Poe, Al", "Roe, Ida; Al Poe"})
+        CHECK(authors(cell) == Texts{"Ida Roe", "Al Poe"});
+    CHECK(authors("Ida Roe, Al Poe, and Jo Doe") == Texts{"Ida Roe", "Al Poe", "Jo Doe"});
+    CHECK(authors("Roe, I. M.") == Texts{"I. M. Roe"});
+    for (const char* cell :
+         {"King, Jr.", "Ida Roe, M.A.", "Tern, Ltd.", "Roe, ed.", "Roe, et al.", "Ida and Al Roe",
+          "Roe & Poe", "Homer, Ida Roe", "Roe, Ida, 1900-1980", "Ministry of Food and Rural Affairs"})
+        CHECK(authors(cell) == Texts{cell});
+}
+
+} // namespace
+} // namespace bookstore::shop::purposes_test
