@@ -41,7 +41,9 @@ std::string show_book(const Book& book, int decimals, const Style& style) {
         {"item", decimal(book.id)},
         {"authors", printable(boost::join(book.authors, "; "))},
         {"isbn", printable(book.isbn)},
+        {"sku", printable(book.sku)},
         {"variant", printable(book.variant)},
+        {"condition", printable(book.condition)},
         {"publisher", printable(book.publisher)},
         {"published", printable(book.published)},
         {"topic", printable(book.topic)},
@@ -152,7 +154,8 @@ std::string show_books(const std::vector<Book>& books, int decimals, const Style
     for (const Book& book : books) {
         std::vector<std::string> cells{
             book.id == ItemId{} ? "new" : decimal(book.id),
-            printable(book.variant.empty() ? book.title : book.title + " (" + book.variant + ")"),
+            printable(edition_label(book).empty() ? book.title
+                                                  : book.title + " (" + edition_label(book) + ")"),
             printable(book.topic), amount(book.cost, decimals), show_stock(book.stock, style)};
         if (with_authors) cells.insert(cells.begin() + authors_column, show_authors(book));
         table.add(std::move(cells));

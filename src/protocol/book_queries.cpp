@@ -32,15 +32,21 @@ void set_position(http::Parameters& given, std::string_view after, Query& query)
         given.refuse("after", "must be the \"next\" of the page before, or 0");
 }
 
-/// ?ids=1,2,3 or ?isbn=...,...
+/// ?ids=1,2,3, ?isbn=...,... or ?sku=...
 void read_lookups(http::Parameters& given, const std::string& name, Query& query) {
     if (given.count() > 1) return given.refuse(name, "cannot be combined with another one");
+    query.shape = Query::Shape::books;
+    if (name == "sku") {
+        query.sku = base::normalise(given.peek(name).value_or("")).value_or("");
+        if (record::check(query.sku, name, {.min = 1, .max = shop::sku_rules.max}))
+            given.refuse(name, "must be text of 1 to " + std::to_string(shop::sku_rules.max) + " bytes");
+        return;
+    }
     std::vector<std::string> texts;
     const std::string whole(given.peek(name).value_or(""));
     boost::algorithm::split(texts, whole, [](char c) { return c == ','; });
     if (texts.size() > limits::lookup_books_max)
         return given.refuse(name, "may name at most " + std::to_string(limits::lookup_books_max) + " books");
-    query.shape = Query::Shape::books;
     const bool by_id = name == "ids";
     for (const std::string& text : texts) {
         if (const auto id = by_id ? json::parse_positive(text) : std::nullopt)
@@ -75,7 +81,7 @@ void LookupQuery::read(http::Parameters& given) {
 }
 
 void BookListQuery::read(http::Parameters& given) {
-    for (const std::string name : {"ids", "isbn"})
+    for (const std::string name : {"ids", "isbn", "sku"})
         if (given.peek(name)) return read_lookups(given, name, *this);
     shape = Shape::page;
     read_topic(given, "topic", *this);
@@ -86,8 +92,9 @@ void BookListQuery::read(http::Parameters& given) {
     limit = limits::page_books_default;
     given.number("limit", limit, {.max = limits::page_books_max});
     const auto position = given.text({.name = "after", .type = "integer string", .min = 0});
-    given.text({"ids"}); // these two are read above, and only listed here
+    given.text({"ids"}); // these three are read above, and only listed here
     given.text({"isbn"});
+    given.text({"sku"});
     std::string sort_name = "id";
     given.choice("sort", sort_name, sort_names);
     sort = static_cast<Sort>(std::ranges::find(sort_names, sort_name) - sort_names.begin());

@@ -376,7 +376,8 @@ Tag settings_tag() {
 }
 
 /// These decide which lists, searches and look-ups find a book.
-constexpr std::array placing_members{"title", "topic", "listed", "isbn", "variant", "authors", "publisher"};
+constexpr std::array placing_members{"title",   "topic",     "listed", "isbn",     "variant",
+                                     "authors", "publisher", "sku",    "condition"};
 
 struct AffectedTags::Visitor {
     AffectedTags& tags;
@@ -412,10 +413,11 @@ struct AffectedTags::Visitor {
     void operator()(const std::same_as<shop::UndoImport> auto& /*undo*/) const { affect_all(); }
 
     void operator()(const std::same_as<shop::StockChange> auto& change) const {
-        if (change.isbn.empty()) return (*this)(change.item);
+        if (change.isbn.empty() && change.sku.empty()) return (*this)(change.item);
         if (MUTANT("ignores-isbn-in-tags")) return;
-        const auto books = tags.state_.with_isbn(change.isbn);
-        // An unapplied command may give the ISBN to another book.
+        auto books = tags.state_.with_isbn(change.isbn);
+        if (const shop::StoredBook* book = tags.state_.with_sku(change.sku)) books.push_back(book);
+        // An unapplied command may give the ISBN or the SKU to another book.
         if (is_behind()) tags.others_.push_back(all_tag());
         for (const shop::StoredBook* book : books)
             (*this)(book->id);

@@ -39,7 +39,7 @@ std::string Query::cache_key() const {
     case Shape::topics:
         return "topics/" + std::to_string(limit) + "/" + topic.value_or("");
     case Shape::books:
-        return "books/" + record::to_json(ids) + record::to_json(isbns);
+        return "books/" + record::to_json(ids) + record::to_json(isbns) + sku;
     case Shape::variants:
         return "variants/" + std::to_string(item);
     case Shape::related:

@@ -1,12 +1,14 @@
 #include <bookstore/shop/book.hpp>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <stdexcept>
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/images.hpp>
+#include <bookstore/shop/spelling.hpp>
 
 namespace bookstore::shop {
 namespace {
@@ -99,6 +101,27 @@ record::Problem Book::problem() const {
         return "cover must be an address that begins with https:// or http://, or the url of an uploaded "
                "image";
     return problem_with_isbn(isbn);
+}
+
+std::string edition_of(const Book& book) {
+    if (book.condition.empty()) return book.variant;
+    return book.variant + '\n' + spelling_key(book.condition) + '\n' + spelling_key(book.sku);
+}
+
+std::string edition_label(const Book& book) {
+    return book.variant + (book.variant.empty() || book.condition.empty() ? "" : ", ") + book.condition;
+}
+
+bool is_special_copy(const Book& book) {
+    static constexpr auto beginnings = std::to_array<std::string_view>(
+        {" used", " second hand", " secondhand", " pre owned", " damaged", " signed", " autograph",
+         " inscribed", " ex lib", " gebraucht", " antiquari", " mängel", " beschädigt", " signiert",
+         " handsigniert", " occasion", " dédicac", " signé", " abîmé"});
+    std::string words = " " + spelling_key(book.variant);
+    std::ranges::replace_if(words, [](char c) { return c > ' ' && c < '0'; }, ' ');
+    return !book.condition.empty() || std::ranges::any_of(beginnings, [&](std::string_view word) {
+        return words.find(word) != std::string::npos;
+    });
 }
 
 record::Problem StoredBook::problem() const {

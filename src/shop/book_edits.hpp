@@ -9,7 +9,7 @@
 
 namespace bookstore::shop {
 
-/// The refusal, unless `book` has its ISBN and variant already or may take them.
+/// The refusal, unless `book` has its SKU, ISBN and edition already or may take them.
 std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book);
 
 /// A book with some members replaced.
@@ -34,6 +34,9 @@ Edited edited(const StoredBook& stored, const record::Patch<Values>& patch) {
     }
     return edit;
 }
+
+/// The entry that has last set the book's stock after an import; 0: there is none.
+EntryNumber last_count(const Catalog& catalog, ItemId item);
 
 /// `moves`: the entry gets a delta, which may be 0.
 void publish_edit(Catalog& catalog, const StoredBook& stored, Edited edit, bool moves, Entry entry);

@@ -9,8 +9,11 @@
 namespace bookstore::shop {
 
 std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book) {
+    if (const StoredBook* holder = catalog.inventory.with_sku(book.sku);
+        holder != nullptr && holder->id != book.id)
+        return IsbnTaken{.item = holder->id, .sku = true};
     if (book.isbn.empty()) return std::nullopt;
-    if (const StoredBook* holder = catalog.inventory.find(book.isbn, book.variant))
+    if (const StoredBook* holder = catalog.inventory.find(book.isbn, edition_of(book)))
         return holder->id == book.id ? std::nullopt : std::optional(IsbnTaken{holder->id});
     auto others = catalog.inventory.with_isbn(book.isbn);
     std::erase(others, catalog.inventory.find(book.id));
@@ -51,6 +54,7 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
     edit.book.stock += patch.values.delta.value_or(0);
     if (record::check(edit.book)) return UpdateRefused{book->book()};
     if (const auto taken = isbn_conflict(catalog, edit.book)) return *taken;
+    if (patch.has("stock") && catalog.has_release_0_3()) entry.count = Count{{item}};
     publish_edit(catalog, *book, std::move(edit), patch.values.delta || patch.has("stock"), std::move(entry));
     return updated(*book);
 }
@@ -59,15 +63,21 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
 
 /// The book of a stock change, or the refusal.
 std::variant<const StoredBook*, CatalogOutcome> book_of(const Catalog& catalog, const StockChange& change) {
+    if (!change.sku.empty()) {
+        if (const StoredBook* book = catalog.inventory.with_sku(change.sku)) return book;
+        return UnknownIsbn{"", false, change.sku};
+    }
     if (change.isbn.empty()) {
         if (const StoredBook* book = catalog.inventory.find(change.item)) return book;
         return UnknownItem{change.item};
     }
     if (const StoredBook* book = catalog.inventory.find(change.isbn, change.variant)) return book;
-    const auto variants =
-        change.variant.empty() ? catalog.inventory.with_isbn(change.isbn) : Inventory::Books();
+    auto variants = change.variant.empty() ? catalog.inventory.with_isbn(change.isbn) : Inventory::Books();
+    const bool is_known = !variants.empty();
+    if (catalog.has_release_0_3())
+        std::erase_if(variants, [](const StoredBook* book) { return is_special_copy(book->book()); });
     if (variants.size() == 1) return variants.front();
-    return UnknownIsbn{change.isbn, !variants.empty()};
+    return UnknownIsbn{change.isbn, is_known};
 }
 
 } // namespace
@@ -110,6 +120,8 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
         const StoredBook* book = std::get<const StoredBook*>(found);
         const auto [stock, is_first] = stocks.try_emplace(book->id, book->stock);
         if (is_first) books.push_back(book);
+        if (one.counted && catalog.has_release_0_3())
+            (entry.count ? *entry.count : entry.count.emplace()).items.push_back(book->id);
         // Reserved copies and those of open orders stand on the shelf, too.
         stock->second = one.counted
                             ? *one.counted - book->reserved - catalog.holdings.ordered_copies(book->id)
@@ -132,6 +144,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
 
 CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry) {
     if (entry.subject() == Subject::settings) return outcome_of_settings(entry);
+    if (entry.import) return Imported{{}, true, entry.import->id};
     StockChanged changed;
     for (const ItemId item : entry.items()) {
         const StoredBook* book = catalog.inventory.find(item);

@@ -7,6 +7,8 @@
 
 #include <bookstore/shop/quoted_key.hpp>
 
+#include <bookstore/shop/spelling.hpp>
+
 #include "shop/holdings.hpp"
 #include "shop/inventory.hpp"
 #include "shop/journal.hpp"
@@ -33,8 +35,19 @@ struct FormerBook {
 struct WithdrawnBook {
     ItemId id{};
     EntryNumber import{};
+    std::int64_t staying = -1; ///< ImportMark::staying; -1: unknown
     static constexpr auto fields() {
-        return list(field("id", &WithdrawnBook::id), field("import", &WithdrawnBook::import));
+        return list(field("id", &WithdrawnBook::id), field("import", &WithdrawnBook::import),
+                    field("staying", &WithdrawnBook::staying, {.min = -1, .since = release_0_3_level}));
+    }
+};
+
+/// The entry that has last set the stock of a book.
+struct CountedBook {
+    ItemId id{};
+    EntryNumber entry{};
+    static constexpr auto fields() {
+        return list(field("id", &CountedBook::id), field("entry", &CountedBook::entry));
     }
 };
 
@@ -101,6 +114,8 @@ struct Catalog {
                                                {invoice_counts_table, "invoice_counts", release_0_3_level}};
     record::Table<Versioned<Tariff>> file_tariff{tables,
                                                  {plain_tariff_table, "plain_tariff", release_0_3_level}};
+    record::Table<CountedBook> counted_books{tables,
+                                             {counted_books_table, "counted_books", release_0_3_level}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
 };
 
@@ -122,8 +137,10 @@ std::uint64_t request_hash(const Command& command) {
 /// The feature level may rise between a request and its repetition.
 inline std::uint64_t request_hash(ImportBooks import) {
     import.planned = false;
-    for (auto& row : import.books)
+    for (auto& row : import.books) {
+        fit_before_release_0_3(row);
         fit_before_release_0_2(row, import.update);
+    }
     return request_hash<ImportBooks>(import);
 }
 

@@ -283,15 +283,19 @@ CatalogOutcome decide(Catalog& catalog, const ContinueOrders& orders) {
 CatalogOutcome decide(Catalog& catalog, const LoadCatalog& load) {
     if (catalog.is_open() || load.part != catalog.shop.parts) return Done{};
     std::set<ItemId> ids;
-    std::map<std::string_view, std::set<std::string_view>> editions; // variants by ISBN
+    std::map<std::string_view, std::set<std::string>> editions; // by ISBN
+    std::set<std::string> skus;
     for (const Book& book : load.books) {
         const bool is_new = catalog.inventory.find(book.id) == nullptr && ids.insert(book.id).second;
         if (!is_new || number(book.id) == 0 || record::check(book)) return InvalidCommand{};
+        if (!book.sku.empty() &&
+            (catalog.inventory.with_sku(book.sku) != nullptr || !skus.insert(spelling_key(book.sku)).second))
+            return InvalidCommand{};
         if (book.isbn.empty()) continue;
         const std::size_t variants =
             catalog.inventory.with_isbn(book.isbn).size() + editions[book.isbn].size();
-        if (variants >= variants_max || catalog.inventory.find(book.isbn, book.variant) != nullptr ||
-            !editions[book.isbn].insert(book.variant).second)
+        if (variants >= variants_max || catalog.inventory.find(book.isbn, edition_of(book)) != nullptr ||
+            !editions[book.isbn].insert(edition_of(book)).second)
             return InvalidCommand{};
     }
     for (const Book& book : load.books)

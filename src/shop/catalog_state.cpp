@@ -75,6 +75,10 @@ std::vector<const StoredBook*> CatalogState::with_isbn(std::string_view isbn) co
     return impl_->inventory.with_isbn(isbn);
 }
 
+const StoredBook* CatalogState::with_sku(std::string_view sku) const {
+    return impl_->inventory.with_sku(sku);
+}
+
 std::vector<const StoredBook*> CatalogState::variants_of(const StoredBook& book) const {
     return impl_->inventory.variants_of(book.book());
 }

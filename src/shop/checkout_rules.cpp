@@ -212,7 +212,7 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
         Book book = stored == nullptr ? Book() : stored->book();
         classes[i] = std::move(book.tax_class);
         if (facts == nullptr) continue;
-        (*facts)[i] = {std::move(book.variant), std::move(book.isbn)};
+        (*facts)[i] = {edition_label(book), std::move(book.isbn)};
         if (tariff.rates.empty()) continue;
         const TaxRate& rate = rate_of(classes[i], tariff.rates);
         classes[i] = rate.tax_class;

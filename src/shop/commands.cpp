@@ -18,7 +18,8 @@ void StockChange::tidy() {
 }
 
 record::Problem StockChange::problem() const {
-    if ((item == ItemId{}) == isbn.empty()) return "each change must have either item or isbn";
+    if ((item == ItemId{}) == (isbn.empty() && sku.empty()) || (!isbn.empty() && !sku.empty()))
+        return "each change must have either item or isbn, or a sku";
     if (isbn.empty() && !variant.empty()) return "variant needs an isbn";
     if (delta.has_value() == counted.has_value()) return "each change must have either delta or counted";
     return problem_with_isbn(isbn);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include <boost/algorithm/string/replace.hpp>
+
 #include <bookstore/base/text.hpp>
 
 namespace bookstore::shop {
@@ -10,8 +12,8 @@ namespace {
 
 /// How exactly a row names a book; the best comes first.
 enum class Likeness : std::uint8_t {
-    chosen, ///< ImportBooks::matches
-    id,
+    chosen,   ///< ImportBooks::matches
+    id,       ///< or the SKU
     identity, ///< identity_of()
     isbn,     ///< the row has no variant
     name,     ///< title, authors and variant
@@ -31,31 +33,56 @@ std::string year_of(const Book& book) {
     return book.published.substr(0, 4);
 }
 
-std::string authors_text(const Book& book) {
-    std::string text;
-    for (const std::string& author : book.authors)
-        (text += '\t') += author;
-    return base::lower_ascii(text);
-}
+/// Compares texts. Below release_0_3_level, it ignores only the case of ASCII letters.
+struct Spelling {
+    bool is_any = true;
 
-/// An empty text is unknown, and contradicts nothing.
-bool contradicts(const std::string& one, const std::string& other) {
-    return !one.empty() && !other.empty() && base::lower_ascii(one) != base::lower_ascii(other);
-}
+    std::string of(std::string_view text) const {
+        return is_any ? spelling_key(text) : base::lower_ascii(text);
+    }
+    std::string authors(const Book& book) const {
+        std::string text;
+        for (const std::string& author : book.authors)
+            (text += '\t') += is_any ? author_key(author) : base::lower_ascii(author);
+        // Earlier releases stored "Ann and Bo" as one name.
+        for (const char* joint : {" and ", " & ", " und ", " et "})
+            if (is_any) boost::replace_all(text, joint, "\t");
+        return text;
+    }
+    /// An empty text is unknown, and contradicts nothing.
+    bool contradicts(const std::string& one, const std::string& other) const {
+        return !one.empty() && !other.empty() && of(one) != of(other);
+    }
+    std::string identity(const Book& book) const {
+        if (!book.isbn.empty()) return book.isbn + (is_any ? of(edition_of(book)) : edition_of(book));
+        if (!book.sku.empty()) return '\t' + of(book.sku);
+        if (book.title.empty()) return {};
+        return '\n' + of(book.title) + '\n' + of(edition_of(book)) + '\n' + of(book.publisher) + '\n' +
+               year_of(book) + authors(book);
+    }
+    /// Used copies differ from new ones, and from each other by their condition or their SKU.
+    bool is_other_copy(const Book& book, const Book& row) const {
+        return of(book.condition) != of(row.condition) ||
+               (!row.condition.empty() && contradicts(book.sku, row.sku));
+    }
+};
 
 /// Compares a row with a book that has its title. `row` is `given` with the defaults.
 std::optional<Candidate> compare_namesake(const record::Patch<ImportedBook>& given, const Book& row,
-                                          const StoredBook& stored) {
+                                          const StoredBook& stored, Spelling spelling) {
     if (stored.isbn != 0 && !row.isbn.empty()) return std::nullopt; // two ISBNs are two editions
     const Book book = stored.book();
-    if (identity_of(book) == identity_of(row)) return Candidate{&stored, Likeness::identity};
-    const bool same_variant = base::lower_ascii(book.variant) == base::lower_ascii(row.variant);
-    if (!same_variant && (!row.variant.empty() || given.has("variant"))) return std::nullopt;
-    if (contradicts(authors_text(book), authors_text(row))) return std::nullopt;
+    if (spelling.identity(book) == spelling.identity(row)) return Candidate{&stored, Likeness::identity};
+    if (spelling.is_other_copy(book, row) || spelling.contradicts(book.sku, row.sku)) return std::nullopt;
+    const bool same_variant = spelling.of(book.variant) == spelling.of(row.variant);
+    if (!same_variant && (!row.variant.empty() || given.has("variant") ||
+                          (spelling.is_any && row.condition.empty() && is_special_copy(book))))
+        return std::nullopt;
+    if (spelling.contradicts(spelling.authors(book), spelling.authors(row))) return std::nullopt;
 
     const bool one_has_isbn = book.isbn != row.isbn;
-    const bool other_year = contradicts(year_of(book), year_of(given.values));
-    const bool other_publisher = contradicts(book.publisher, given.values.publisher);
+    const bool other_year = spelling.contradicts(year_of(book), year_of(given.values));
+    const bool other_publisher = spelling.contradicts(book.publisher, given.values.publisher);
     if (other_year && (other_publisher || one_has_isbn)) return std::nullopt;
 
     const std::string year_without_isbn = year_of(row.isbn.empty() ? row : book);
@@ -70,8 +97,9 @@ std::optional<Candidate> compare_namesake(const record::Patch<ImportedBook>& giv
 }
 
 std::vector<Candidate> namesakes_of(const Inventory& inventory, const record::Patch<ImportedBook>& given,
-                                    const Book& row) {
-    Inventory::Books books = inventory.with_title(row.title);
+                                    const Book& row, Spelling spelling) {
+    Inventory::Books books =
+        spelling.is_any ? inventory.with_spelling(row.title) : inventory.with_title(row.title);
     const bool incomplete = books.size() == Inventory::namesakes_max;
     bool names_incomplete = false;
     for (const bool has_isbn : {false, true}) {
@@ -85,9 +113,10 @@ std::vector<Candidate> namesakes_of(const Inventory& inventory, const record::Pa
 
     std::vector<Candidate> found;
     for (const StoredBook* book : books) {
-        auto candidate = compare_namesake(given, row, *book);
+        auto candidate = compare_namesake(given, row, *book, spelling);
         // The row may mean one of the books that were not compared.
-        if (!candidate && names_incomplete && row.isbn.empty()) candidate = Candidate{book, Likeness::title};
+        if (!candidate && names_incomplete && row.isbn.empty() && row.sku.empty())
+            candidate = Candidate{book, Likeness::title};
         if (!candidate) continue;
         if (candidate->likeness == Likeness::title && incomplete) candidate->doubtful = true;
         if (candidate->likeness == Likeness::name && names_incomplete) candidate->doubtful = true;
@@ -97,24 +126,53 @@ std::vector<Candidate> namesakes_of(const Inventory& inventory, const record::Pa
     return found;
 }
 
+bool has_other_isbn(const Inventory& inventory, const Book& book, const Book& row) {
+    return !row.isbn.empty() && row.isbn != book.isbn &&
+           (!book.isbn.empty() || !inventory.with_isbn(row.isbn).empty());
+}
+
+std::vector<Candidate> editions_for(const Inventory& inventory, const record::Patch<ImportedBook>& given,
+                                    const Book& row, Spelling spelling) {
+    if (const StoredBook* book = inventory.find(row.isbn, edition_of(row)))
+        return {{book, Likeness::identity}};
+    const bool any_variant = row.variant.empty() && !given.has("variant");
+    if (const StoredBook* book = inventory.find(row.isbn, given.values.new_variant);
+        book != nullptr && any_variant && row.condition.empty())
+        return {{book, Likeness::identity}};
+    std::vector<Candidate> found, special;
+    for (const StoredBook* stored : inventory.with_isbn(row.isbn)) {
+        const Book book = stored->book();
+        const bool is_other = spelling.is_other_copy(book, row);
+        if (spelling.is_any && !is_other && spelling.of(book.variant) == spelling.of(row.variant))
+            return {{stored, Likeness::isbn}};
+        if (any_variant && row.condition.empty() && spelling.is_any && is_special_copy(book))
+            special.push_back({stored, Likeness::isbn, true});
+        else if (any_variant && !is_other)
+            found.push_back({stored, Likeness::isbn});
+    }
+    // A bare ISBN means a new copy. Without a title the row cannot add one, so the staff is asked.
+    return found.empty() && row.title.empty() ? special : found;
+}
+
 std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patch<ImportedBook>& given,
                                       const Book& row, std::optional<ItemId> chosen) {
     const Inventory& inventory = catalog.inventory;
     if (const StoredBook* book = inventory.find(chosen.value_or(ItemId{}))) return {{book, Likeness::chosen}};
     if (const StoredBook* book = inventory.find(row.id)) return {{book, Likeness::id}};
+    // A SKU that contradicts the ISBN may be a supplier's.
+    if (const StoredBook* book = inventory.with_sku(row.sku);
+        book != nullptr && !has_other_isbn(inventory, book->book(), row))
+        return {{book, Likeness::id}};
+    const Spelling spelling{catalog.has_release_0_3()};
     std::vector<Candidate> found;
-    if (!row.isbn.empty()) {
-        if (const StoredBook* book = inventory.find(row.isbn, row.variant))
-            return {{book, Likeness::identity}};
-        if (row.variant.empty() && !given.has("variant")) {
-            if (const StoredBook* book = inventory.find(row.isbn, given.values.new_variant))
-                return {{book, Likeness::identity}};
-            for (const StoredBook* book : inventory.with_isbn(row.isbn))
-                found.push_back({book, Likeness::isbn});
-        }
-    }
+    if (!row.isbn.empty()) found = editions_for(inventory, given, row, spelling);
+    // Beside used copies, an unknown SKU may be that of a further one.
+    if (!row.sku.empty() && row.condition.empty() && !found.empty() &&
+        std::ranges::any_of(inventory.with_isbn(row.isbn),
+                            [](const StoredBook* book) { return !book->book().condition.empty(); }))
+        found.front() = {found.front().book, Likeness::isbn, true};
     if (found.empty() && row.id == ItemId{} && !row.title.empty())
-        found = namesakes_of(inventory, given, row);
+        found = namesakes_of(inventory, given, row, spelling);
     // The staff may have completed a book before its import was undone.
     const bool names_edition = !row.isbn.empty() || !row.publisher.empty() || !row.published.empty();
     if (!names_edition && found.size() == 1 && found.front().likeness == Likeness::name &&
@@ -128,17 +186,32 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patc
     return found;
 }
 
+/// Whether a word of `title` begins like one of `other`. Tills and suppliers shorten titles.
+bool shares_word(const std::string& title, const std::string& other) {
+    constexpr std::size_t letters = 4;
+    const std::string words = spelling_key(title), known = ' ' + spelling_key(other) + ' ';
+    for (std::size_t at = 0; at < words.size(); at = std::min(words.find(' ', at), words.size()) + 1) {
+        const std::string word = words.substr(at, words.find(' ', at) - at);
+        if (word.size() >= letters - 1 && word != "the" &&
+            known.find(word.substr(0, letters)) != std::string::npos)
+            return true;
+    }
+    return known.starts_with(' ' + words) || (' ' + words + ' ').starts_with(known);
+}
+
 /// The books that rows have got, each with how, and the row.
 using ClaimedBooks = std::map<ItemId, std::pair<Likeness, std::size_t>>;
 
+/// `adds_up`: rows may name one book in different ways, so a claim settles no doubt.
 RowMatch claim_book(std::size_t row, const std::vector<Candidate>& candidates, Likeness likeness,
-                    ClaimedBooks& claimed) {
+                    ClaimedBooks& claimed, bool adds_up) {
     RowMatch match;
+    const bool asks = adds_up && std::ranges::count(candidates, likeness, &Candidate::likeness) > 1;
     for (const Candidate& one : candidates) {
         if (one.likeness != likeness) continue;
-        if (const auto claim = claimed.find(one.book->id); claim != claimed.end()) {
+        if (const auto claim = claimed.find(one.book->id); claim != claimed.end() && !asks) {
             const auto [how, holder] = claim->second;
-            if (how == likeness || likeness <= Likeness::identity) match.repeats = holder;
+            if (adds_up || how == likeness || likeness <= Likeness::identity) match.repeats = holder;
         } else {
             match.books.push_back(one.book);
             match.doubtful = match.doubtful || one.doubtful;
@@ -153,10 +226,24 @@ RowMatch claim_book(std::size_t row, const std::vector<Candidate>& candidates, L
 } // namespace
 
 std::string identity_of(const Book& book) {
-    if (!book.isbn.empty()) return book.isbn + book.variant;
-    if (book.title.empty()) return {};
-    return base::lower_ascii('\n' + book.title + '\n' + book.variant + '\n' + book.publisher + '\n') +
-           year_of(book) + authors_text(book);
+    return Spelling().identity(book);
+}
+
+bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Book& book, bool takes_title) {
+    const Spelling spelling;
+    const bool by_id = row.id == book.id, renames = spelling.contradicts(book.title, row.title);
+    const auto is_known = [&](const std::string& name) {
+        return std::ranges::count(book.authors, author_key(name), author_key) > 0;
+    };
+    const bool same_author = std::ranges::any_of(row.authors, is_known);
+    if (by_id && has_other_isbn(catalog.inventory, book, row))
+        return renames || row.title.empty() || !takes_title;
+    if (!renames || (by_id && row.exported > 0)) return false;
+    const bool same_code = (!row.isbn.empty() && row.isbn == book.isbn) ||
+                           (!row.sku.empty() && spelling.of(row.sku) == spelling.of(book.sku));
+    if (!same_code || same_author) return by_id && !same_code;
+    return !shares_word(row.title, book.title) ||
+           (takes_title && !row.authors.empty() && !book.authors.empty());
 }
 
 Book with_defaults(const ImportBooks& import, const record::Patch<ImportedBook>& row) {
@@ -179,18 +266,19 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
     std::map<ItemId, std::size_t> ids;
     for (std::size_t i = 0; i < count; ++i) {
         const Book row = with_defaults(import, import.books[i]);
-        const std::string identity = identity_of(row);
+        const std::string identity = Spelling{catalog.has_release_0_3()}.identity(row);
         std::size_t first = identity.empty() ? i : identities.emplace(identity, i).first->second;
         if (row.id != ItemId{}) first = ids.emplace(row.id, i).first->second;
         if (first != i) matches[i].repeats = first;
         candidates[i] = candidates_for(catalog, import.books[i], row, chosen[i]);
     }
     ClaimedBooks claimed;
+    const bool adds_up = lists_quantities(parse_purpose(import.purpose).value_or(Purpose::catalogue));
     for (const Likeness likeness : {Likeness::chosen, Likeness::id, Likeness::identity, Likeness::isbn,
                                     Likeness::name, Likeness::title})
         for (std::size_t i = 0; i < count; ++i)
             if (matches[i].books.empty() && !matches[i].repeats)
-                matches[i] = claim_book(i, candidates[i], likeness, claimed);
+                matches[i] = claim_book(i, candidates[i], likeness, claimed, adds_up);
     return matches;
 }
 

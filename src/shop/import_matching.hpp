@@ -22,6 +22,10 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
 /// The rule below release_0_2_level, for old logs and during an upgrade.
 RowMatch match_before_release_0_2(const Inventory& inventory, const Book& row);
 
+/// Whether the row would turn `book`, which it has matched, into another book. `takes_title`: it may rename
+/// it.
+bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Book& book, bool takes_title);
+
 /// Whether a price halves or doubles, at least.
 constexpr bool price_jumps(std::int64_t from, std::int64_t to) {
     return from > 0 && (to >= 2 * from || 2 * to <= from);

@@ -1,6 +1,7 @@
 // Plans a batch of an import. The preview shows the plan, and the command publishes it.
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 
@@ -17,10 +18,11 @@ using ImportRow = record::Patch<ImportedBook>;
 /// The decision about one row.
 struct RowDecision {
     ImportResult result;
-    Edited edit = {}; ///< of a book that is added or updated
+    Edited edit = {};    ///< of a book that is added or updated
+    bool counts = false; ///< it sets the stock of a known book, perhaps to the same number
 
     bool writes() const {
-        return result.result == import_result::added || result.result == import_result::updated;
+        return counts || result.result == import_result::added || result.result == import_result::updated;
     }
 };
 
@@ -30,6 +32,30 @@ RowDecision refuse_row(std::string reason, std::string problem, ItemId item = {}
 
 RowDecision refuse_repeated_row() {
     return refuse_row("repeated", "another row is about the same book");
+}
+
+RowDecision refuse_other_book(const StoredBook& book) {
+    return refuse_row("other_book",
+                      "the shop has another book with the id " + std::to_string(number(book.id)), book.id);
+}
+
+Purpose purpose_of(const ImportBooks& import) {
+    return parse_purpose(import.purpose).value_or(Purpose::catalogue);
+}
+
+/// As tills write titles.
+bool is_in_capitals(std::string_view text) {
+    const auto has = [&](char from, char to) {
+        return std::ranges::any_of(text, [&](char c) { return c >= from && c <= to; });
+    };
+    return has('A', 'Z') && !has('a', 'z');
+}
+
+record::Patch<Book> former_values(const StoredBook& book, bool with_stock) {
+    record::Patch<Book> former{{{}, book.title, {}, book.cost, with_stock ? book.stock : 0},
+                               {"title", "cost"}};
+    if (with_stock) former.members.emplace_back("stock");
+    return former;
 }
 
 RowDecision ask_which_book(const Inventory::Books& books) {
@@ -59,7 +85,11 @@ StoredBook stored_after(const StoredBook& before, const Edited& edit) {
 /// Decides rows while the catalog stays as it is. References outlive it.
 class ImportPlanner {
 public:
-    ImportPlanner(const Catalog& catalog, const ImportBooks& import) : catalog_(catalog), import_(import) {}
+    ImportPlanner(const Catalog& catalog, const ImportBooks& import)
+        : catalog_(catalog), import_(import), purpose_(purpose_of(import)), only_(import.only) {
+        if (lists_quantities(purpose_)) only_ = {"stock"};
+        if (purpose_ == Purpose::prices && only_.empty()) only_ = {"cost"};
+    }
 
     std::vector<RowDecision> plan() {
         for (const ImportRow& row : import_.books)
@@ -69,12 +99,12 @@ public:
         for (std::size_t i = 0; i < matches.size(); ++i) {
             if (matches[i].repeats) continue;
             RowDecision& decision = decisions[i] = decide(import_.books[i], matches[i], is_chosen(i));
-            if (decision.writes()) reserve_isbn(decision);
+            if (decision.writes()) reserve_codes(decision);
             if (decision.writes()) add_surprises(import_.books[i], decision);
         }
         for (std::size_t i = 0; i < matches.size(); ++i)
             if (const auto first = matches[i].repeats)
-                decisions[i] = decide_repeated(import_.books[i], decisions[*first]);
+                decisions[i] = decide_repeated(import_.books[i], import_.books[*first], decisions[*first]);
         return decisions;
     }
 
@@ -94,27 +124,54 @@ private:
     }
 
     RowDecision decide(const ImportRow& row, const RowMatch& match, bool chosen) {
+        if (lists_quantities(purpose_) && !row.has("stock"))
+            return refuse_row("invalid", "the quantity is missing");
+        if (purpose_ == Purpose::delivery && row.values.stock == 0) // it did not come
+            return {{std::string(import_result::same),
+                     match.books.size() == 1 && !match.doubtful ? match.books.front()->id : ItemId{}}};
+        if (match.books.empty() && !adds_books())
+            return refuse_row("unknown", "the shop does not have this book");
         if (match.books.empty()) return decide_new(row, nullptr);
         if (match.books.size() > 1 || match.doubtful) return ask_which_book(match.books);
         const StoredBook& book = *match.books.front();
         // The corrected file after an undoing. A book that has orders must not turn into another one.
         const bool returns =
-            import_.planned && catalog_.withdrawn_books.find(book.id) != nullptr && row.values.listed &&
+            import_.planned && adds_books() && catalog_.withdrawn_books.find(book.id) != nullptr &&
+            row.values.listed &&
             (book.sold + book.reserved == 0 || row.values.id != book.id || row.values.title == book.title);
-        return returns ? decide_new(row, &book) : decide_known(row, book, chosen);
+        return returns ? decide_new(row, &book)
+                       : decide_known(row, book, chosen, purpose_ == Purpose::delivery);
+    }
+
+    bool adds_books() const { return purpose_ == Purpose::catalogue || import_.add_new; }
+    bool is_counted() const {
+        return purpose_ == Purpose::count || (import_.counted && purpose_ != Purpose::delivery);
+    }
+    bool takes(std::string_view member) const {
+        if (!only_.empty()) return std::ranges::count(only_, member) > 0;
+        return member == "stock" ? import_.update_stock : import_.update;
     }
 
     /// A further row about a book applies on top of `first`. Clients that import a file leave such rows out.
-    RowDecision decide_repeated(const ImportRow& row, const RowDecision& first) {
-        if (first.result.result == import_result::refused) return refuse_repeated_row();
+    RowDecision decide_repeated(ImportRow row, const ImportRow& first_row, const RowDecision& first) {
+        if (first.result.result == import_result::refused || first.result.item == ItemId{})
+            return refuse_repeated_row();
         const auto [place, is_first] = repeated_books_.try_emplace(first.result.item);
         StoredBook& book = place->second;
         if (is_first) {
             if (const StoredBook* stored = catalog_.inventory.find(first.result.item)) book = *stored;
             if (first.writes()) book = stored_after(book, first.edit);
         }
-        RowDecision decision = decide_known(row, book, false);
-        if (decision.edit.changes("isbn") || decision.edit.changes("variant")) reserve_isbn(decision);
+        if (purpose_ == Purpose::count)
+            row.values.stock = counts_.try_emplace(book.id, first_row.values.stock).first->second +=
+                row.values.stock;
+        RowDecision decision = decide_known(std::move(row), book, false, purpose_ == Purpose::delivery);
+        if (lists_quantities(purpose_) && decision.writes()) decision.result.stock = decision.edit.book.stock;
+        for (const char* member : {"isbn", "variant", "sku", "condition"})
+            if (decision.edit.changes(member)) {
+                reserve_codes(decision);
+                break;
+            }
         if (decision.writes()) book = stored_after(book, decision.edit);
         if (decision.result.reason.empty()) decision.result.reason = "repeated";
         return decision;
@@ -134,7 +191,7 @@ private:
 
     /// Reserved copies and those of open orders stand on the shelf, too.
     std::int64_t stock_for_sale(const StoredBook& book, std::int64_t copies) const {
-        return import_.counted ? std::max<std::int64_t>(copies - held_copies(catalog_, book), 0) : copies;
+        return is_counted() ? std::max<std::int64_t>(copies - held_copies(catalog_, book), 0) : copies;
     }
 
     /// `withdrawn`, if not null, becomes the new book, and keeps the details that the row lacks.
@@ -165,7 +222,18 @@ private:
                 patch.members.emplace_back(F::name);
         });
         // Deliveries since the undone import stay, and the file knows nothing of the sales.
-        patch.values.stock = std::max(book.stock, patch.values.stock - book.sold - book.reserved);
+        std::int64_t& stock = patch.values.stock;
+        const WithdrawnBook& withdrawn = *catalog_.withdrawn_books.find(book.id);
+        const ImportRecord* undone = catalog_.imports.find(withdrawn.import);
+        const bool is_corrected_note =
+            undone != nullptr && undone->purpose == import_.purpose && withdrawn.staying < amount_max;
+        if (purpose_ == Purpose::count)
+            stock = stock_for_sale(book, stock);
+        else if (purpose_ == Purpose::delivery && !is_corrected_note)
+            stock += book.stock;
+        else
+            stock = std::max(book.stock, stock + (withdrawn.staying < 0 ? -book.sold - book.reserved
+                                                                        : book.stock - withdrawn.staying));
         Edited edit = edited(book, patch);
         if (auto problem = record::check(edit.book)) return refuse_row("invalid", std::move(*problem));
         if (const auto taken = isbn_conflict(catalog_, edit.book))
@@ -173,27 +241,89 @@ private:
         return {{std::string(import_result::added), book.id}, std::move(edit)};
     }
 
-    RowDecision decide_known(ImportRow row, const StoredBook& book, bool chosen) const {
-        if (!import_.update_stock) std::erase(row.members, "stock");
+    /// Takes the members out of `row` that would spoil the owner's work, and returns the surprises.
+    std::vector<std::string> protect(ImportRow& row, const Book& book) const {
+        const ImportedBook& given = row.values;
+        const bool by_id = given.id == book.id;
+        const auto keep = [&](const char* member, bool applies) {
+            return applies && std::erase(row.members, member) > 0;
+        };
+        keep("cover", is_image_url(book.cover) && !is_image_url(given.cover));
+        keep("sku", !by_id && (!book.sku.empty() || catalog_.inventory.with_sku(given.sku) != nullptr));
+        bool has_capitals = false;
+        for (const auto& [member, text] : {std::pair("title", &Book::title),
+                                           {"topic", &Book::topic},
+                                           {"publisher", &Book::publisher},
+                                           {"variant", &Book::variant}}) {
+            if (given.exported > 0 || !only_.empty() || !takes(member)) continue;
+            // A row that has only a name has found the book in spite of its spelling.
+            keep(member,
+                 !by_id && given.isbn.empty() && spelling_key(given.*text) == spelling_key(book.*text));
+            has_capitals |= keep(member, is_in_capitals(given.*text) && !is_in_capitals(book.*text) &&
+                                             !(book.*text).empty());
+        }
+        keep("authors", !by_id && only_.empty() &&
+                            std::ranges::equal(given.authors, book.authors, {}, author_key, author_key));
+        std::vector<std::string> surprises;
+        if (has_capitals) surprises.emplace_back(surprise::capitals);
+        return surprises;
+    }
+
+    /// `adds`: the row's copies join the stock. Clients save each row as `chosen` for the book that the
+    /// preview has found, so that only lifts refusals.
+    RowDecision decide_known(ImportRow row, const StoredBook& book, bool chosen, bool adds) const {
+        const bool protects = catalog_.has_release_0_3() || !only_.empty();
+        if (protects && !chosen &&
+            names_other_book(catalog_, row.values, book.book(),
+                             takes("title") || (only_.empty() && row.values.id == book.id)))
+            return refuse_other_book(book);
+        std::vector<std::string> surprises;
+        if (protects) surprises = protect(row, book.book());
+        if (!takes("stock")) std::erase(row.members, "stock");
         if (row.values.keeps_cost) std::erase(row.members, "cost");
-        row.values.stock = stock_for_sale(book, row.values.stock);
+        if (!only_.empty()) std::erase_if(row.members, [&](const std::string& name) { return !takes(name); });
+        if (const std::int64_t held = held_copies(catalog_, book);
+            purpose_ == Purpose::count && row.values.stock < held)
+            return refuse_row("invalid", "open orders and reservations hold " + std::to_string(held) +
+                                             " copies, which is more than the count; change them first");
+        row.values.stock = adds ? book.stock + row.values.stock : stock_for_sale(book, row.values.stock);
+        const bool is_outdated = row.values.id == book.id && row.values.exported > 0 &&
+                                 row.values.exported < book.change_number && !lists_quantities(purpose_) &&
+                                 (import_.update || import_.update_stock || !only_.empty()) &&
+                                 !edited(book, row).changed.empty();
+        if (is_outdated && only_.empty() && !chosen)
+            return refuse_row("outdated",
+                              "item " + std::to_string(number(book.id)) +
+                                  " has changed since this row was exported",
+                              book.id);
+        if (is_outdated && !only_.empty()) {
+            std::erase(row.members, "stock");
+            surprises.emplace_back(surprise::outdated);
+        }
+        RowDecision decision = decide_edit(row, book, chosen || protects);
+        if (decision.result.result == import_result::refused) return decision;
+        decision.counts = protects && !adds && row.has("stock") &&
+                          (purpose_ == Purpose::count || decision.edit.changes("stock"));
+        if (!surprises.empty()) decision.result.former = former_values(book, false);
+        decision.result.surprises = std::move(surprises);
+        return decision;
+    }
+
+    RowDecision decide_edit(ImportRow row, const StoredBook& book, bool is_confirmed) const {
         Edited edit = edited(book, row);
         // An id from another system must not turn a book into another one.
         const bool both_have_isbns = book.isbn != 0 && !row.values.isbn.empty();
         const bool same_title = row.has("title") && !edit.changes("title");
         const bool other_book =
             both_have_isbns ? edit.changes("isbn") && !same_title : edit.changes("title") && !import_.update;
-        if (row.values.id == book.id && other_book && !chosen)
-            return refuse_row("other_book",
-                              "the shop has another book with the id " + std::to_string(number(book.id)),
-                              book.id);
+        if (row.values.id == book.id && other_book && !is_confirmed) return refuse_other_book(book);
         ImportResult result{std::string(edit.changed.empty() ? import_result::same : import_result::differs),
                             book.id, edit.changed};
-        if (!import_.update) {
+        if (!import_.update && only_.empty()) {
             std::erase_if(row.members, [](const std::string& name) { return name != "stock"; });
             edit = edited(book, row);
         }
-        if (edit.changed.empty()) return {std::move(result)};
+        if (edit.changed.empty()) return {std::move(result), std::move(edit)};
         if (auto problem = record::check(edit.book))
             return refuse_row("invalid", std::move(*problem), book.id);
         if (const auto taken = isbn_conflict(catalog_, edit.book))
@@ -201,16 +331,28 @@ private:
         return {{std::string(import_result::updated), book.id, edit.changed}, std::move(edit)};
     }
 
-    /// Refuses the row if earlier rows have taken its ISBN and variant, or the ISBN's last place.
-    void reserve_isbn(RowDecision& decision) {
+    /// Refuses the row if earlier rows have taken its SKU, its ISBN and edition, or the ISBN's last place.
+    void reserve_codes(RowDecision& decision) {
         const Book& book = decision.edit.book;
+        if (!book.sku.empty() &&
+            skus_.try_emplace(spelling_key(book.sku), book.id).first->second != book.id) {
+            decision = refuse_row("isbn_taken", "another row has this SKU");
+            return;
+        }
         if (book.isbn.empty()) return;
         const bool joins = catalog_.inventory.find(book.id) == nullptr || decision.edit.changes("isbn");
-        if (!editions_.insert(identity_of(book)).second)
+        if (!editions_.insert(book.isbn + edition_of(book)).second)
             decision = refuse_repeated_row();
         else if (joins &&
                  catalog_.inventory.with_isbn(book.isbn).size() + joined_[book.isbn]++ >= variants_max)
             decision = refuse_row("isbn_taken", IsbnTaken{.full = true}.refusal().detail);
+    }
+
+    /// An earlier release may have imported the same row without its condition or its volume.
+    bool has_plain_namesake(const Book& book) const {
+        return catalog_.has_release_0_3() && !edition_of(book).empty() &&
+               std::ranges::any_of(catalog_.inventory.with_spelling(book.title),
+                                   [](const StoredBook* known) { return edition_of(known->book()).empty(); });
     }
 
     void add_surprises(const ImportRow& row, RowDecision& decision) const {
@@ -225,7 +367,9 @@ private:
             note(surprise::price_zero, book.cost == 0 && row.has("cost"));
             note(surprise::held_copies, old != nullptr && old->sold + old->reserved > 0);
             note(surprise::other_variant,
-                 old == nullptr && !book.isbn.empty() && !catalog_.inventory.with_isbn(book.isbn).empty());
+                 old == nullptr && (book.isbn.empty() ? has_plain_namesake(book)
+                                                      : !catalog_.inventory.with_isbn(book.isbn).empty()));
+            if (old != nullptr && purpose_ != Purpose::catalogue) result.stock = book.stock;
             return;
         }
         const bool renames = base::lower_ascii(book.title) != base::lower_ascii(old->title);
@@ -233,28 +377,37 @@ private:
         note(surprise::other_title, renames && row.values.id == book.id && !same_isbn);
         note(surprise::price_zero, book.cost == 0 && old->cost > 0);
         note(surprise::price_jump, book.cost > 0 && price_jumps(old->cost, book.cost));
-        const std::int64_t held = edit.changes("stock") ? held_copies(catalog_, *old) : 0;
+        const std::int64_t held = (edit.changes("stock") || decision.counts) && purpose_ != Purpose::delivery
+                                      ? held_copies(catalog_, *old)
+                                      : 0;
         note(surprise::held_copies,
-             import_.counted ? row.values.stock < held : held > 0 && book.stock > old->stock);
+             is_counted() ? row.values.stock < held : held > 0 && book.stock > old->stock);
         if (edit.changes("stock") && book.stock != row.values.stock) result.stock = book.stock;
-        if (!result.surprises.empty()) result.former = {{{}, old->title, {}, old->cost}, {"title", "cost"}};
+        const bool has_purpose = purpose_ != Purpose::catalogue;
+        if (has_purpose || !result.surprises.empty()) result.former = former_values(*old, has_purpose);
     }
 
     const Catalog& catalog_;
     const ImportBooks& import_;
+    Purpose purpose_;
+    std::vector<std::string> only_; ///< ImportBooks::only, or the members of the purpose
+    std::map<std::string, ItemId> skus_;
+    std::map<ItemId, std::int64_t> counts_; ///< of the books that several rows count
     std::set<ItemId> named_ids_, new_ids_;
     std::map<ItemId, StoredBook> repeated_books_;
-    std::set<std::string> editions_;            ///< identities of the planned books that have an ISBN
+    std::set<std::string> editions_;            ///< ISBN and edition of the planned books
     std::map<std::string, std::size_t> joined_; ///< the number of books that get each ISBN
 };
 
-/// `import`: its id; 0: the entry cannot be undone.
-void publish_row(Catalog& catalog, RowDecision& decision, EntryNumber import, Entry entry) {
+/// `entry` has the mark of the import, unless it cannot be undone.
+void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
     if (!decision.writes()) return;
     const StoredBook* old = catalog.inventory.find(decision.result.item);
-    if (import != EntryNumber{}) {
-        ImportMark& mark =
-            entry.import.emplace(ImportMark{import, decision.result.result == import_result::added});
+    if (decision.counts) entry.count = Count{{decision.result.item}};
+    if (entry.import) {
+        ImportMark& mark = *entry.import;
+        mark.added = decision.result.result == import_result::added;
+        if (decision.counts) mark.former_count = last_count(catalog, decision.result.item);
         if (old != nullptr && !mark.added) {
             record::Patch<Book> before{old->book(), decision.edit.changed};
             std::erase(before.members, "stock");
@@ -265,7 +418,7 @@ void publish_row(Catalog& catalog, RowDecision& decision, EntryNumber import, En
         }
     }
     if (old == nullptr) return publish_addition(catalog, std::move(decision.edit.book), std::move(entry));
-    const bool moves = decision.edit.changes("stock");
+    const bool moves = decision.counts || decision.edit.changes("stock");
     publish_edit(catalog, *old, std::move(decision.edit), moves, std::move(entry));
 }
 
@@ -279,7 +432,21 @@ std::optional<CatalogOutcome> refuse_batch(const Catalog& catalog, const ImportB
 
 } // namespace
 
+std::optional<Purpose> parse_purpose(std::string_view name) {
+    const auto found = name.empty() ? purpose_names.begin() : std::ranges::find(purpose_names, name);
+    if (found == purpose_names.end()) return std::nullopt;
+    return static_cast<Purpose>(found - purpose_names.begin());
+}
+
 record::Problem ImportBooks::problem() const {
+    if (!parse_purpose(purpose)) return "purpose must be catalogue, prices, delivery or count";
+    for (const std::string& name : only) {
+        bool is_member = false;
+        record::for_each_field<Book>(
+            [&]<typename F>(F) { is_member |= F::name == name && !F::rules.read_only && name != "id"; });
+        if (!is_member)
+            return "fields must name members of a book that can be changed, such as cost and stock";
+    }
     const bool rise =
         std::ranges::adjacent_find(matches, std::greater_equal(), &ChosenMatch::row) == matches.end();
     if (rise && (matches.empty() || matches.back().row < books.size())) return std::nullopt;
@@ -288,14 +455,19 @@ record::Problem ImportBooks::problem() const {
 
 CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) {
     if (auto refusal = refuse_batch(catalog, import)) return std::move(*refusal);
-    // A catalog that takes these entries over does not know the key, and recognises the books instead.
-    entry.key.clear();
-    entry.request = 0;
+    // A catalog that takes these entries over recognises the books. Only quantities need their key.
+    const Purpose purpose = purpose_of(import);
+    const auto forget_key = [&] {
+        entry.key.clear();
+        entry.request = 0;
+    };
+    if (!lists_quantities(purpose)) forget_key();
+    entry.reason = import.reason.empty() && lists_quantities(purpose) ? import.purpose : import.reason;
     Imported imported{.results = {}, .planned = import.planned};
     if (!import.planned) {
         for (const ImportRow& row : import.books) {
             RowDecision decision = ImportPlanner(catalog, import).decide_alone(row);
-            publish_row(catalog, decision, {}, entry);
+            publish_row(catalog, decision, entry);
             imported.results.push_back(std::move(decision.result));
         }
         return imported;
@@ -304,9 +476,20 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
     const EntryNumber next{catalog.shop.journal ? number(catalog.journal.head().number) + 1 : 0};
     const EntryNumber id = begun != nullptr && begun->pending == begun->last ? begun->id : next;
     std::vector<RowDecision> plan = ImportPlanner(catalog, import).plan();
+    const auto is_refused = [](const RowDecision& one) {
+        return one.result.result == import_result::refused;
+    };
+    if (lists_quantities(purpose) && std::ranges::any_of(plan, is_refused))
+        std::ranges::replace_if(plan, std::not_fn(is_refused),
+                                refuse_row("other_row", "another row is refused"));
+    if (id != EntryNumber{})
+        entry.import = ImportMark{.id = id, .purpose = purpose == Purpose::catalogue ? "" : import.purpose};
     for (const bool repeated : {false, true})
-        for (RowDecision& decision : plan)
-            if ((decision.result.reason == "repeated") == repeated) publish_row(catalog, decision, id, entry);
+        for (RowDecision& decision : plan) {
+            if ((decision.result.reason == "repeated") != repeated || !decision.writes()) continue;
+            publish_row(catalog, decision, entry);
+            forget_key();
+        }
     imported.results.reserve(plan.size());
     for (RowDecision& decision : plan)
         imported.results.push_back(std::move(decision.result));
@@ -328,6 +511,13 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
         if (result.result == import_result::added || catalog.inventory.find(result.item) == nullptr)
             result.item = {};
     return imported;
+}
+
+void fit_before_release_0_3(record::Patch<ImportedBook>& row) {
+    std::erase(row.members, "sku");
+    std::erase(row.members, "exported");
+    row.values.sku.clear();
+    row.values.exported = 0;
 }
 
 void fit_before_release_0_2(record::Patch<ImportedBook>& row, bool update) {

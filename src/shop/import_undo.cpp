@@ -28,8 +28,9 @@ record::Patch<Book> members_to_revert(const Catalog& catalog, const StoredBook& 
     for (const std::string& corrected : edited(book, made.imported).changed)
         std::erase(patch.members, corrected);
     if (isbn_conflict(catalog, edited(book, patch).book))
-        std::erase_if(patch.members,
-                      [](const std::string& name) { return name == "isbn" || name == "variant"; });
+        std::erase_if(patch.members, [](const std::string& name) {
+            return name == "isbn" || name == "variant" || name == "sku" || name == "condition";
+        });
     return patch;
 }
 
@@ -38,16 +39,26 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     const StoredBook* book = catalog.inventory.find(made.stock.item);
     if (book == nullptr) return false; // lost in a recovery
     record::Patch<Book> patch = members_to_revert(catalog, *book, made);
-    const bool keeps = !made.mark.added && patch.members.size() < made.imported.members.size();
+    const bool is_counted = last_count(catalog, book->id) > made.entry;
+    const bool keeps = (!made.mark.added && patch.members.size() < made.imported.members.size()) ||
+                       (is_counted && made.stock.delta != 0) ||
+                       (!made.mark.added && book->stock < made.stock.delta && catalog.has_release_0_3());
     patch.members.emplace_back("stock");
     const std::int64_t delta = std::clamp(made.stock.delta, -amount_max, amount_max);
-    patch.values.stock = std::clamp<std::int64_t>(book->stock - delta, 0, amount_max);
+    patch.values.stock =
+        is_counted ? book->stock : std::clamp<std::int64_t>(book->stock - delta, 0, amount_max);
     Edited edit = edited(*book, patch);
     if (record::check(edit.book)) return true;
-    if (edit.changed.empty()) return keeps;
-    entry.import = ImportMark{
-        .id = made.mark.id, .added = made.mark.added && edit.changes("listed"), .undoes = made.entry};
-    const bool moves = edit.changes("stock");
+    const bool was_count = last_count(catalog, book->id) == made.entry; // its undoing needs an entry, too
+    if (edit.changed.empty() && !was_count) return keeps;
+    ImportMark& mark = entry.import.emplace(ImportMark{.id = made.mark.id,
+                                                       .added = made.mark.added && edit.changes("listed"),
+                                                       .undoes = made.entry,
+                                                       .former_count = made.mark.former_count});
+    if (is_counted) mark.former_count = last_count(catalog, book->id);
+    if (mark.added && catalog.has_release_0_3())
+        mark.staying = is_counted ? amount_max : delta - (book->stock - edit.book.stock);
+    const bool moves = was_count || edit.changes("stock");
     publish_edit(catalog, *book, std::move(edit), moves, std::move(entry));
     return keeps;
 }
@@ -70,18 +81,29 @@ void ImportedChange::restore_description(std::string text) {
     mark.former.members.emplace_back("description");
 }
 
+EntryNumber last_count(const Catalog& catalog, ItemId item) {
+    const CountedBook* counted = catalog.counted_books.find(item);
+    return counted == nullptr ? EntryNumber{} : counted->entry;
+}
+
 void enact_import(Catalog& catalog, const Entry& entry) {
+    if (entry.count && !catalog.imports.empty()) // a count matters only to earlier imports
+        for (const ItemId item : entry.count->items)
+            catalog.counted_books.put({item, entry.number});
     if (entry.book && entry.book->listed && catalog.withdrawn_books.find(entry.book->id) != nullptr)
         catalog.withdrawn_books.erase(entry.book->id);
     if (!entry.import) return;
     const ImportMark& mark = *entry.import;
     const bool undoes = mark.undoes != EntryNumber{};
-    if (undoes && mark.added && entry.book) catalog.withdrawn_books.put({entry.book->id, mark.id});
+    if (undoes && mark.added && entry.book)
+        catalog.withdrawn_books.put({entry.book->id, mark.id, mark.staying.value_or(-1)});
+    for (const ItemId item : undoes ? entry.items() : std::vector<ItemId>())
+        if (last_count(catalog, item) == mark.undoes) catalog.counted_books.put({item, mark.former_count});
     if (catalog.imports.find(mark.id) == nullptr) {
         if (undoes) return;
         if (catalog.imports.size() == ImportRecord::count_max)
             catalog.imports.erase(catalog.imports.front().id);
-        catalog.imports.put({mark.id, entry.at, entry.by});
+        catalog.imports.put({.id = mark.id, .at = entry.at, .by = entry.by, .purpose = mark.purpose});
     }
     catalog.imports.change(mark.id, [&](ImportRecord& import) {
         ++(undoes ? import.reverted : mark.added ? import.added : import.updated);

@@ -8,6 +8,7 @@
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/text.hpp>
+#include <bookstore/shop/spelling.hpp>
 
 namespace bookstore::shop {
 namespace {
@@ -88,10 +89,25 @@ Inventory::Books Inventory::with_isbn(std::string_view isbn) const {
     return books;
 }
 
-const StoredBook* Inventory::find(std::string_view isbn, std::string_view variant) const {
-    for (const StoredBook* book : books_at(by_isbn_, isbn_key(isbn, variant), 0, SIZE_MAX))
-        if (book->book().variant == variant) return book;
+const StoredBook* Inventory::find(std::string_view isbn, std::string_view edition) const {
+    for (const StoredBook* book : books_at(by_isbn_, isbn_key(isbn, edition), 0, SIZE_MAX))
+        if (edition_of(book->book()) == edition) return book;
     return nullptr;
+}
+
+const StoredBook* Inventory::with_sku(std::string_view sku) const {
+    const std::string key = spelling_key(sku);
+    for (const StoredBook* book : books_at(by_sku_, base::hash64(key), 0, SIZE_MAX))
+        if (spelling_key(book->book().sku) == key) return book;
+    return nullptr;
+}
+
+Inventory::Books Inventory::with_spelling(std::string_view title) const {
+    const std::string key = spelling_key(title);
+    Books books = with_title(key);
+    for (const StoredBook* book : books_at(by_spelling_, base::hash64(key), 0, namesakes_max - books.size()))
+        if (spelling_key(book->title) == key) books.push_back(book);
+    return books;
 }
 
 Inventory::Books Inventory::with_title(std::string_view title, std::size_t limit) const {
@@ -117,7 +133,8 @@ Inventory::Books Inventory::variants_of(const Book& book) const {
     for (const StoredBook* namesake : with_title(book.title, examined_max)) {
         const Book other = namesake->book();
         // Without authors, a common title alone may be chance.
-        if (other.authors == book.authors && (!book.authors.empty() || other.variant != book.variant) &&
+        if (other.authors == book.authors &&
+            (!book.authors.empty() || edition_of(other) != edition_of(book)) &&
             std::ranges::count(found, namesake) == 0)
             found.push_back(namesake);
     }
@@ -214,7 +231,10 @@ void Inventory::index(const StoredBook& stored, const Book& book) {
     const auto add_to = [&](ById& books) { books.insert(books.end(), &stored); }; // ids usually rise
     add_to(book.listed ? listed_ : unlisted_);
     if (book.listed) add_to(topics_[book.topic]);
-    if (!book.isbn.empty()) by_isbn_.emplace(isbn_key(book.isbn, book.variant), book.id);
+    if (!book.isbn.empty()) by_isbn_.emplace(isbn_key(book.isbn, edition_of(book)), book.id);
+    if (!book.sku.empty()) by_sku_.emplace(base::hash64(spelling_key(book.sku)), book.id);
+    if (const std::string key = spelling_key(book.title); key != base::lower_ascii(book.title))
+        by_spelling_.emplace(base::hash64(key), book.id);
     by_name_.emplace(name_key(book, !book.isbn.empty()), book.id);
     if (observer_ != nullptr) observer_->book_added(stored);
 }
@@ -227,7 +247,9 @@ void Inventory::leave_indexes(const StoredBook& stored) {
         topic->second.erase(book.id);
         if (topic->second.empty()) topics_.erase(topic);
     }
-    by_isbn_.erase(std::pair(isbn_key(book.isbn, book.variant), book.id));
+    by_isbn_.erase(std::pair(isbn_key(book.isbn, edition_of(book)), book.id));
+    by_sku_.erase(std::pair(base::hash64(spelling_key(book.sku)), book.id));
+    by_spelling_.erase(std::pair(base::hash64(spelling_key(book.title)), book.id));
     by_name_.erase(std::pair(name_key(book, !book.isbn.empty()), book.id));
     if (observer_ != nullptr) observer_->book_removed(stored);
 }
@@ -251,8 +273,9 @@ void Inventory::check_invariants() const {
         const ById& by_id = book.listed ? listed_ : unlisted_;
         INVARIANT(by_id.contains(book.id) && *by_id.find(book.id) == &stored);
         INVARIANT(by_name_.contains(std::pair(name_key(book, !book.isbn.empty()), book.id)));
+        INVARIANT(book.sku.empty() || with_sku(book.sku) != nullptr);
         if (book.isbn.empty()) continue;
-        INVARIANT(by_isbn_.contains(std::pair(isbn_key(book.isbn, book.variant), book.id)));
+        INVARIANT(by_isbn_.contains(std::pair(isbn_key(book.isbn, edition_of(book)), book.id)));
         ++with_isbns;
     }
     INVARIANT(with_isbns == by_isbn_.size());

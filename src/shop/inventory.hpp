@@ -58,15 +58,19 @@ public:
     Books unlisted(ItemId after, std::size_t limit) const { return books_after(unlisted_, after, limit); }
     Books all(ItemId after, std::size_t limit) const;
     Books with_isbn(std::string_view isbn) const;
+    const StoredBook* with_sku(std::string_view sku) const;
     Books variants_of(const Book& book) const;
     std::size_t listed_count() const { return listed_.size(); }
     std::vector<ItemId> listed_ids(std::size_t skipped, std::size_t limit) const;
     std::vector<std::string_view> topics(std::string_view after, std::size_t limit) const;
 
-    const StoredBook* find(std::string_view isbn, std::string_view variant) const;
+    /// `edition`: edition_of()
+    const StoredBook* find(std::string_view isbn, std::string_view edition) const;
     /// A few of the books with this title; two or more if there are that many. Ignores the case of ASCII
     /// letters.
     Books with_title(std::string_view title, std::size_t limit = namesakes_max) const;
+    /// The same for all titles with the same spelling_key().
+    Books with_spelling(std::string_view title) const;
     /// The same for the title, authors and variant of `book`, among the books with an ISBN or those without.
     Books with_name(const Book& book, bool has_isbn) const;
     /// One more than the highest id, if there is a higher one.
@@ -111,7 +115,8 @@ private:
     record::Archive<DescriptionRow> descriptions_;
     ById listed_, unlisted_;
     std::map<std::string, ById, std::less<>> topics_; ///< listed books
-    ByKey by_isbn_, by_name_;
+    ByKey by_isbn_, by_name_, by_sku_;
+    ByKey by_spelling_; ///< only the books that `by_name_` does not have under their spelling_key()
 };
 
 } // namespace bookstore::shop

@@ -49,7 +49,7 @@ void enact(Catalog& catalog, Entry& entry) {
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, sold_key(catalog, entry));
     enact_settings(catalog, entry);
-    if (entry.book || entry.import) enact_import(catalog, entry);
+    if (entry.book || entry.import || entry.count) enact_import(catalog, entry);
 }
 
 /// Takes back an entry that was never committed. A change to a book stays, but for its copies and its key,
@@ -178,7 +178,7 @@ void publish(Catalog& catalog, Entry& entry, bool reserves) {
         for (const ItemId item : items)
             if (const StoredBook* book = catalog.inventory.find(item)) open_book(catalog, *book, entry.at);
     }
-    if (reserves || entry.import || is_held(entry.subject())) { // rows refer to the entry
+    if (reserves || entry.import || entry.count || is_held(entry.subject())) { // rows refer to the entry
         entry.number = EntryNumber{number(catalog.journal.head().number) + 1};
         if (reserves) entry.reservation = entry.number;
     }

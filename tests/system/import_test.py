@@ -76,17 +76,56 @@ class Import(unittest.TestCase):
         self.ctl('import', '-', input=b'id,title,topic,price,stock\n700,Reef Knots,sea,20,3\n')
         command = [str(BIN / 'bookstorectl'), f'--endpoints={self.shop["frontend", 0].address}']
         file = self.write('till.csv', 'id,title,price,stock\n700,Jam Recipes,4,2\n')
-        for arguments, warning in ((['restock', f'--file={file}'], 'line 2: item 700 is "Reef Knots", not "Jam Recipes"'),
-                                   (['import', file, '--update'], r'(?s)line 2: item 700 "Reef Knots" gets the title.*4.00 instead of 20.00')):
-            self.assertRegex(subprocess.run(command + arguments, capture_output=True, text=True, check=True, timeout=TIMEOUT_S).stderr, warning)
+        for arguments in (['restock', f'--file={file}'], ['import', file, '--update']):
+            self.assertRegex(self.ctl(*arguments, status=1), 'line 2: the shop has another book with the id 700.*--match=2=700')
+        self.ctl('restock', f'--file={file}', '--match=2=700')
+        self.assertRegex(subprocess.run([*command, 'import', file, '--update', '--match=2=700'], capture_output=True, text=True, check=True,
+                                        timeout=TIMEOUT_S).stderr, r'line 2: item 700 "Reef Knots" gets the price 4.00 instead of 20.00')
         self.assertIn('nothing was changed', self.ctl('import', '--undo', '--dry-run'))
         self.assertEqual('Jam Recipes', self.book(700)[0])
         self.assertIn('0 added, 1 updated; undone', self.ctl('import', '--undo'))
         self.assertIn('nothing was changed', self.ctl('import', '--undo'))
         self.assertEqual(('Reef Knots', 'sea', 2000, 5), self.book(700))
-        self.ctl('import', '--undo', json.loads(self.ctl('--output=json', 'import', '--list'))['imports'][1]['id'])
+        self.ctl('import', '--undo', json.loads(self.ctl('--output=json', 'import', '--list'))['imports'][2]['id'])
         self.assertEqual(2, self.book(700)[3])
         self.assertIn('clean', self.ctl(f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'))
+
+    def test_a_delivery_a_count_and_a_price_list_take_the_way_of_an_import(self):
+        self.ctl('import', '-', input=b'sku,title,topic,price,stock\nK-1,Kites,wind,9,2\nK-2,Sails,wind,9,2\n')
+        note = '--file=' + str(self.write('note.csv', 'SKU,Title,RRP,Ordered,Supplied\nK-1,Kites,12,3,3\nK-2,Sails,9,1,\nK-3,Gales,7,4,4\n'))
+        self.assertIn('line 4: the shop does not have this book; --add-new adds it', self.ctl('restock', note, status=1))
+        whole = 'restock', note, '--add-new', '--defaults=topic=wind', '--key=note-48'
+        self.assertRegex(self.ctl(*whole, '--dry-run'), r'(?s)Kites +wind +9.00 +5\n.*7 copies of 2 books would be added, with 1 new title')
+        for _ in range(2):
+            self.assertEqual([5, 4], [book['stock'] for book in json.loads(self.ctl('--output=json', *whole))['books']])
+        self.assertIn('delivery ', self.ctl('import', '--list').splitlines()[0])
+        delivery = json.loads(self.ctl('--output=json', 'import', '--list'))['imports'][0]['id']
+        self.ctl('buy', json.loads(self.ctl('--output=json', 'lookup', 'k-3'))['id'])
+        self.assertIn(f'name it: bookstorectl import --undo {delivery}', self.ctl('import', '--undo', status=1))
+        self.assertIn('6 copies of 2 books counted', self.ctl('count', '--file=-', input=b'SKU,Stock,Counted\nK-1,5,1\nK-2,2,2\nK-1,5,3\n'))
+        self.assertIn('counts stay in 1 book', self.ctl('import', '--undo', delivery))
+        self.assertIn('which is undone; use a new key', self.ctl(*whole, status=1))
+        self.assertRegex(self.ctl('price', '--file=-', input=b'SKU,Title,Price,Stock\nK-1,Kites XL,10,0\nK-9,Other,3,1\n'), '(?s)does not have 1 book.*1 updated')
+        self.assertEqual(('Kites', 'wind', 1000, 4), self.book('K-1'))
+        self.ctl('import', '-', '--fields=stock', input=b'SKU,Title,Price,Stock\nK-1,Kites XL,11,6\n')
+        self.assertEqual(('Kites', 'wind', 1000, 6), self.book('K-1'))
+        self.assertIn('clean', self.ctl(f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'))
+
+    def test_what_the_preview_spares_is_spared(self):
+        self.ctl('import', '-', input=b'id,sku,isbn,title,topic,price,stock\n950,OURS,9780201633610,Patterns,code,9,2\n')
+        old = self.ctl('export', 'books').encode().replace(b'Patterns,code,9.00', b'Patterns,code,9.50')
+        self.ctl('buy', 950)
+        self.ctl('import', '-', '--fields=price,stock', input=old)
+        self.assertEqual(('Patterns', 'code', 950, 1), self.book('OURS'))
+        self.ctl('import', '-', '--update', input=b'sku,isbn,price\nTHEIRS,9780201633610,10\n')
+        self.assertEqual(1000, self.book('OURS')[2])
+
+    def test_a_count_has_more_books_than_a_batch(self):
+        self.ctl('import', '-', input=b'sku,title,topic,price\n' + b''.join(b'M-%d,Map %d,maps,1\n' % (i, i) for i in range(501)))
+        rows = b'sku,counted\n' + b''.join(b'M-%d,2\n' % i for i in range(501))
+        self.assertIn('line 503: the shop does not have', self.ctl('count', '--file=-', input=rows + b'M-X,1\n', status=1))
+        self.assertEqual(0, self.book('M-0')[3])
+        self.assertIn('1002 copies of 501 books counted', self.ctl('count', '--file=-', '--match=503=skip', input=rows + b'M-X,1\n'))
 
     def test_the_preview_holds_across_batches_and_a_doubt_is_a_question(self):
         file = self.write('odes.csv', 'title,authors,topic,price\nOdes,,verse,9\nOdes,Keats,verse,8\nOdes,Pindar,verse,7\n')

@@ -41,7 +41,7 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
             'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv',
             'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about',
-            'lines': '1:1', 'keep': 'invoices', 'basis': 'supply'}
+            'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
                  'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund')     # each call gets a new order
@@ -227,6 +227,7 @@ OPERATIONS = {o.name: o for o in (Operation(path, method, item) for path, item i
 
 class OpenApi(unittest.TestCase):
     has_majority = True
+    refund = '1'      # the id of the last one
 
     def example(self, operation, name):
         if (operation, name) in self.examples:
@@ -240,7 +241,7 @@ class OpenApi(unittest.TestCase):
             return self.refund
         if name == 'number' and operation == 'undoRefund':
             self.ask('payOrder', 'frontend', number=(number := self.checkout()['order']))
-            self.refund = self.ask('returnOrder', 'frontend', number=number).json()['refunds'][0]['id']
+            self.refund = self.ask('returnOrder', 'frontend', number=number, body={'lines': [], 'refund': 1}).json()['refunds'][0]['id']
             return number
         if name == 'number' and operation == 'returnOrder':
             return self.ask('createOrder', 'frontend').json()['order']

@@ -64,7 +64,8 @@ struct Query {
     bool in_stock = false;               ///< page: only books with copies
     bool unlisted = false;               ///< page: the unlisted books instead of the listed ones
     std::optional<std::int64_t> stock_max = {}; ///< page: only books with at most this many copies
-    std::string author = {};                    ///< page: only books with exactly this author
+    std::string author = {};                    ///< page: only books with this author, in any spelling
+    std::string sku = {};                       ///< books
 
     static Query of(Shape shape, std::uint64_t item = 0, std::uint64_t limit = 0) {
         return {.shape = shape, .item = item, .topic = {}, .words = {}, .limit = limit};
@@ -87,7 +88,8 @@ struct Query {
                     &Query::minimum_version, field(&Query::ids, lookups), field(&Query::isbns, lookups),
                     field(&Query::sort, added), field(&Query::cursor, added), field(&Query::in_stock, added),
                     field(&Query::unlisted, added), field(&Query::stock_max, added),
-                    field(&Query::author, {.since = shop::release_0_2_level}));
+                    field(&Query::author, {.since = shop::release_0_2_level}),
+                    field(&Query::sku, shop::sku_rules));
     }
 };
 

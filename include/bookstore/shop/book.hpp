@@ -52,6 +52,8 @@ std::uint64_t level_of_cover(std::string_view cover);
 inline constexpr std::uint64_t release_0_2_level = 10;
 inline constexpr std::uint64_t release_0_3_level = 11;
 
+inline constexpr record::Rules sku_rules{.max = 64, .since = release_0_3_level, .optional = true};
+
 /// Books with one ISBN.
 inline constexpr std::size_t variants_max = 10;
 
@@ -74,34 +76,38 @@ struct Book {
     std::uint64_t change_number = 0;
     bool listed = true;           ///< false: in no list or search, and not for sale
     std::string description = {}; ///< only the disk has it: see CatalogState::select_description()
-    std::string isbn = {};        ///< 13 digits; unique together with `variant`
+    std::string isbn = {};        ///< 13 digits; unique together with edition_of()
     std::vector<std::string> authors = {};
     std::string variant = {};
     std::string publisher = {};
     std::string published = {}; ///< YYYY, YYYY-MM or YYYY-MM-DD
     std::string cover = {};     ///< an http or https URL, or that of an uploaded image
     std::string tax_class = {};
-    std::int64_t reserved = 0; ///< copies in open reservations; `stock` does not have them
+    std::int64_t reserved = 0;  ///< copies in open reservations; `stock` does not have them
+    std::string sku = {};       ///< the shop's own code; unique, whatever its case
+    std::string condition = {}; ///< of a used copy; empty: new
 
     static constexpr auto fields() {
         constexpr auto detail = [](std::int64_t max, bool lines = false) {
             return record::Rules{.max = max, .since = details_level, .optional = true, .lines = lines};
         };
-        return list(field("id", &Book::id, {.min = 1, .optional = true}),
-                    field("title", &Book::title, title_rules), field("topic", &Book::topic, topic_rules),
-                    field("cost", &Book::cost, amount_rules), field("stock", &Book::stock, amount_rules),
-                    field("version", &Book::change_number, {.read_only = true}),
-                    field("listed", &Book::listed, detail(1)),
-                    field("description", &Book::description, detail(20'000, true)),
-                    field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
-                    field("variant", &Book::variant, detail(100)),
-                    field("publisher", &Book::publisher, detail(200)),
-                    field("published", &Book::published, detail(10)),
-                    field("cover", &Book::cover,
-                          {.max = 500, .since = details_level, .optional = true, .level_of = level_of_cover}),
-                    field("tax_class", &Book::tax_class, detail(50)),
-                    field("reserved", &Book::reserved,
-                          {.since = checkout_level, .optional = true, .read_only = true}));
+        return list(
+            field("id", &Book::id, {.min = 1, .optional = true}), field("title", &Book::title, title_rules),
+            field("topic", &Book::topic, topic_rules), field("cost", &Book::cost, amount_rules),
+            field("stock", &Book::stock, amount_rules),
+            field("version", &Book::change_number, {.read_only = true}),
+            field("listed", &Book::listed, detail(1)),
+            field("description", &Book::description, detail(20'000, true)),
+            field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
+            field("variant", &Book::variant, detail(100)), field("publisher", &Book::publisher, detail(200)),
+            field("published", &Book::published, detail(10)),
+            field("cover", &Book::cover,
+                  {.max = 500, .since = details_level, .optional = true, .level_of = level_of_cover}),
+            field("tax_class", &Book::tax_class, detail(50)),
+            field("reserved", &Book::reserved,
+                  {.since = checkout_level, .optional = true, .read_only = true}),
+            field("sku", &Book::sku, sku_rules),
+            field("condition", &Book::condition, {.max = 100, .since = release_0_3_level, .optional = true}));
     }
     auto operator<=>(const Book&) const = default;
 
@@ -109,6 +115,13 @@ struct Book {
     void tidy();
     record::Problem problem() const;
 };
+
+/// Tells the books with one ISBN apart: the variant, and for a used copy its condition and its SKU.
+std::string edition_of(const Book& book);
+/// The variant and the condition, for people: "Hardback, used".
+std::string edition_label(const Book& book);
+/// A used, signed or damaged copy. An ISBN alone does not name it.
+bool is_special_copy(const Book& book);
 
 /// A book with the members that the original routes show.
 struct OriginalBook : Book {

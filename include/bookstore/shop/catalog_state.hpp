@@ -54,6 +54,7 @@ enum CatalogTable : std::uint8_t {
     invoice_counts_table,
     packed_orders_table,
     plain_tariff_table,
+    counted_books_table,
 };
 
 /// A limit of the whole shop refuses requests when `used` reaches `max`. A `max` of 0 means no limit.
@@ -122,10 +123,12 @@ struct Catalog;
 ///       at most one row, with the key 1: PackOrders::plain_tariff
 ///   stray_payments(id, at, payment_id, amount, currency, status, reason, refund, entry)
 ///       payments without an order: the unmatched ones, and the last 1,000 others
-///   imports(id, at, by, added, updated, reverted, kept, last, pending, undone)
+///   imports(id, at, by, added, updated, reverted, kept, last, pending, undone, purpose)
 ///       the last 1,000 imports
-///   withdrawn_books(id, import)
+///   withdrawn_books(id, import, staying)
 ///       books that are unlisted because their import was undone
+///   counted_books(id, entry)
+///       the last count of each book, which no undoing of an earlier import reverses
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
@@ -163,6 +166,8 @@ public:
     const StoredBook* find(ItemId item) const;
     /// The books with this ISBN of 13 digits, listed or not, by id.
     std::vector<const StoredBook*> with_isbn(std::string_view isbn) const;
+    /// Listed or not, in any case; null if there is none.
+    const StoredBook* with_sku(std::string_view sku) const;
     /// A few other listed books with the ISBN of `book`, or with its title and authors, by id.
     std::vector<const StoredBook*> variants_of(const StoredBook& book) const;
     /// Selects the row with the description of `book`, which has one. The text is the row's last value.

@@ -137,20 +137,22 @@ struct EditBook {
     record::Problem problem() const;
 };
 
-/// Names a book by `item`, or by `isbn` and `variant`, and has either `delta` or `counted`.
+/// Names a book by `item`, by `sku`, or by `isbn` and `variant`, and has either `delta` or `counted`.
 struct StockChange {
     ItemId item{};
     std::string isbn = {};
     std::string variant = {}; ///< may be left out while only one book has the ISBN
     std::optional<std::int64_t> delta = {};
     std::optional<std::int64_t> counted = {}; ///< copies on the shelf
+    std::string sku = {};
     static constexpr auto fields() {
         using C = StockChange;
         return list(field("item", &C::item, {.min = 1, .optional = true}),
                     field("isbn", &C::isbn, {.max = 32, .optional = true}),
                     field("variant", &C::variant, {.max = 100, .optional = true}),
                     field("delta", &C::delta, delta_rules),
-                    field("counted", &C::counted, {.min = 0, .max = amount_max, .optional = true}));
+                    field("counted", &C::counted, {.min = 0, .max = amount_max, .optional = true}),
+                    field("sku", &C::sku, sku_rules));
     }
     bool operator==(const StockChange&) const = default;
     void tidy();
@@ -178,21 +180,27 @@ struct ImportedBook : Book {
     ItemId new_id{}; ///< the id if the book is new and this id is free; it does not identify the book
     std::string new_variant = {}; ///< the variant if the book is new and has none
     bool keeps_cost = false;      ///< a known book keeps its cost
+    std::uint64_t exported = 0;   ///< the book's version when the shop exported the row
     static constexpr auto fields() {
-        // The index of a field is stored, so later fields of Book follow keeps_cost.
+        // The index of a field is stored, so later fields of Book follow `exported`.
         return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +
                record::slice<0, 16>(Book::fields()) +
                list(field("new_variant", &ImportedBook::new_variant,
                           {.max = 100, .since = release_0_2_level, .optional = true}),
                     field("keeps_cost", &ImportedBook::keeps_cost,
                           {.since = release_0_2_level, .optional = true})) +
-               record::slice<16>(Book::fields());
+               record::slice<16, 2>(Book::fields()) +
+               list(field("exported", &ImportedBook::exported, rules_0_3)) +
+               record::slice<18>(Book::fields());
     }
     bool operator==(const ImportedBook&) const = default;
 };
 
 /// Removes the members of release_0_2_level from a row, and a cost that `update` must not take.
 void fit_before_release_0_2(record::Patch<ImportedBook>& row, bool update);
+
+/// Removes the members of release_0_3_level that a row can do without: all but the condition.
+void fit_before_release_0_3(record::Patch<ImportedBook>& row);
 
 /// Says which book a row means.
 struct ChosenMatch {
@@ -221,6 +229,11 @@ struct ImportBooks {
     EntryNumber import{}; ///< the batch continues this import
     bool counted = false; ///< `stock` includes the copies in reservations and open orders
     std::vector<ChosenMatch> matches = {};
+    std::string purpose = {}; ///< one of purpose_names. All rows of a delivery or a count apply, or none.
+    std::vector<std::string> only =
+        {};                  ///< known books take these members and no others, whatever `update` is
+    bool add_new = false;    ///< adds unknown books, as a catalogue always does
+    std::string reason = {}; ///< for the journal
     static constexpr auto fields() {
         using I = ImportBooks;
         constexpr record::Rules optional{.optional = true},
@@ -230,7 +243,11 @@ struct ImportBooks {
             field("defaults", &I::defaults, optional), field("update", &I::update, optional),
             field("update_stock", &I::update_stock, optional), &I::terms, field(&I::planned, added),
             field("import", &I::import, added), field("counted", &I::counted, added),
-            field("matches", &I::matches, {.max = books_max, .since = release_0_2_level, .optional = true}));
+            field("matches", &I::matches, {.max = books_max, .since = release_0_2_level, .optional = true}),
+            field("purpose", &I::purpose, rules_0_3),
+            field("fields", &I::only, {.max = 20, .since = release_0_3_level, .optional = true}),
+            field("add_new", &I::add_new, rules_0_3),
+            field("reason", &I::reason, {.max = 200, .since = release_0_3_level, .optional = true}));
     }
     bool operator==(const ImportBooks&) const = default;
     record::Problem problem() const;

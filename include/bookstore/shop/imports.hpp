@@ -3,9 +3,21 @@
 /// \file
 /// The records that let the shop undo an import (docs/design/books.md).
 
+#include <array>
+
 #include <bookstore/shop/checkout.hpp>
 
 namespace bookstore::shop {
+
+/// What a file is for.
+enum class Purpose : std::uint8_t { catalogue, prices, delivery, count };
+/// The names of Purpose. In JSON, a catalogue has no `purpose`.
+inline constexpr std::array<std::string_view, 4> purpose_names{"catalogue", "prices", "delivery", "count"};
+/// Nothing for an unknown name. An empty one is a catalogue.
+std::optional<Purpose> parse_purpose(std::string_view name);
+constexpr bool lists_quantities(Purpose purpose) {
+    return purpose == Purpose::delivery || purpose == Purpose::count;
+}
 
 /// The details of an entry that an import has made, or its undoing.
 struct ImportMark {
@@ -14,13 +26,19 @@ struct ImportMark {
     record::Patch<Book> former = {}; ///< the changed members, but for the stock and the description
     std::uint64_t description_version = 0; ///< StoredBook::description_key of a replaced description
     EntryNumber undoes{};
+    std::string purpose = {};
+    EntryNumber former_count{}; ///< the book's last count before the import
+    /// With `undoes` and `added`: the imported copies that were not taken away, being sold or counted.
+    std::optional<std::int64_t> staying = {};
     static constexpr auto fields() {
         using M = ImportMark;
         constexpr record::Rules optional{.optional = true};
         return list(field("id", &M::id, {.min = 1}), field("added", &M::added, optional),
                     field("former", &M::former, optional),
                     field("description_version", &M::description_version, optional),
-                    field("undoes", &M::undoes, optional));
+                    field("undoes", &M::undoes, optional), field("purpose", &M::purpose, rules_0_3),
+                    field("former_count", &M::former_count, rules_0_3),
+                    field("staying", &M::staying, hidden_rules_0_3));
     }
     bool operator==(const ImportMark&) const = default;
 };
@@ -38,18 +56,20 @@ struct ImportRecord {
     EntryNumber last{};                  ///< its last entry
     EntryNumber pending{};               ///< the entries above this one are undone
     bool undone = false;                 ///< all of them
+    std::string purpose = {};
     static constexpr auto fields() {
         using R = ImportRecord;
         return list(field("id", &R::id, {.min = 1}), field("at", &R::at),
                     field("by", &R::by, {.optional = true, .free_text = true}), field("added", &R::added),
                     field("updated", &R::updated), field("reverted", &R::reverted), field("kept", &R::kept),
-                    field("last", &R::last), field("pending", &R::pending), field("undone", &R::undone));
+                    field("last", &R::last), field("pending", &R::pending), field("undone", &R::undone),
+                    field("purpose", &R::purpose, rules_0_3));
     }
     bool operator==(const ImportRecord&) const = default;
 };
 
-/// Equal for two rows of a file that name their book in the same way, apart from ids: by ISBN and variant,
-/// else by title, variant, authors, publisher and year. Empty without an ISBN and a title.
+/// Equal for two rows of a file that name their book in the same way, apart from ids: by ISBN and edition,
+/// else by SKU, else by title, edition, authors, publisher and year in any spelling. Empty without these.
 std::string identity_of(const Book& book);
 
 } // namespace bookstore::shop

@@ -116,6 +116,13 @@ struct StockDelta {
     bool operator==(const StockDelta&) const = default;
 };
 
+/// The books whose stock an entry has set, and not moved.
+struct Count {
+    std::vector<ItemId> items;
+    static constexpr auto fields() { return list(field("items", &Count::items)); }
+    bool operator==(const Count&) const = default;
+};
+
 /// The change. It is enough for a catalog that lacks the entry to make the same change.
 struct EntryDetails {
     static constexpr std::int64_t stock_max = 1'000;
@@ -157,6 +164,7 @@ struct EntryDetails {
     std::optional<PageEntry> page;
     std::optional<Adjustment> adjustment; ///< of order.adjusted
     std::optional<Taxation> taxed;        ///< of a plain purchase or reservation in a shop with tax rates
+    std::optional<Count> count;           ///< of an entry that sets a stock
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -187,7 +195,8 @@ struct EntryDetails {
             field("staff", &E::staff, {.since = release_0_2_level, .optional = true}),
             field("import", &E::import, {.since = release_0_2_level, .optional = true}),
             field("page", &E::page, {.since = release_0_2_level, .optional = true}),
-            field("adjustment", &E::adjustment, rules_0_3), field("taxed", &E::taxed, rules_0_3));
+            field("adjustment", &E::adjustment, rules_0_3), field("taxed", &E::taxed, rules_0_3),
+            field("count", &E::count, hidden_rules_0_3));
     }
     bool operator==(const EntryDetails&) const = default;
 };

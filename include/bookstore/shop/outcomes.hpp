@@ -166,30 +166,38 @@ struct ConditionFailed {
 struct IsbnTaken {
     ItemId item{};
     bool full = false;
-    static constexpr auto fields() { return list(field("item", &IsbnTaken::item), &IsbnTaken::full); }
+    bool sku = false; ///< instead, it has this SKU
+    static constexpr auto fields() {
+        return list(field("item", &IsbnTaken::item), &IsbnTaken::full, field(&IsbnTaken::sku, rules_0_3));
+    }
     bool operator==(const IsbnTaken&) const = default;
     Refusal refusal() const {
+        if (sku) return {409, "sku-taken", "Item " + std::to_string(number(item)) + " has this SKU already."};
         if (full)
             return {409, "isbn-taken",
                     std::to_string(variants_max) + " books have this ISBN already, which is the limit."};
-        return {
-            409, "isbn-taken",
-            "Item " + std::to_string(number(item)) +
-                " has this ISBN and variant already. Change that book, or give this one another variant."};
+        return {409, "isbn-taken",
+                "Item " + std::to_string(number(item)) +
+                    " has this ISBN and variant already. Change that book, or give this one another variant, "
+                    "or a condition and a SKU."};
     }
 };
 /// A stock change names an ISBN that no book has, or that several have.
 struct UnknownIsbn {
     std::string isbn;
     bool ambiguous = false;
+    std::string sku = {}; ///< instead, it names this SKU
     static constexpr auto fields() {
-        return list(field("isbn", &UnknownIsbn::isbn), &UnknownIsbn::ambiguous);
+        return list(field("isbn", &UnknownIsbn::isbn), &UnknownIsbn::ambiguous,
+                    field("sku", &UnknownIsbn::sku, rules_0_3));
     }
     bool operator==(const UnknownIsbn&) const = default;
     Refusal refusal() const {
+        if (!sku.empty()) return {404, "unknown-item", "There is no book with the SKU " + sku + "."};
         if (ambiguous)
             return {409, "ambiguous-isbn",
-                    "Several books have the ISBN " + isbn + "; nothing was changed. Name the variant."};
+                    "Several books, or a used or signed copy, have the ISBN " + isbn +
+                        "; nothing was changed. Name the variant, the SKU or the item."};
         return {404, "unknown-item", "There is no book with the ISBN " + isbn + " and this variant."};
     }
 };
@@ -224,6 +232,8 @@ inline constexpr std::string_view price_zero = "price_zero";
 inline constexpr std::string_view price_jump = "price_jump";       ///< it halves or doubles
 inline constexpr std::string_view other_variant = "other_variant"; ///< a new book has a known ISBN
 inline constexpr std::string_view held_copies = "held_copies";     ///< the stock may disregard open orders
+inline constexpr std::string_view outdated = "outdated";           ///< the book has changed since its export
+inline constexpr std::string_view capitals = "capitals";           ///< a text in capitals was not taken
 } // namespace surprise
 
 struct ImportResult {
@@ -234,7 +244,7 @@ struct ImportResult {
     std::string reason = {};               ///< refused: the same as a word for programs
     std::vector<ItemId> candidates = {};   ///< of the reason "ambiguous"
     std::vector<std::string> surprises = {};
-    record::Patch<Book> former = {};        ///< updated with surprises: title and cost
+    record::Patch<Book> former = {};        ///< updated with surprises or a purpose: title, cost and stock
     std::optional<std::int64_t> stock = {}; ///< updated: the new stock, if that is not the row's
     static constexpr auto fields() {
         using R = ImportResult;

@@ -55,9 +55,10 @@ void JournalAudit::add_imported(const shop::Entry& entry, const shop::ImportMark
         mismatches.add(text + ", which is undone already, or not of this import and book");
         return;
     }
-    const std::int64_t left = made->stock.delta + stock.delta;
+    const bool is_counted = mark.undoes < mark.former_count && mark.former_count < entry.number;
+    const std::int64_t left = (is_counted ? 0 : made->stock.delta) + stock.delta;
     const std::int64_t now = stock_[number(stock.item)];
-    if ((left > 0 && now != 0) || (left < 0 && now != shop::amount_max))
+    if (is_counted ? left != 0 : (left > 0 && now != 0) || (left < 0 && now != shop::amount_max))
         mismatches.add(text + " with another number of copies");
 }
 

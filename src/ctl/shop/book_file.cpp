@@ -127,18 +127,6 @@ shop::ByteSource RepeatableInput::open() {
     };
 }
 
-bool RepeatedRows::is_repeated(const shop::BookRow& row) {
-    const std::string identity = shop::identity_of(row.book);
-    if (identity.empty()) return false;
-    const std::size_t hash = std::hash<std::string>()(identity);
-    if (hashes_.contains(hash)) return !gives(row, "id") || !row.book.isbn.empty();
-    if (hashes_.size() < capacity_)
-        hashes_.insert(hash);
-    else
-        overflowed_ = true;
-    return false;
-}
-
 bool gives(const shop::BookRow& row, std::string_view field) {
     return std::ranges::find(row.members, field) != row.members.end();
 }

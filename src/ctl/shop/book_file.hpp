@@ -7,8 +7,6 @@
 #include <memory>
 #include <string>
 
-#include <boost/unordered/unordered_flat_set.hpp>
-
 #include <bookstore/import/catalog_file.hpp>
 
 #include "ctl/command.hpp"
@@ -48,25 +46,6 @@ private:
     std::string name_;
     std::uint64_t mb_max_;
     std::shared_ptr<Copy> copy_;
-};
-
-/// Notices rows that name the same book as an earlier row, by hashes. The reader itself refuses repeated ids.
-class RepeatedRows {
-public:
-    /// One for each book. So many need less than 40 MB.
-    static constexpr std::size_t hashes_max = 3'000'000;
-
-    explicit RepeatedRows(std::size_t capacity = hashes_max) : capacity_(capacity) {}
-
-    /// Remembers the row.
-    bool is_repeated(const shop::BookRow& row);
-    /// True when some rows were not remembered.
-    bool overflowed() const { return overflowed_; }
-
-private:
-    std::size_t capacity_;
-    boost::unordered_flat_set<std::size_t> hashes_;
-    bool overflowed_ = false;
 };
 
 /// Whether the row itself has a value for the field.

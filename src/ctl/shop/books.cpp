@@ -30,8 +30,8 @@ bool is_written_as_isbn(const std::string& text) {
 } // namespace
 
 NotUpgraded::NotUpgraded()
-    : CommandFailed("this needs feature level " + std::to_string(shop::details_level) +
-                    ", which the shop does not use yet; finish the upgrade of all its processes, and try "
+    : CommandFailed("this needs a feature level that the shop does not use yet; finish the upgrade of all "
+                    "its processes, and try "
                     "again (`bookstorectl doctor` shows their versions)") {}
 
 awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::ClientRequest request) {
@@ -54,54 +54,50 @@ awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string targ
     co_return response;
 }
 
-awaitable<std::vector<Book>> find_by_isbn(ShopClient& shop, std::vector<std::string> isbns) {
-    std::vector<Book> books;
-    constexpr std::size_t step = base::limits::lookup_books_max;
-    for (std::size_t first = 0; first < isbns.size(); first += step) {
-        std::string target = "/v1/books?isbn=" + isbns[first];
-        for (std::size_t i = first + 1; i < std::min(first + step, isbns.size()); ++i)
-            target += "," + isbns[i];
+awaitable<std::vector<Book>> find_by_code(ShopClient& shop, std::string code) {
+    const auto isbn = shop::parse_isbn(code);
+    if (!isbn && std::cmp_greater(code.size(), shop::sku_rules.max)) co_return std::vector<Book>();
+    std::string target = isbn ? "/v1/books?isbn=" + *isbn : "/v1/books?sku=" + http::percent_encode(code);
+    try {
         const http::Response response = co_await fetch_from_upgraded(shop, std::move(target));
-        Page page = parse<Page>(response);
-        std::ranges::move(page.books, std::back_inserter(books));
+        co_return parse<Page>(response).books;
+    } catch (const NotUpgraded&) {
+        if (isbn) throw; // a shop of an earlier release has no SKUs
     }
-    co_return books;
+    co_return std::vector<Book>();
 }
 
 awaitable<ItemId> find_item(ShopClient& shop, std::string argument) {
     const auto isbn = shop::parse_isbn(argument);
     if (!isbn && is_written_as_isbn(argument))
         throw UsageError("ISBN '" + argument + "': its check digit is wrong; look for a typing error");
-    if (!isbn) co_return parse_item(argument);
-    if (argument.front() != '0' && argument.find_first_not_of("0123456789") == std::string::npos) {
+    const bool is_number =
+        argument.find_first_not_of("0123456789", argument.starts_with('-') ? 1 : 0) == std::string::npos;
+    constexpr std::size_t barcode_digits_min = 8, barcode_digits_max = 14;
+    if (is_number && (argument.size() < barcode_digits_min || argument.size() > barcode_digits_max))
+        co_return parse_item(argument);
+    if (is_number && argument.front() != '0') {
         auto request = request_to(http::Verb::get, "/v1/books/" + argument);
         const http::Response response = co_await shop.send(std::move(request), Repeat::always);
         if (response.status != 404) co_return parse_item(argument);
     }
-    std::vector<std::string> wanted(1, *isbn);
-    const std::vector<Book> books = co_await find_by_isbn(shop, std::move(wanted));
+    const std::string code = argument.starts_with("sku:") ? argument.substr(4) : argument;
+    const std::vector<Book> books = co_await find_by_code(shop, code);
+    if (!isbn) co_return books.empty() ? parse_item(argument) : books.front().id;
     if (books.empty()) throw CommandFailed("no book has the ISBN " + *isbn);
-    const auto chosen = choose_variant(books, "");
-    if (!chosen)
-        throw CommandFailed("several books have the ISBN " + *isbn + ": " + list_variants(books) +
-                            "; name one by its number");
-    co_return *chosen;
-}
-
-std::optional<ItemId> choose_variant(const std::vector<Book>& books, const std::string& variant) {
-    const auto found = std::ranges::find(books, variant, &Book::variant);
-    if (found != books.end()) return found->id;
-    if (variant.empty() && books.size() == 1) return books.front().id;
-    return std::nullopt;
-}
-
-std::string list_variants(const std::vector<Book>& books) {
-    std::string text;
+    std::vector<ItemId> usual;
+    std::string names;
     for (const Book& book : books) {
-        text += (text.empty() ? "item " : ", item ") + decimal(book.id);
-        if (!book.variant.empty()) text += " (" + book.variant + ")";
+        if (edition_label(book).empty()) co_return book.id;
+        if (!is_special_copy(book)) usual.push_back(book.id);
+        names.append(names.empty() ? "item " : ", item ")
+            .append(decimal(book.id))
+            .append(" (")
+            .append(edition_label(book)) += ')';
     }
-    return text;
+    if (usual.size() == 1) co_return usual.front();
+    throw CommandFailed("several books, or a special copy, have the ISBN " + *isbn + ": " + names +
+                        "; name one by its number or its SKU");
 }
 
 std::string quantity_of(std::uint64_t number, std::string_view one, std::string_view many) {

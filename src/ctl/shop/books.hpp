@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include <bookstore/shop/imports.hpp>
+
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl {
@@ -18,6 +20,10 @@ extern const Command set_command, unlist_command, count_command, export_command,
 
 /// Returns the URL of the image. Throws CommandFailed.
 boost::asio::awaitable<std::string> upload_image(ShopClient& shop, std::string bytes);
+
+/// Previews the file, and saves it unless --dry-run is given. Throws UsageError, NotUpgraded and
+/// CommandFailed.
+boost::asio::awaitable<int> import_file(Context& context, std::string file, shop::Purpose purpose);
 
 /// `import --list` and `import --undo`.
 boost::asio::awaitable<int> list_imports(Context& context);
@@ -29,25 +35,18 @@ public:
     NotUpgraded();
 };
 
-/// As ShopClient::send(), for a request that is safe to repeat and needs shop::details_level. Also throws
+/// As ShopClient::send(), for a request that is safe to repeat and needs a later feature level. Also throws
 /// NotUpgraded.
 boost::asio::awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::ClientRequest request);
 /// The same for a GET. Throws CommandFailed unless the status is 2xx.
 boost::asio::awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string target);
 
-/// The books with these ISBNs, unlisted ones too, without descriptions. Throws CommandFailed.
-boost::asio::awaitable<std::vector<Book>> find_by_isbn(ShopClient& shop, std::vector<std::string> isbns);
+/// The books with this ISBN, or else with this SKU; unlisted ones too. Throws CommandFailed.
+boost::asio::awaitable<std::vector<Book>> find_by_code(ShopClient& shop, std::string code);
 
-/// The book that an argument names: by its number, or by its ISBN (see choose_variant()). Digits that could
-/// be both are a number if such a book exists. Asks the shop only about ISBNs. Throws UsageError and
-/// CommandFailed.
+/// The book that an argument names: by its number, its ISBN or its SKU. Digits that could be a barcode are a
+/// number if such a book exists. A SKU of fewer digits follows "sku:". Throws UsageError and CommandFailed.
 boost::asio::awaitable<ItemId> find_item(ShopClient& shop, std::string argument);
-
-/// Among the books with one ISBN, the one with this variant. The variant of an only book may be left out.
-std::optional<ItemId> choose_variant(const std::vector<Book>& books, const std::string& variant);
-
-/// "item 3 (signed), item 4"
-std::string list_variants(const std::vector<Book>& books);
 
 /// "1 book", "2 books"
 std::string quantity_of(std::uint64_t number, std::string_view one, std::string_view many);

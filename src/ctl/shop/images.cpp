@@ -45,12 +45,17 @@ std::string read_image_file(const std::filesystem::path& path) {
     return bytes;
 }
 
-/// Gives the image to all books with the ISBN in the file's name, and returns its URL.
+/// Gives the image to all books with the ISBN or the SKU in the file's name, and returns its URL.
 awaitable<std::string> set_cover_from(Context& context, const std::filesystem::path& file) {
-    const std::vector isbns(1, shop::parse_isbn(file.stem().string()).value_or(""));
-    if (isbns.front().empty()) throw UnusableImage("is not named by an ISBN, as 9780141439518.jpg is");
-    const std::vector<Book> books = co_await find_by_isbn(context.shop, isbns);
-    if (books.empty()) throw UnusableImage("no book has the ISBN " + isbns.front());
+    const std::string code = file.stem().string();
+    const auto isbn = shop::parse_isbn(code);
+    std::vector<Book> books = co_await find_by_code(context.shop, code);
+    if (books.empty())
+        throw UnusableImage(isbn ? "no book has the ISBN " + *isbn
+                                 : "is not named by an ISBN, as 9780141439518.jpg is, or by a SKU");
+    // A used copy may have a photo of its own.
+    std::erase_if(books,
+                  [&](const Book& book) { return isbn && !book.condition.empty() && !book.cover.empty(); });
     std::string url = co_await upload_image(context.shop, read_image_file(file));
     for (const Book& book : books) {
         if (book.cover == url) continue;
@@ -146,7 +151,7 @@ const Command images_command{
     .synopsis = "[ACTION [FILE...]]",
     .summary = "Uploads covers, or removes unused images.",
     .details =
-        "covers FILE... gives each file to the books with the ISBN in its name: 9780141439518.jpg.\n"
+        "covers FILE... gives each file to the books with the ISBN or SKU in its name: 9780141439518.jpg.\n"
         "add FILE... only uploads, and prints URLs for `set ITEM cover=URL` or `settings logo=URL`.\n"
         "A FILE is a JPEG, PNG or WebP image of at most 256 KiB, or a folder of them. Other files are\n"
         "skipped, and the exit status is 1. Repeating a command stores nothing twice.\n"

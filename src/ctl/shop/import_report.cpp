@@ -113,8 +113,11 @@ std::string show_surprise(const std::string& surprise, const Book& row, const sh
     if (surprise == is::price_zero || surprise == is::price_jump)
         return book + " gets the price " + amount(row.cost, decimals) +
                (is_new ? "" : " instead of " + amount(former.cost, decimals));
-    if (surprise == is::other_variant) return book + " has the ISBN of a known book, but another variant";
+    if (surprise == is::other_variant) return book + " is a known book in another variant or condition";
     if (surprise == is::held_copies) return book + " has copies in orders; check its stock with `count`";
+    if (surprise == is::capitals)
+        return book + " keeps its texts, which the file has in capitals; --fields=title takes them";
+    if (surprise == is::outdated) return book + " has changed since the export, and keeps its stock";
     return book + ": " + surprise;
 }
 
@@ -160,25 +163,40 @@ std::uint64_t ImportReport::done() const {
     return std::min(answered, first_refused - 1);
 }
 
-std::string ImportReport::text(const Style& style) const {
+std::string ImportReport::problems_text() const {
     std::string out;
     for (const shop::RowProblem& problem : by_line(problems))
         out += printable(to_string(problem)) + "\n";
     if (problems_not_shown > 0)
         out += "and " + quantity_of(problems_not_shown, "more problem", "more problems") + "\n";
+    return out;
+}
+
+std::string ImportReport::text(const Style& style) const {
+    std::string out = problems_text();
     if (!ignored_columns.empty())
         out += "ignored columns: " + printable(boost::join(ignored_columns, ", ")) + "\n";
-    if (kind != Kind::import && !first_added.empty()) out += show_books(first_added, decimals, style);
+    if (!booked.empty())
+        out += show_books(booked, decimals, style);
+    else if (kind != Kind::import && !first_added.empty())
+        out += show_books(first_added, decimals, style);
     for (const BookDifference& one : differences)
         out += show_difference(one, decimals) + "\n";
-    if (updated.count > 0)
+    if (unknown > 0)
+        out += "the shop does not have " + quantity_of(unknown, "book", "books") + " of the list\n";
+    if (updated.count > 0 && !lists_quantities(purpose))
         out += (kind == Kind::import ? "updated " : "would update ") + show_changed(updated) + "\n";
     if (kept.count > 0)
         out += "the shop has other values for " + show_changed(kept) +
                " and keeps them; --update takes those of the file\n";
     if (import != shop::EntryNumber{})
         out += "`bookstorectl import --undo " + decimal(import) + "` undoes this import\n";
-    return out + show_counts(*this) + "\n";
+    if (!lists_quantities(purpose)) return out + show_counts(*this) + "\n";
+    const char* verb = purpose == shop::Purpose::count ? " counted" : " added";
+    out += quantity_of(copies, "copy", "copies") + " of " + quantity_of(booked.size(), "book", "books");
+    out += kind == Kind::import ? verb : std::string(" would be") + verb;
+    if (added > 0) out += ", with " + quantity_of(added, "new title", "new titles");
+    return out + (kind == Kind::import ? "\n" : "; nothing was changed\n");
 }
 
 boost::json::object ImportReport::json() const {
@@ -204,6 +222,11 @@ boost::json::object ImportReport::json() const {
         out["surprises"].as_array().push_back(boost::json::object{
             {"line", surprise.line}, {"kind", surprise.field}, {"reason", surprise.reason}});
     if (import != shop::EntryNumber{}) out["import"] = number(import);
+    if (purpose == shop::Purpose::prices) out["unknown"] = unknown;
+    if (lists_quantities(purpose)) {
+        out["books"] = boost::json::parse(record::to_json(booked));
+        return out;
+    }
     if (kind == Kind::import) {
         out["done"] = done();
         return out;

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// The outcome of an import or of its preview, as text and as JSON. No I/O. Its size does not depend on the
-/// number of rows.
+/// The outcome of an import or of its preview, as text and as JSON. No I/O. Only `booked` grows with the
+/// rows.
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -42,12 +42,16 @@ struct ImportReport {
         check,   ///< only the file was read, so each book counts as new
     };
     Kind kind = Kind::import;
+    shop::Purpose purpose = shop::Purpose::catalogue;
     int decimals = 2;
     std::vector<std::string> notes, ignored_columns;
 
     std::uint64_t valid = 0; ///< rows in which the reader has found no problem
     std::uint64_t added = 0, same = 0, refused = 0;
-    std::uint64_t repeated = 0; ///< refused rows about the book of an earlier row
+    std::uint64_t repeated = 0;     ///< refused rows about the book of an earlier row
+    std::uint64_t unknown = 0;      ///< books of a price list that the shop does not have
+    std::uint64_t copies = 0;       ///< of a delivery or a count
+    std::vector<shop::Book> booked; ///< its books, with their stock afterwards
     ChangedBooks updated, kept;
     std::uint64_t answered = 0; ///< all rows up to this one have an outcome
     std::uint64_t first_refused = std::numeric_limits<std::uint64_t>::max();
@@ -68,6 +72,8 @@ struct ImportReport {
     /// The number of rows, from the beginning of the file, that are all in the shop.
     std::uint64_t done() const;
 
+    /// One line for each problem.
+    std::string problems_text() const;
     /// Without the notes, which are shown before the import begins. The last line has the counts.
     std::string text(const Style& style) const;
     boost::json::object json() const;

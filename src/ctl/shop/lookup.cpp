@@ -17,7 +17,7 @@ const Command lookup_command{
     .name = "lookup",
     .synopsis = "ITEM",
     .summary = "Shows a book with its price, stock and details.",
-    .details = "ITEM is the book's number, as `search` shows it, or its ISBN.\n",
+    .details = "ITEM is the book's number, as `search` shows it, its ISBN or its SKU.\n",
     .arguments_min = 1,
     .run = &lookup,
 };

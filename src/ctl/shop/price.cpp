@@ -20,6 +20,12 @@ std::int64_t parse_price(const std::string& text, int decimals) {
 }
 
 boost::asio::awaitable<int> price(Context& context) {
+    const Options& options = context.options;
+    const auto file = options.setting("file");
+    if (options.arguments.size() != (file ? 0 : 2) || (!file && options.has("dry-run")))
+        throw UsageError("price: an argument is missing, or is one too many; usage: bookstorectl price ITEM "
+                         "COST, or price --file=F [--dry-run]");
+    if (file) co_return co_await import_file(context, *file, shop::Purpose::prices);
     const ItemId item = co_await find_item(context.shop, context.options.arguments[0]);
     const int decimals = co_await fetch_decimals(context.shop);
     const std::int64_t cost = parse_price(context.options.arguments[1], decimals);
@@ -28,17 +34,26 @@ boost::asio::awaitable<int> price(Context& context) {
     co_return 0;
 }
 
+constexpr CommandOption price_options[] = {
+    {"file", "FILE", "A price list. Known books take its prices, and nothing else."},
+    {"dry-run", "", "With --file: only shows what would change."},
+    {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41."},
+    {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g. price=RRP."},
+    {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
+};
+
 } // namespace
 
 const Command price_command{
     .name = "price",
-    .synopsis = "ITEM COST",
+    .synopsis = "ITEM COST | --file=F",
     .summary = "Sets the price of a book.",
     .details =
-        "ITEM is the book's number or its ISBN.\n"
+        "ITEM is the book's number, ISBN or SKU. `import --undo` undoes a price list.\n"
         "COST is a whole number of the smallest unit, as the interface has it (250), or an amount with all\n"
         "decimals of the shop's currency (2.50). Needs the admin credential when the shop has one.\n",
-    .arguments_min = 2,
+    .options = price_options,
+    .arguments_max = 2,
     .run = &price,
 };
 

@@ -130,9 +130,10 @@ const Command set_command{
     .synopsis = "ITEM FIELD=VALUE...",
     .summary = "Corrects a book.",
     .details =
-        "ITEM is the book's number or its ISBN. Fields are title, topic, price (12.50), cost (1250, in the\n"
-        "smallest unit), stock, authors (separated by semicolons), isbn, variant, publisher, published\n"
-        "(1988, 1988-04 or 1988-04-01), description, cover (a URL), tax_class, and listed (yes or no). An\n"
+        "ITEM is the book's number, ISBN or SKU. Fields are title, topic, price (12.50), cost (1250, in the\n"
+        "smallest unit), stock, authors (separated by semicolons), isbn, sku, variant, condition, "
+        "publisher,\n"
+        "published (1988 or 1988-04-01), description, cover (a URL), tax_class, and listed (yes or no). An\n"
         "empty value removes a detail. All fields change together, or none:\n"
         "\n"
         "    bookstorectl set 7 title='The Hobbit' authors='J. R. R. Tolkien' price=12.50 cover=\n"
@@ -147,9 +148,10 @@ const Command unlist_command{
     .name = "unlist",
     .synopsis = "ITEM",
     .summary = "Takes a book off sale.",
-    .details = "ITEM is the book's number or its ISBN. The book is then in no list or search, and cannot be\n"
-               "bought. It keeps its stock, and its orders stay. `search --unlisted` finds it, and\n"
-               "`set ITEM listed=yes` lists it again. Needs the admin credential when the shop has one.\n",
+    .details =
+        "ITEM is the book's number, ISBN or SKU. The book is then in no list or search, and cannot be\n"
+        "bought. It keeps its stock, and its orders stay. `search --unlisted` finds it, and\n"
+        "`set ITEM listed=yes` lists it again. Needs the admin credential when the shop has one.\n",
     .arguments_min = 1,
     .run = &unlist_book,
 };

@@ -36,7 +36,7 @@ private:
     std::optional<shop::CatalogFile> rows_;
     std::vector<shop::Book> defaults_;         ///< of the default catalogue, in reverse
     std::optional<shop::Book> ahead_;          ///< read already, to know whether a part is the last
-    std::unordered_set<std::string> editions_; ///< ISBN and variant of the books so far
+    std::unordered_set<std::string> editions_; ///< ISBN and edition of the books so far, and their SKUs
     std::uint64_t number_ = 0;
     bool finished_ = false;
 };

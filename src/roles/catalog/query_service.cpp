@@ -61,6 +61,7 @@ Books looked_up(const Query& query, const shop::CatalogState& state) {
         add(state.find(shop::ItemId{id}));
     for (const std::string& isbn : query.isbns)
         std::ranges::for_each(state.with_isbn(isbn), add);
+    add(state.with_sku(query.sku));
     return books;
 }
 

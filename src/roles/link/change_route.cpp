@@ -56,9 +56,10 @@ void use_oldest_command(shop::CatalogCommand& command) {
 
 void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
     import.planned = level >= shop::release_0_2_level;
-    if (import.planned) return;
-    for (auto& row : import.books)
-        shop::fit_before_release_0_2(row, import.update);
+    for (auto& row : import.books) {
+        if (level < shop::release_0_3_level) shop::fit_before_release_0_3(row);
+        if (!import.planned) shop::fit_before_release_0_2(row, import.update);
+    }
 }
 
 /// An outcome has only the hash of a description. The text is in the command, or else it is read. It stays

@@ -130,7 +130,9 @@ private:
         verify::Instant earliest = 0; ///< no answer can show it before this time
         BookSet books;
         std::set<std::uint64_t> withdrawn; ///< see ImportRules
-        std::map<std::uint64_t, std::int64_t> sold;
+        std::map<std::uint64_t, std::int64_t> sold, staying;
+        std::map<std::uint64_t, std::uint64_t> counts; ///< the entry of each book's last one
+        bool is_0_3 = false; ///< an entry has shown these rules; they may have begun earlier
     };
 
     /// `step` has the books after `entry`.
@@ -145,26 +147,37 @@ private:
         if (entry.order != shop::OrderNumber{} || entry.reservation != shop::EntryNumber{})
             for (const auto& [item, delta] : entry.stock)
                 step.sold[number(item)] -= delta;
+        const std::uint64_t former_count = entry.import ? step.counts[number(entry.items().at(0))] : 0;
+        for (const shop::ItemId item : entry.count.value_or(shop::Count()).items)
+            step.counts[number(item)] = number(entry.number);
+        if (entry.count && !entry.import) step.is_0_3 = true;
+        if (entry.type == shop::entry_type::shop_restored) step.is_0_3 = false;
         if (!entry.import) return;
         const std::uint64_t item = number(entry.items().at(0));
         Step& former = steps_.back();
         if (entry.import->undoes != shop::EntryNumber{}) {
             if (entry.import->added) step.withdrawn.insert(item);
+            if (entry.import->added) step.staying.erase(item);
+            if (entry.import->staying) step.staying[item] = *entry.import->staying;
+            if (former_count == number(entry.import->undoes))
+                step.counts[item] = number(entry.import->former_count);
             return;
         }
         auto before = item < former.books.size() ? former.books[item] : nullptr;
         for (const ImportedRow& earlier : imports_[number(entry.import->id)])
             if (earlier.after->at("id") == item) before = earlier.after;
-        imports_[number(entry.import->id)].push_back({before, step.books.at(item), entry.import->added});
+        imports_[number(entry.import->id)].push_back(
+            {before, step.books.at(item), entry.import->added, number(entry.number), former_count});
         // A recovery may have lost the entry that unlisted the book.
         if (seen_.may_forget() && entry.import->added && before && before->contains("listed"))
             former.withdrawn.insert(item);
     }
 
-    bool is_undone(const SentChange& change, const BookSet& before, const BookSet& after) {
+    bool is_undone(const SentChange& change, const Step& before, const BookSet& after) {
         return (!change.returned || seen_.may_forget() ||
                 (change.status == 200 && change.answer.at("undone") == true)) &&
-               is_undoing(before, imports_[change.item], after, !seen_.catalog_recovered);
+               is_undoing(before.books, imports_[change.item], after, !seen_.catalog_recovered,
+                          before.counts);
     }
 
     void replay(const Decision& decision) {
@@ -193,13 +206,21 @@ private:
         if (change.returned && !seen_.catalog_recovered)
             compared_from_ = std::min(compared_from_, *change.returned);
         if (change.kind == SentChange::Kind::undo) {
-            if (is_undone(change, steps_.back().books, after)) return;
+            if (is_undone(change, steps_.back(), after)) return;
             throw sim::Failure("an undoing differs from " + text_of_change(change) + ": " +
                                record::to_json(entry));
         }
-        const Prediction prediction = predict(steps_.back().books, change,
-                                              {entry.import.has_value(), steps_.back().withdrawn,
-                                               steps_.back().sold, seen_.may_have_gap() ? &after : nullptr});
+        const Prediction prediction =
+            predict(steps_.back().books, change,
+                    {entry.import.has_value(), steps_.back().withdrawn, steps_.back().sold,
+                     seen_.may_have_gap() ? &after : nullptr, steps_.back().staying, steps_.back().is_0_3});
+        const std::string sent = json::serialize(change.body);
+        const bool counts = change.kind == SentChange::Kind::edit
+                                ? change.body.contains("stock")
+                                : sent.find(R"("counted":)") != std::string::npos ||
+                                      sent.find(R"("count")") != std::string::npos;
+        if (counts && steps_.back().is_0_3)
+            require(entry.count.has_value(), entry, "is not noted as a count");
         const json::value* reason = change.body.if_contains("reason");
         if (prediction.status >= 400 || !same_books(prediction.books, after) ||
             (reason != nullptr && *reason != json::value(entry.reason)))
@@ -216,11 +237,15 @@ private:
         if (!change.returned || made_.contains(&change)) return;
         // It has no entry, so it was refused or had nothing to change.
         const auto fits = [this, &change](const BookSet& books, std::uint64_t entry) {
-            if (change.kind == SentChange::Kind::undo) return is_undone(change, books, books);
             const Step& step = *std::ranges::lower_bound(steps_, entry, {}, &Step::number);
-            const Prediction prediction =
-                predict(books, change, {change.answer.contains("planned"), step.withdrawn});
-            return explains(prediction, change) && same_books(prediction.books, books);
+            if (change.kind == SentChange::Kind::undo) return is_undone(change, step, books);
+            return std::ranges::any_of(std::array{step.is_0_3, true}, [&](bool is_0_3) {
+                const Prediction prediction = predict(books, change,
+                                                      {.planned = change.answer.contains("planned"),
+                                                       .withdrawn = step.withdrawn,
+                                                       .is_0_3 = is_0_3});
+                return explains(prediction, change) && same_books(prediction.books, books);
+            });
         };
         answers_.push_back(
             {change.call, *change.returned, fits, [&change] { return text_of_change(change); }});

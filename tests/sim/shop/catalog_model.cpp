@@ -151,9 +151,25 @@ Ids same_edition(const BookSet& books, const json::object& wanted) {
     });
 }
 
+Ids same_sku(const BookSet& books, const json::object& wanted) {
+    return ids_where(books, [&](const json::object& book) {
+        return book.contains("sku") && text_in(book, "sku") == text_in(wanted, "sku");
+    });
+}
+
+/// These copies are on the shelf, too.
+std::int64_t held_in(const json::object& book) {
+    std::int64_t held = 0;
+    for (const char* name : {"reserved", "unshipped"})
+        held += book.contains(name) ? number_in(book, name) : 0;
+    return held;
+}
+
 Prediction predict_put(const BookSet& books, json::object book, int status) {
     const std::uint64_t id = id_in(book);
     Ids others = same_edition(books, book);
+    for (const std::uint64_t other : same_sku(books, book))
+        others.push_back(other);
     std::erase(others, id);
     if (!others.empty() || number_in(book, "stock") < 0) return {409, books};
     Prediction prediction{status, books, {id}};
@@ -177,21 +193,21 @@ Prediction predict_add(const BookSet& books, json::object book) {
 Ids named_by(const json::object& line, const BookSet& books) {
     if (line.contains("item"))
         return ids_where(books, [&](const auto& book) { return id_in(book) == id_in(line, "item"); });
+    if (line.contains("sku")) return same_sku(books, line);
     if (Ids exact = same_edition(books, line); !exact.empty() || line.contains("variant")) return exact;
     return ids_where(books, [&](const auto& book) { return text_in(book, "isbn") == text_in(line, "isbn"); });
 }
 
-Prediction predict_stock(const BookSet& books, const json::object& body) {
+Prediction predict_stock(const BookSet& books, const json::object& body, const ImportRules& rules) {
     Prediction prediction{200, books};
     for (const json::value& value : body.at("changes").as_array()) {
         const json::object& line = value.as_object();
         const Ids named = named_by(line, books);
         if (named.size() != 1) return {named.empty() ? 404 : 409, books};
         json::object book = *prediction.books[named.front()];
-        std::int64_t held = 0; // these copies are on the shelf, too
-        for (const char* name : {"reserved", "unshipped"})
-            held += book.contains(name) ? number_in(book, name) : 0;
-        book["stock"] = line.contains("counted") ? number_in(line, "counted") - held
+        if (rules.is_0_3 && line.contains("isbn") && text_in(book, "variant") != text_in(line, "variant"))
+            return {409, books};
+        book["stock"] = line.contains("counted") ? number_in(line, "counted") - held_in(book)
                                                  : number_in(book, "stock") + number_in(line, "delta");
         put_book(prediction.books, std::move(book));
         if (std::ranges::count(prediction.items, named.front()) == 0)
@@ -228,6 +244,24 @@ bool settle_namesakes(const json::object& row, const BookSet& books, const Impor
     return to < 2 * from && from < 2 * to;
 }
 
+Prediction predict_quantities(const BookSet& books, const json::object& body) {
+    Prediction prediction{200, books};
+    for (const json::value& value : body.at("books").as_array()) {
+        const json::object& row = value.as_object();
+        json::object book = *books.at(id_in(row));
+        const std::int64_t copies = number_in(row, "stock");
+        if (const std::size_t rows = body.at("books").as_array().size();
+            body.at("purpose") == "count" && copies < held_in(book))
+            return {200, books, Ids(rows), std::vector<std::string>(rows, "refused")};
+        book["stock"] =
+            body.at("purpose") == "delivery" ? number_in(book, "stock") + copies : copies - held_in(book);
+        prediction.items.push_back(id_in(row));
+        prediction.results.emplace_back(book == *books.at(id_in(row)) ? "same" : "updated");
+        put_book(prediction.books, std::move(book));
+    }
+    return prediction;
+}
+
 Prediction predict_import(const BookSet& books, const json::object& body, const ImportRules& rules) {
     Prediction prediction{200, books};
     for (const json::value& value : body.at("books").as_array()) {
@@ -247,7 +281,10 @@ Prediction predict_import(const BookSet& books, const json::object& body, const 
         if (returns) {
             const std::uint64_t id = known.front();
             const std::int64_t left =
-                number_in(book, "stock") - (rules.sold.contains(id) ? rules.sold.at(id) : 0);
+                number_in(book, "stock") + (rules.staying.contains(id)
+                                                ? number_in(*books[id], "stock") - rules.staying.at(id)
+                                            : rules.sold.contains(id) ? -rules.sold.at(id)
+                                                                      : 0);
             const json::object given = std::exchange(book, *books[id]);
             merge_into(book, given);
             merge_into(
@@ -294,18 +331,22 @@ bool explains(const BookSet& books, const BookRead& read) {
                        read.path == "/search" ? Members::original : Members::all);
 }
 
-bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result,
-                bool keeps_texts) {
+bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result, bool keeps_texts,
+                std::map<std::uint64_t, std::uint64_t> counts) {
     const auto member = [](const json::object& book, const char* name) {
         return book.contains(name) ? book.at(name) : json::value();
     };
     const auto is_unknown = [](const json::object& book) {
         return book.contains("description") && book.at("description").is_null();
     };
-    for (const auto& [before, after, added] : rows | std::views::reverse) {
+    for (const auto& [before, after, added, entry, former_count] : rows | std::views::reverse) {
         json::object book = *books.at(id_in(*after)), patch;
         const std::int64_t delta = number_in(*after, "stock") - (before ? number_in(*before, "stock") : 0);
         patch["stock"] = std::max<std::int64_t>(number_in(book, "stock") - delta, 0);
+        std::uint64_t& count = counts[id_in(book)];
+        if (count > entry || (!keeps_texts && result.at(id_in(book))->at("stock") == book.at("stock")))
+            patch.erase("stock");
+        if (count == entry) count = former_count;
         if (added) patch["listed"] = false;
         for (const char* name : {"title", "cost", "publisher", "description"})
             if (!added && member(*before, name) != member(*after, name) &&
@@ -329,7 +370,8 @@ Prediction predict(const BookSet& books, const SentChange& change, const ImportR
     using enum SentChange::Kind;
     if (change.kind == edit) return predict_edit(books, change);
     if (change.kind == add) return predict_add(books, change.body);
-    return change.kind == stock ? predict_stock(books, change.body)
+    if (change.body.contains("purpose")) return predict_quantities(books, change.body);
+    return change.kind == stock ? predict_stock(books, change.body, rules)
                                 : predict_import(books, change.body, rules);
 }
 
@@ -346,6 +388,9 @@ bool explains(const Prediction& prediction, const SentChange& change) {
         return shows_book(change.answer, book, Members::all) &&
                (left_out || has_description_of(change.answer, book));
     }
+    // A catalog that has taken a delivery or a count over from the journal knows only its key.
+    if (change.body.contains("purpose") && change.answer.at("results").as_array().empty())
+        return change.answer.contains("import");
     Ids items;
     std::vector<std::string> results;
     for (const json::value& row : change.answer.at("results").as_array()) {

@@ -35,6 +35,8 @@ struct ImportRules {
     std::map<std::uint64_t, std::int64_t> sold = {}; ///< or reserved, by id
     const BookSet* after_gap =
         nullptr; ///< `sold` may lack sales, so these books tell the stock of a withdrawn one
+    std::map<std::uint64_t, std::int64_t> staying = {}; ///< copies that the undoing has left, by id
+    bool is_0_3 = false;                                ///< an ISBN alone names no signed copy
 };
 /// Not for an undoing.
 Prediction predict(const BookSet& books, const SentChange& change, const ImportRules& rules);
@@ -43,9 +45,12 @@ Prediction predict(const BookSet& books, const SentChange& change, const ImportR
 struct ImportedRow {
     BookSet::value_type before, after;
     bool added = false;
+    std::uint64_t entry = 0, former_count = 0;
 };
-/// Whether undoing `rows` turns `books` into `result`. `keeps_texts`: no former description can be lost.
-bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result, bool keeps_texts);
+/// Whether undoing `rows` turns `books` into `result`. `keeps_texts`: no former description can be lost,
+/// and the journal has every count. `counts`: the entry of each book's last one.
+bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result, bool keeps_texts,
+                std::map<std::uint64_t, std::uint64_t> counts);
 
 /// Whether the change got the predicted answer.
 bool explains(const Prediction& prediction, const SentChange& change);

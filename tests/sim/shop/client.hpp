@@ -133,6 +133,7 @@ private:
     SentChange random_edit();
     SentChange random_stock_change();
     SentChange random_import(const std::string& key);
+    SentChange random_quantities(const std::string& key);
     std::string new_description();
     boost::asio::awaitable<void> correct(SentChange change);
     /// Retries until there is an outcome, at most Scenario::attempts_max times, and records `change`. Returns

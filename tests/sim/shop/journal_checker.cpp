@@ -189,10 +189,11 @@ private:
                 decisions.push_back({{entry}});
                 continue;
             }
-            // The rows of an import have its key as their publisher.
+            // The rows of an import have its key as their publisher, or as their reason.
             const bool undoes = entry.import && entry.import->undoes != shop::EntryNumber{};
             const auto found = sent.find(undoes ? to_string(number(entry.import->id))
                                          : entry.key.empty() && entry.book ? entry.book->publisher
+                                         : entry.key.empty()               ? entry.reason
                                                                            : entry.key);
             if (found == sent.end()) reject_entry(entry, "belongs to no request");
             const SentChange* change = found->second;

@@ -94,6 +94,7 @@ awaitable<void> Client::random_correction() {
     const std::string key = new_change_key();
     const auto kind = context_.seen.journal_started ? context_.random.below(10) : 0;
     SentChange change = kind < 5 ? random_edit() : kind < 8 ? random_stock_change() : random_import(key);
+    if (kind == 7 && !context_.scenario.upgrade) change = random_quantities(key);
     if (undoing_ && one_in(context_.random, 2)) {
         change = std::move(*undoing_);
         undoing_.reset();
@@ -112,6 +113,8 @@ SentChange Client::random_edit() {
     if (kind >= 4 && kind < 8) change.item = 1 + change.item % 5;
     if (kind < 2) {
         body["title"] = random_of(title_pool) + (" " + std::to_string(change.item));
+        if (context_.seen.journal_started && !context_.scenario.upgrade && kind == 0)
+            body["sku"] = "s" + std::to_string(keys_ % 2);
     } else if (kind < 4) {
         body["topic"] = random_of(topic_pool);
     } else if (kind < 5) {
@@ -138,6 +141,8 @@ SentChange Client::random_stock_change() {
         json::object line;
         if (one_in(random, 3)) {
             line["item"] = random_item();
+            if (!context_.scenario.upgrade && keys_ % 3 == 0)
+                line = {{"sku", "s" + std::to_string(keys_ % 2)}};
         } else {
             line["isbn"] = random_of(isbn_pool);
             if (one_in(random, 8)) line["variant"] = "signed";
@@ -166,7 +171,6 @@ SentChange Client::random_import(const std::string& key) {
         } else if (kind == 1) {
             row["isbn"] = random_of(isbn_pool);
             row["variant"] = nullptr;
-            row["title"] = random_of(title_pool) + (" " + key);
         } else {
             row["title"] = "Volume " + std::to_string(random.below(3));
             row["authors"] = json::array(1, random_of(author_pool));
@@ -179,8 +183,22 @@ SentChange Client::random_import(const std::string& key) {
     SentChange change{.kind = SentChange::Kind::import};
     change.body["books"] = std::move(rows);
     change.body["defaults"].emplace_object()["topic"] = random_of(topic_pool);
+    change.body["defaults"].as_object()["title"] = random_of(title_pool) + (" " + key);
     change.body["update"] = update;
     change.body["update_stock"] = update && one_in(random, 2);
+    return change;
+}
+
+/// The file of a delivery or a count. Its reason is its key, by which the checker finds its entries.
+SentChange Client::random_quantities(const std::string& key) {
+    json::array rows;
+    for (int id = 1; id <= 3; ++id)
+        if (id == 2 || one_in(context_.random, 2))
+            rows.push_back({{"id", id}, {"stock", random_number(0, 6)}});
+    SentChange change{.kind = SentChange::Kind::import};
+    change.body = {{"books", std::move(rows)},
+                   {"purpose", sim::pick(context_.random, {"delivery", "count"})},
+                   {"reason", key}};
     return change;
 }
 

@@ -48,7 +48,7 @@ TEST_CASE("a reservation is bought once, at its prices", "[api][checkout]") {
     CHECK(shop.staff.post("/v1/orders", R"({"reservation": "a/b?c"})").json() == bought.json());
     shop.staff.get(bought.header("Location"))
         .expect(200, bought.response.body)
-        .expect(200, R"({"tax": [{"rate": "7", "gross": 2998, "amount": 196}]})");
+        .expect(200, R"({"tax": [{"rate": "7", "amount": 196}]})");
     shop.staff.remove(made.header("Location")).expect(409);
     book(shop).expect(200, R"({"stock": 3, "reserved": null})");
     CHECK_THAT(log.text(), Catch::Contains("path=/v1/reservations/{key}"));

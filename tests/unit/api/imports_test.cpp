@@ -15,9 +15,10 @@ using shop::ImportBooks;
 using shop::ItemId;
 
 /// All rows of a file, as one batch that updates everything.
-ImportBooks batch_of(std::string_view csv) {
+ImportBooks batch_of(std::string_view csv, const std::string& purpose = "") {
     shop::CatalogFileOptions options;
     options.partial = true;
+    options.purpose = shop::parse_purpose(purpose).value_or(shop::Purpose::catalogue);
     options.defaults = {{"topic", "sea"}};
     const auto source = [&csv](char* buffer, std::size_t size) {
         const std::size_t copied = csv.copy(buffer, size);
@@ -27,6 +28,7 @@ ImportBooks batch_of(std::string_view csv) {
     shop::CatalogFile file(source, options);
     ImportBooks batch{
         .books = {}, .defaults = file.defaults(), .update = true, .update_stock = true, .planned = true};
+    batch.purpose = purpose;
     while (const auto row = file.next()) {
         if (!row->problems.empty()) FAIL(to_string(row->problems.front()));
         batch.books.push_back(to_patch(*row));
@@ -77,10 +79,13 @@ struct Catalog {
                 step.changes.insert(step.changes.begin(), *made);
         return step;
     }
-    std::string exported(bool unlisted_too) const {
+    std::string exported(bool unlisted_too, bool with_versions = false) const {
         std::string csv = shop::book_csv_header();
-        for (const shop::StoredBook* book : state.all({}, SIZE_MAX))
-            if (unlisted_too || !book->unlisted) csv += shop::book_csv_line(book->book(), 2);
+        for (const shop::StoredBook* book : state.all({}, SIZE_MAX)) {
+            shop::Book whole = book->book();
+            if (!with_versions) whole.change_number = 0;
+            if (unlisted_too || whole.listed) csv += shop::book_csv_line(whole, 2);
+        }
         return csv;
     }
 
@@ -210,7 +215,7 @@ TEST_CASE("random files: the preview is the result, a repetition and an export c
         }
         if (made.import != shop::EntryNumber{}) catalog.state.apply(catalog.undoing());
         REQUIRE(catalog.exported(false) == before);
-        changes_nothing(batch_of(catalog.exported(true)));
+        changes_nothing(batch_of(catalog.exported(true, true)));
     }
     CHECK(repetitions > 200);
 }
@@ -257,6 +262,222 @@ TEST_CASE("imports and the variants in one batch have limits", "[api][import][li
     }
     CHECK(catalog.state.imports().size() == shop::ImportRecord::count_max);
     CHECK(std::holds_alternative<shop::UnknownImport>(catalog.state.apply(oldest)));
+}
+
+// ---- The rules of feature level 11 ----
+
+/// # and % in `csv` are two ISBNs.
+ImportBooks file(std::string_view csv, const std::string& purpose = "") {
+    std::string whole;
+    for (const char c : csv)
+        whole += c == '#' ? "9780131103627" : c == '%' ? "9780201633610" : std::string(1, c);
+    return batch_of(whole, purpose);
+}
+
+struct PresentCatalog : Catalog {
+    explicit PresentCatalog(std::string_view csv) {
+        state.apply(shop::PackOrders{});
+        import(file(csv));
+    }
+    shop::Book book(std::uint64_t id) const { return state.find(ItemId{id})->book(); }
+    void count(std::uint64_t id, std::int64_t copies) {
+        state.apply(shop::ChangeStock{"", {{.item = ItemId{id}, .counted = copies}}});
+    }
+    bool sell(std::uint64_t id) {
+        return std::holds_alternative<shop::Sold>(
+            state.apply(shop::Sell{"k" + std::to_string(++sales), {{ItemId{id}, 1}}}));
+    }
+    int sales = 0;
+};
+
+TEST_CASE("spellings make no second book, and codes and conditions tell copies apart", "[api][import]") {
+    constexpr auto plain = "sku,isbn,title,authors,price\nA-1,#,Tides,Ann Roe,9",
+                   used = "sku,isbn,title,condition,price\nU-1,#,Tides,Good,4";
+    const std::array<const char*, 3> cases[] = {
+        {"title,authors,price\nD’été,Ann Roe,9", "title,authors,price\nd'ÉTÉ,ann roe,9", "same 1"},
+        {"title,authors,price\nВойна и мир,L. N. Roe,9", "title,authors,price\nВОЙНА  И МИР,L.N. Roe,8",
+         "updated 1"},
+        {"title,price\nA - B,9", "title,price\nA – B,9", "same 1"},
+        {"isbn,title,variant,price\n#,Tides,Cloth,9", "isbn,variant,price\n#,cloth,9", "updated 1"},
+        {"title,price\nEte,9", "title,price\nÉté,9", "added 2"},
+        {plain, "sku,title,price\na-1,Tides 2nd ed.,9", "updated 1"},
+        {plain, "sku,isbn,price\nWHOLESALE-7,#,9", "same 1"},
+        {plain, "sku,title,authors,price\nA-2,Tides,Ann Roe,9", "added 2"},
+        {plain, "sku,isbn,title,price\nA-1,%,Odes,9", "isbn_taken"},
+        {plain, used, "added 2 other_variant"},
+        {used, "sku,isbn,title,condition,price\nU-2,#,Tides,Good,4", "added 2 other_variant"},
+        {used, "isbn,title,condition,price\n#,Tides,good,4", "updated 1"},
+        {used, "isbn,price\n#,9", "ambiguous 1"},
+        {used, "isbn,title,price\n#,Tides,9", "added 2 other_variant"},
+        {"isbn,title,variant,price\n#,Tides,Signed copy,30", "isbn,price\n#,9", "ambiguous 1"},
+        {"isbn,title,variant,price\n#,Tides,unsigned,9", "isbn,price\n#,9", "same 1"},
+        {"isbn,title,variant,price\n#,Tides,gebraucht,4\n#,Tides,Cloth,9", "isbn,price\n#,10", "updated 2"},
+        {plain, "sku,title,price\na-1,Canvas bag,9", "other_book 1"},
+        {plain, "isbn,title,price\n#,Moby Dick,9", "other_book 1"},
+        {"sku,isbn,title,condition,price\n,#,Tides,,9\nU-1,#,Tides,Good,4", "sku,isbn,price\nU-9,#,3",
+         "ambiguous 1"},
+        {"title,price\nTides,9", "title,condition,price\nTides,Good,9", "added 2 other_variant"},
+        {plain, "id,title,price\n1,Jam,9", "other_book 1"},
+        {plain, "isbn,title,authors,price\n#,Jam,Bo Doe,9", "other_book 1"},
+        {plain, "isbn,title,authors,price\n#,Tides: A Novel,Ann Roe,9", "updated 1"},
+        {plain, "isbn,title,topic,stock\n#,TIDES PB,BOOKS,0", "same 1 capitals"},
+    };
+    for (const auto& [first, second, expected] : cases) {
+        INFO(first << " then " << second);
+        PresentCatalog catalog(first);
+        const shop::Imported made = catalog.import(file(second));
+        CHECK(summary_of(made) == expected);
+        if (made.results.at(0).result == "refused") continue;
+        // Clients save each row with the book that the preview has found.
+        PresentCatalog twin(first);
+        ImportBooks matched = file(second);
+        matched.matches = {{0, made.results.at(0).result == "added" ? ItemId{} : made.results.at(0).item}};
+        CHECK(twin.import(matched).results == made.results);
+    }
+}
+
+TEST_CASE("a file changes only the chosen fields, and never an uploaded cover", "[api][import]") {
+    PresentCatalog catalog("isbn,title,price,stock\n#,Tides,9,2");
+    ImportBooks feed = file("isbn,title,price,stock,cover\n#,Tides (2nd),10,7,https://covers.example/1.jpg");
+    feed.only = {"cost"};
+    CHECK(catalog.import(feed).results.at(0).changed == std::vector<std::string>{"cost"});
+    shop::EditBook upload{ItemId{1}, {{}, {"cover"}}};
+    upload.patch.values.cover = "images/" + std::string(64, 'a');
+    catalog.state.apply(upload);
+    feed.only = {"cover", "stock"};
+    CHECK(catalog.import(feed).results.at(0).changed == std::vector<std::string>{"stock"});
+    feed.only = {"version"};
+    CHECK(std::holds_alternative<shop::InvalidCommand>(catalog.state.apply(feed)));
+}
+
+TEST_CASE("an old export brings nothing back", "[api][import]") {
+    PresentCatalog catalog("title,price,stock\nTides,9,1\nOdes,9,1");
+    std::string csv = catalog.exported(true, true);
+    csv.replace(csv.find("Odes"), 4, "Poems");
+    REQUIRE(catalog.sell(1));
+    ImportBooks old = batch_of(csv);
+    CHECK(summary_of(catalog.import(old)) == "outdated 1; updated 2 other_title");
+    old.only = {"cost", "stock"};
+    CHECK(summary_of(catalog.import(old)) == "same 1 outdated; same 2");
+    CHECK(catalog.book(1).stock == 0);
+    old.matches = {{0, ItemId{1}}};
+    CHECK(summary_of(catalog.import(old)) == "same 1 outdated; same 2");
+    old.only.clear();
+    CHECK(summary_of(catalog.import(old)) == "updated 1; same 2");
+}
+
+TEST_CASE("one refused row stops a delivery, and its new titles are booked once", "[api][import]") {
+    PresentCatalog catalog("isbn,title,price,stock\n#,Tides,9,2");
+    ImportBooks note = file("isbn,title,rrp,quantity\n#,Tides,11,3\n%,Odes,7,4\n,Maps,5,0", "delivery");
+    const auto digest = catalog.state.digest();
+    CHECK(summary_of(std::get<shop::Imported>(catalog.state.apply(note))) == "other_row; unknown; other_row");
+    CHECK(catalog.state.digest() == digest);
+    note.add_new = true;
+    note.terms.key = "note-1";
+    CHECK(summary_of(catalog.import(note)) == "updated 1; added 2; same");
+
+    Catalog recovered;
+    recovered.state.apply(shop::RenumberChanges{0, 100});
+    recovered.state.apply(shop::TakeOver{{}, catalog.entries()});
+    recovered.state.apply(shop::ResumeJournal{
+        catalog.state.journal().head, {}, shop::EntryNumber{100}, shop::OrderNumber{1}, {}});
+    for (shop::CatalogState* state : {&catalog.state, &recovered.state}) {
+        CHECK(std::get<shop::Imported>(state->apply(note)).import == state->imports().at(0).id);
+        CHECK(state->find(ItemId{1})->stock == 5);
+        CHECK(state->find(ItemId{1})->cost == 900);
+        CHECK(state->find(ItemId{2})->stock == 4);
+    }
+}
+
+TEST_CASE("rows that name one book in two ways add up, and a later delivery is never lost", "[api][import]") {
+    PresentCatalog catalog("isbn,title,variant,price,stock\n#,Tides,Cloth,9,2");
+    const shop::UndoImport first = catalog.undoing();
+    catalog.import(file("id,isbn,quantity\n1,,1\n,#,5", "delivery"));
+    const shop::UndoImport delivery = catalog.undoing();
+    CHECK(catalog.book(1).stock == 8);
+    catalog.import(file("id,quantity\n1,8", "count"));
+    catalog.state.apply(catalog.undoing());
+    catalog.state.apply(delivery);
+    CHECK(catalog.book(1).stock == 2);
+    catalog.import(file("id,isbn,quantity\n1,,1\n,#,2", "count"));
+    catalog.state.apply(first);
+    ImportBooks note = file("isbn,title,variant,rrp,quantity\n#,Tides,Cloth,9,4", "delivery");
+    note.add_new = true;
+    CHECK(catalog.import(note).results.at(0).stock == 7);
+}
+
+TEST_CASE("a file that is undone and imported again keeps what has happened meanwhile", "[api][import]") {
+    constexpr auto csv = "title,price,stock\nTides,9,3";
+    const int sold = GENERATE(0, 1), delivered = GENERATE(0, 5), counted = GENERATE(-1, 1);
+    PresentCatalog catalog(csv);
+    if (sold > 0) REQUIRE(catalog.sell(1));
+    catalog.state.apply(shop::Update{ItemId{1}, delivered, {}});
+    if (counted >= 0) catalog.count(1, counted);
+    catalog.state.apply(catalog.undoing());
+    CHECK(summary_of(catalog.import(file(csv))).starts_with("added 1"));
+    CHECK(catalog.book(1).stock == (counted >= 0 ? counted : 3 - sold + delivered));
+}
+
+TEST_CASE("random files of each purpose: the preview is the result, and undoing keeps later sales and counts",
+          "[api][import]") {
+    const std::string purpose = GENERATE(as<std::string>{}, "", "prices", "delivery", "count");
+    for (unsigned seed = 1; seed <= 100; ++seed) {
+        std::mt19937 random(seed);
+        PresentCatalog catalog("sku,title,price,stock\ns1,Tides,9,6\ns2,Odes,9,6\ns3,Maps,9,6");
+        std::array<std::int64_t, 3> given{};
+        std::string csv = "sku,price,quantity\n";
+        for (std::size_t i = 0; i < given.size(); ++i) {
+            given[i] = static_cast<std::int64_t>(random() % 9);
+            csv.append("s").append(std::to_string(i + 1)).append(",10,").append(std::to_string(given[i])) +=
+                '\n';
+        }
+        INFO("seed " << seed << ", " << purpose << "\n" << csv);
+        if (catalog.import(file(csv, purpose)).import == shop::EntryNumber{}) continue;
+        const shop::UndoImport undoing = catalog.undoing();
+        std::array<std::int64_t, 3> expected{6, 6, 6};
+        for (std::uint64_t id = 1; id <= 3; ++id) {
+            const std::int64_t stock =
+                purpose == "prices" ? 6 : given[id - 1] + (purpose == "delivery" ? 6 : 0);
+            REQUIRE(catalog.book(id).stock == stock);
+            REQUIRE(catalog.book(id).cost == (purpose.empty() || purpose == "prices" ? 1000 : 900));
+        }
+        for (int step = 0; step < 5; ++step) {
+            const std::uint64_t id = 1 + random() % 3;
+            if (random() % 3 == 0)
+                catalog.count(id, expected[id - 1] = static_cast<std::int64_t>(random() % 9));
+            else if (catalog.sell(id))
+                --expected[id - 1];
+        }
+        catalog.state.apply(undoing);
+        for (std::uint64_t id = 1; id <= 3; ++id) {
+            REQUIRE(catalog.book(id).stock == expected[id - 1]);
+            REQUIRE(catalog.book(id).cost == 900);
+        }
+    }
+}
+
+TEST_CASE("a SKU names its book, and an order's line has the condition", "[api][import]") {
+    Shop shop({.settings = pay_later});
+    shop.guest.get("/v1/books?sku=u-7").expect(200, R"({"books": []})");
+    shop.staff
+        .patch("/v1/books/1",
+               R"({"sku": "U-7", "condition": "Worn", "variant": "Cloth", "isbn": "9780131103627"})")
+        .expect(200);
+    shop.guest.get("/v1/books?sku=u-7").expect(200, R"({"books": [{"id": 1, "stock": 5}]})");
+    shop.guest.get("/v1/books?sku=" + std::string(65, 'x')).expect(400);
+    shop.staff.patch("/v1/books/2", R"({"sku": "u-7"})").expect(409);
+    const auto deliver = [&](const char* name, const char* code) {
+        return shop.staff.post("/v1/stock-changes",
+                               filled(R"({"changes": [{$: $, "delta": 1}]})", name, code));
+    };
+    deliver("sku", "U-7").expect(200);
+    deliver("sku", "U-8").expect(404);
+    deliver("isbn", "9780131103627").expect(409);
+    shop.guest.get("/v1/books?sku=u-7").expect(200, R"({"books": [{"stock": 6}]})");
+    shop.restart_all();
+    shop.guest.get("/v1/books?sku=U-7").expect(200, R"({"books": [{"condition": "Worn"}]})");
+    check_out(shop, cart(copies_of(1))).expect(201);
+    shop.staff.get("/v1/orders/1").expect(200, R"({"lines": [{"variant": "Cloth, Worn"}]})");
 }
 
 std::string undo_path(const Answer& imported) {
@@ -336,6 +557,8 @@ TEST_CASE("counted copies include those of open orders, and a match overrides th
     count(7, true).expect(200, R"({"results": [{"stock": 2, "surprises": null}]})");
     count(4, true).expect(200, R"({"results": [{"stock": 0, "surprises": ["held_copies"]}]})");
     count(5, false).expect(200, R"({"results": [{"surprises": ["held_copies"]}]})");
+    shop.staff.post("/v1/book-batches", R"({"books": [{"id": 1, "stock": 4}], "purpose": "count"})")
+        .expect(200, R"({"results": [{"result": "refused"}], "import": null})");
     const auto match = [&](int row, int item) {
         return shop.staff.post(
             "/v1/book-batches",

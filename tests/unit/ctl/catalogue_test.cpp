@@ -106,89 +106,37 @@ TEST_CASE("set sends one patch, in which an empty value removes a detail", "[ctl
                              R"("cover":null,"listed":true})");
 }
 
-TEST_CASE("the rows of a delivery or a count add up for each book", "[ctl][catalogue]") {
-    const FakeShop shop(three_editions);
-    const TempFile file("id,isbn,variant,quantity\n," + emma_isbn + ",,2\n," + dracula_isbn +
-                        ",signed,1\n3,,,4\n3,,,1\n");
+TEST_CASE("a shop of an earlier release gets a delivery or a count as one stock change", "[ctl][catalogue]") {
+    const FakeShop shop([](const http::Request& request) {
+        return request.path == "/v1/book-batches" ? http::problem(400, R"(there is no member "purpose" here)")
+                                                  : three_editions(request);
+    });
+    const TempFile file("id,isbn,variant,quantity\n," + dracula_isbn + ",signed,1\n3,,,4\n3,,,1\n");
     const std::string option = "--file=" + file.path();
-    CHECK_THAT(at(shop.address(), {"restock", option, "--reason=note 47", "--key=k"}).out,
-               Contains("8 copies"));
+    CHECK_THAT(at(shop.address(), {"restock", option, "--reason=note 47", "--key=k"}).err,
+               Contains("cannot be undone"));
     CHECK(at(shop.address(), {"count", option}).status == 0);
-    const auto changes = changes_at(shop);
+    CHECK_THAT(at(shop.address(), {"count", option, "--dry-run"}).err, Contains("finish the upgrade"));
+    auto changes = changes_at(shop);
+    std::erase_if(changes, [](const http::Request& request) { return request.path != "/v1/stock-changes"; });
     REQUIRE(changes.size() == 2);
     CHECK(changes[0].header("Idempotency-Key") == "k");
-    CHECK(changes[0].body == R"({"reason":"note 47","changes":[{"item":3,"delta":7},{"item":5,"delta":1}]})");
-    CHECK(changes[1].body ==
-          R"({"reason":"count","changes":[{"item":3,"counted":7},{"item":5,"counted":1}]})");
-}
-
-TEST_CASE("of two columns of quantities, the user chooses one", "[ctl][catalogue]") {
-    const std::string name = GENERATE(as<std::string>{}, "Quantity", "Counted", "Delivered", "Received",
-                                      "Gez\u00e4hlt", "Liefermenge");
-    const FakeShop shop(three_editions);
-    const TempFile both("id,Stock," + name + "\n3,3,20\n"), alone("id," + name + "\n3,20\n");
-    const TempFile object(R"({"id":3,"Stock":3,")" + name + R"(":20})");
-    for (const auto& [command, path] :
-         {std::pair{"restock", both.path()}, {"count", both.path()}, {"count", object.path()}}) {
-        const Ran ran = at(shop.address(), {command, "--file=" + path});
-        CHECK(ran.status == 1);
-        CHECK_THAT(ran.err, Contains("'Stock' and '" + name + "'") && Contains("--columns=stock=NAME"));
-    }
-    CHECK(changes_at(shop).empty());
-    const Ran chosen = at(shop.address(), {"restock", "--file=" + both.path(), "--columns=stock=" + name});
-    CHECK_THAT(chosen.out, Contains("20 copies"));
-    CHECK_THAT(chosen.err, Contains("ignored columns: Stock\n"));
-    CHECK_THAT(at(shop.address(), {"count", "--file=" + alone.path()}).out, Contains("20 copies"));
-}
-
-TEST_CASE("one bad row stops a delivery, and all bad rows are named", "[ctl][catalogue]") {
-    const FakeShop shop(three_editions);
-    const TempFile file("id,isbn,quantity\n3,,1\n,9780141439518,1\n," + dracula_isbn + ",1\n9," + emma_isbn +
-                        ",1\n7,,\n8,,many\n");
-    const Ran ran = at(shop.address(), {"restock", "--file=" + file.path()});
-    CHECK(ran.status == 1);
-    CHECK_THAT(ran.err, Contains("line 3: no book has the ISBN") && Contains("give the variant or the id") &&
-                            Contains("belongs to item 3, but") &&
-                            Contains("line 6: the quantity is missing") && Contains("line 7: "));
-    CHECK(changes_at(shop).empty());
-}
-
-TEST_CASE("a delivery has at most 500 different books", "[ctl][catalogue]") {
-    const FakeShop shop(three_editions);
-    std::string rows = "id\n";
-    for (int id = 1; id <= 500; ++id)
-        rows += std::to_string(id) + "\n";
-    const TempFile full(rows + "1\n"), beyond(rows + "501\n");
-    CHECK(at(shop.address(), {"restock", "--file=" + full.path(), "--defaults=stock=1"}).status == 0);
-    CHECK_THAT(at(shop.address(), {"restock", "--file=" + beyond.path(), "--defaults=stock=1"}).err,
-               Contains("Split the file before line 502"));
-    CHECK(changes_at(shop).size() == 1);
-}
-
-TEST_CASE("the ISBNs of a delivery are looked up a hundred at a time", "[ctl][catalogue]") {
-    const FakeShop shop(three_editions);
-    std::string rows = "isbn,quantity\n";
-    for (std::int64_t digits = 9'780'000'001'000, found = 0; found < 101; ++digits)
-        if (shop::parse_isbn(std::to_string(digits))) {
-            rows += std::to_string(digits) + ",1\n";
-            ++found;
-        }
-    const TempFile file(rows);
-    CHECK_THAT(at(shop.address(), {"restock", "--file=" + file.path()}).err,
-               Catch::EndsWith("\nand 1 more\n"));
-    const auto requests = shop.requests();
-    REQUIRE(requests.size() == 2);
-    CHECK(std::ranges::count(requests[0].parameter("isbn").value_or(""), ',') == 99);
-    CHECK(requests[1].parameter("isbn").value_or("").size() == 13);
+    CHECK(changes[0].body == R"({"reason":"note 47","changes":[{"isbn":")" + dracula_isbn +
+                                 R"(","variant":"signed","delta":1},{"item":3,"delta":5}]})");
+    CHECK_THAT(changes[1].body, Contains(R"({"item":3,"counted":5})"));
 }
 
 TEST_CASE("a delivery with an unknown outcome names its key", "[ctl][catalogue]") {
-    const FakeShop shop([](const http::Request&) { return http::problem(504, "Too late."); });
+    const FakeShop shop([](const http::Request& request) {
+        return request.parameter("dry_run")
+                   ? http::json_response(R"({"results":[{"result":"updated","item":3}],"planned":true})")
+                   : http::problem(504, "Too late.");
+    });
     const TempFile file("id,quantity\n3,1\n");
     const Ran ran = at(shop.address(), {"restock", "--file=" + file.path(), "--timeout=1", "--output=json"});
     CHECK(ran.status == 1);
     CHECK_THAT(ran.err, Contains("--key=" +
-                                 std::string(shop.requests().at(0).header("Idempotency-Key").value_or("?"))));
+                                 std::string(shop.requests().at(1).header("Idempotency-Key").value_or("?"))));
 }
 
 TEST_CASE("restock and count take a book or a file", "[ctl][catalogue]") {

@@ -56,6 +56,7 @@ TEST_CASE("a search without results succeeds", "[ctl][commands]") {
 
 TEST_CASE("lookup shows a book, or that it does not exist", "[ctl][commands]") {
     FakeShop shop([](const http::Request& request) {
+        if (request.parameter("sku")) return http::json_response(R"({"books":[]})");
         return request.path == "/v1/books/2" ? http::json_response(rpcs)
                                              : http::problem(404, "There is no item 9.");
     });

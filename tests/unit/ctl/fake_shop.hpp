@@ -60,7 +60,7 @@ private:
         const auto handler = [this](http::Request request) { return answer(std::move(request)); };
         const auto shop = [this](const http::Request&) { return http::json_response(settings_); };
         return {{http::Verb::get, "/v1/shop", shop},
-                {http::Verb::get, "/v1/books?topic&q&limit&after&sort&in_stock&listed&isbn", handler},
+                {http::Verb::get, "/v1/books?topic&q&limit&after&sort&in_stock&listed&isbn&sku&ids", handler},
                 {.verb = http::Verb::post,
                  .pattern = "/v1/book-batches?dry_run",
                  .handler = handler,

@@ -234,29 +234,6 @@ TEST_CASE("a dry run lists what is wrong, also without the credential", "[ctl][i
     CHECK(ran.status == 1);
 }
 
-TEST_CASE("repeated rows are found as the shop finds them, in limited memory", "[ctl][import]") {
-    const auto row = [](std::string title, std::string isbn = "", std::string variant = "") {
-        shop::BookRow made;
-        made.book.title = std::move(title);
-        made.book.isbn = std::move(isbn);
-        made.book.variant = std::move(variant);
-        return made;
-    };
-    ctl::RepeatedRows rows(6);
-    CHECK_FALSE(rows.is_repeated(row("Emma", "9780141439587")));
-    CHECK(rows.is_repeated(row("", "9780141439587")));
-    CHECK_FALSE(rows.is_repeated(row("Emma")));
-    CHECK(rows.is_repeated(row("EMMA")));
-    CHECK_FALSE(rows.is_repeated(row("Emma", "9780199535521")));
-    CHECK_FALSE(rows.is_repeated(row("Emma", "9780141439587", "signed")));
-    CHECK_FALSE(rows.is_repeated(row("Dracula")));
-    CHECK_FALSE(rows.is_repeated(row("Dracula", "9780141439846")));
-    CHECK_FALSE(rows.overflowed());
-    CHECK_FALSE(rows.is_repeated(row("Persuasion")));
-    CHECK_FALSE(rows.is_repeated(row("Persuasion")));
-    CHECK(rows.overflowed());
-}
-
 TEST_CASE("a stream is copied for its second reading, up to a limit", "[ctl][import]") {
     std::string first(1 << 20, 'a'), second(2 << 20, 'b');
     ctl::RepeatableInput input("/dev/urandom", 1);
