@@ -600,8 +600,8 @@ std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool 
     offer("invoice", invoice, order.invoice() == nullptr);
     offer("withdraw", withdraw, !order.withdrawn_at);
     if (!totals) return actions;
-    const auto by_staff = [&](const Refund& refund) {
-        return method_of(order, refund) != money_method::stripe;
+    const auto by_staff = [](const Refund& refund) {
+        return !refund.method.empty() && refund.method != money_method::stripe;
     };
     offer("adjust", adjust, sum_of(order.charges) > 0);
     offer("write_off", adjust, customer_debt(order) > 0);

@@ -333,7 +333,8 @@ class BackOffice(unittest.TestCase):
         office.find('.books .pill', 'used, good')
 
         # This SKU has the check digit of an ISBN-10.
-        bag = self.staff('post', '/v1/books', {'title': 'Bag', 'topic': 'Sea', 'cost': 5, 'stock': 0, 'sku': '1000000001'})
+        bag = self.staff('post', '/v1/books',
+                         {'title': 'Bag', 'topic': 'Sea', 'cost': 5, 'stock': 0, 'sku': '1000000001'})
         office.go('Delivery')
         office.scan('dw-7', bag['sku'], book['isbn'])
         office.find('.question', 'Only a used or signed copy has this ISBN.')

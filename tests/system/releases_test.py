@@ -165,8 +165,12 @@ class Level8(Level7):
     release = 'level8'
 
     def check_shop(self, shop, shown, later_keys=()):
-        self.assertEqual(shown['checkouts'],
-                         [self.as_released(read(shop, f'/v1/orders/{o["order"]}')) for o in shown['checkouts']])
+        for former in shown['checkouts']:
+            order = self.as_released(read(shop, f'/v1/orders/{former["order"]}'))
+            if 'actions' in order:      # feature level 11 allows more
+                added = {'pay_more', 'adjust', 'write_off', 'replace_invoice'} - set(former['actions'])
+                order['actions'] = [action for action in order['actions'] if action not in added]
+            self.assertEqual(former, order)
         self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
         new_types = super().check_shop(shop, shown, later_keys)
         unpaid, = read(shop, '/v1/orders?status=open&email=open@example.org')['orders']

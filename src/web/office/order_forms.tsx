@@ -229,7 +229,7 @@ function WriteOff({order, send, ...rest}: FormProps) {
 }
 
 function UndoRefund({order, send, ...rest}: FormProps) {
-    const price = prices_in(order), own = (order.refunds ?? []).filter(({method}) => method ? method !== 'stripe' : !order.payment_id);
+    const price = prices_in(order), own = (order.refunds ?? []).filter(({method}) => method && method !== 'stripe');
     const [id, choose] = useState(own.at(-1)?.id ?? '');
     const options = Object.fromEntries(own.map(refund => [refund.id, [price(refund.amount), refund.method && method_label(refund.method)].filter(Boolean).join(' · ')]));
     return (

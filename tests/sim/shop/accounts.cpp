@@ -154,6 +154,7 @@ void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
         state.ever_refunded += entry.refund;
         if (!entry.payment_id.empty()) return;
         state.staff_refunds.insert(id);
+        if (!state.by_totals && !(entry.booking && entry.booking->by_totals)) state.final_refunds.insert(id);
         const std::int64_t rest = state.staff_money[method.empty() ? "bank" : method] -= entry.refund;
         require(rest >= 0 || !order.placed->checkout || !order.placed->checkout->sale ||
                     !order.placed->checkout->sale->by_totals,

@@ -247,7 +247,8 @@ private:
         if (sent_.kind == pay) return allows_payment(order, state);
         if (!order.placed->checkout) return false;
         if (sent_.kind == adjust) return allows_adjustment(order, state);
-        if (sent_.kind == undo_refund) return state.staff_refunds.contains(sent_.refund);
+        if (sent_.kind == undo_refund)
+            return state.staff_refunds.contains(sent_.refund) && !state.final_refunds.contains(sent_.refund);
         if (sent_.body.contains("replace")) return state.status != "cancelled";
         if (sent_.kind == undo_payment)
             return state.payments.size() > (order.placed->payment_id.empty() ? 0U : 1U) &&

@@ -63,6 +63,8 @@ struct Ledger {
         std::map<std::size_t, std::int64_t> adjusted, named; ///< by charge; the second lacks write-offs
         std::map<std::string, std::int64_t> staff_money;     ///< by method
         std::set<std::string> staff_refunds;                 ///< those that Stripe does not have
+        std::set<std::string>
+            final_refunds; ///< the shop has not noted their method, so they cannot be taken back
         std::int64_t ever_refunded = 0;
 
         std::int64_t refunded() const;
