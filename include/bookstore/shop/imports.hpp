@@ -27,7 +27,8 @@ struct ImportMark {
     std::uint64_t description_version = 0; ///< StoredBook::description_key of a replaced description
     EntryNumber undoes{};
     std::string purpose = {};
-    EntryNumber former_count{}; ///< the book's last count before the import
+    /// The book's last count before the import. With `undoes` it may be a later one, whose stock stays.
+    EntryNumber former_count{};
     /// With `undoes` and `added`: the imported copies that were not taken away, being sold or counted.
     std::optional<std::int64_t> staying = {};
     static constexpr auto fields() {
