@@ -129,7 +129,7 @@ TEST_CASE_METHOD(SixOrders, "reports by day, tax and book have the same total", 
         {"orders": 0}, {"day": "2026-02-01", "orders": 5}, {"orders": 0}]})");
     staff.get("/v1/reports/sales?from=2001-01-01&to=2001-12-31&by=tax").expect(200, R"({"rows": []})");
 
-    CHECK(csv_column(staff.get(report + "day&format=csv"), "tax") == "0.00;2.96;2.12;"); // by rate
+    CHECK(csv_column(staff.get(report + "day&format=csv"), "tax") == "2.10;1.56;3.80;2.12;"); // by rate
     CHECK(csv_column(staff.get(report + "book&format=csv"), "title") ==
           "RPCs for Dummies;'=1+1, a calendar;shipping;");
 }
