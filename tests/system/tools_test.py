@@ -250,7 +250,7 @@ class Manuals(unittest.TestCase):
     def test_manual_pages_have_the_tables_and_no_warnings(self):
         for name, phrases in {
             'bookstorectl.1': ['--version Shows the version. Also -V.',
-                               'or its ISBN. Of several books with one ISBN',
+                               'or its SKU. Of several books with one ISBN',
                                "--stripe-webhook-secret-file=FILE Holds the signing secret of Stripe's events."],
             'bookstored.8': ['--check-config Checks the configuration and ends. It also checks the certificates',
                              '--data-dir=DIR Directory for all data.'],
