@@ -19,6 +19,8 @@ public:
     void add_edit(const Exchange& edit) {
         if (edit.kind == Exchange::Kind::erase_customer) {
             versions_[""].earliest = std::min(versions_[""].earliest, edit.call);
+            if (edit.id % 2 == 0)
+                versions_[recipient].earliest = std::min(versions_[recipient].earliest, edit.call);
             return;
         }
         // An attempt that the client has given up may take effect at any time.
@@ -28,10 +30,15 @@ public:
 
     /// `customer` is null when the answer shows that the data is erased.
     void add_answer(const Exchange& sent, const boost::json::value* customer) {
-        const std::string email = customer == nullptr ? "" : std::string(customer->at("email").as_string());
+        const boost::json::value* given =
+            customer == nullptr ? nullptr : customer->as_object().if_contains("email");
+        const std::string email = customer == nullptr ? ""
+                                  : given == nullptr  ? recipient
+                                                      : std::string(given->as_string());
         const auto version = versions_.find(email);
         if (version == versions_.end() || version->second.earliest > *sent.returned ||
-            (customer != nullptr && customer->at("name") != version->second.name))
+            (given != nullptr && customer->at("name") != version->second.name) ||
+            (customer != nullptr && given == nullptr && !is_only_recipient(customer->as_object())))
             throw sim::Failure("no request explains the customer in " + describe(sent));
         shown_.emplace_back(&sent, email);
     }
@@ -55,6 +62,14 @@ public:
 
 private:
     static constexpr verify::Instant never = INT64_MAX;
+    /// In the place of an e-mail address: an erasure has kept the recipient of the invoices. Clients ask for
+    /// that in orders with an even number.
+    static constexpr const char* recipient = "recipient";
+
+    static bool is_only_recipient(const boost::json::object& customer) {
+        return customer.size() == 2 && customer.contains("billing") &&
+               customer.at("name") == customer.at("billing").at("name");
+    }
 
     struct Version {
         boost::json::value name;
