@@ -91,6 +91,8 @@ function(embedded_source layer source)
   target_sources(${library_of_${layer}} PRIVATE ${source})
   # The standard promises only 64 KiB for a string literal; GCC and Clang have no limit.
   set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings SKIP_PRECOMPILE_HEADERS ON)
+  # A change to a page or a text then compiles no other code.
+  set_source_files_properties(${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
 
 # A thin main: src/<name>/main.cpp over one layer, which holds everything else.
