@@ -228,7 +228,10 @@ struct FastParser {
         const auto value = trimmed(line.substr(colon + 1));
         if (iequals(name, "Host")) return ++hosts == 1;
         if (iequals(name, "Connection")) return iequals(value, "keep-alive");
-        // Only the routes of papers read Accept.
+        // Only the page for unknown addresses and the routes of papers read Accept.
+        if (value.starts_with("text/html") && request.target != "/" && !request.target.starts_with("/?") &&
+            !request.target.starts_with("/v1/"))
+            return false;
         if (value.starts_with("text/plain") && request.target.find("/papers/") != std::string_view::npos)
             return false;
         return (request.verb == Verb::post && take_post_field(name, value)) || is_ignored(name) ||

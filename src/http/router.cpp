@@ -167,6 +167,10 @@ Response credential_wrong() {
 
 // Routes
 
+Response unknown_path(const Request& request) {
+    return problem(404, "There is nothing at " + request.path + ".");
+}
+
 namespace {
 
 /// Turns the names behind the '?' of the pattern into parameters.
@@ -353,7 +357,7 @@ bool Router::serves_in_reserve(const Request& request) const {
 Response Router::not_served(const Request& request) const {
     auto allow = allowed(request.path);
     if (request.path == "*") return {204, "", {{"Allow", std::move(allow)}}, ""};
-    if (allow.empty()) return problem(404, "There is nothing at " + request.path + ".");
+    if (allow.empty()) return unknown_path(request);
     auto detail = std::string(to_string(request.verb)) + " is not served here; allowed: " + allow + ".";
     return problem(405, detail).with("Allow", std::move(allow));
 }
@@ -433,7 +437,14 @@ void Router::dispatch(Request& request, Responder responder) const {
         }
     }
     const Route* found = find(request);
-    if (found == nullptr) return std::move(responder).send(not_served(request));
+    if (found == nullptr) {
+        Response refusal = not_served(request);
+        const auto other = std::ranges::find_if(routes_, &Route::takes_unknown);
+        if (refusal.status == 404 && other != routes_.end() && serves(*other, request.verb) &&
+            !request.path.starts_with("/v1/"))
+            return other->handler(request, std::move(responder));
+        return std::move(responder).send(std::move(refusal));
+    }
     if (auto refusal = refuse(*found, request)) return std::move(responder).send(std::move(*refusal));
     const Route& route = *found;
     if (guard_ && route.access == Access::invited) {

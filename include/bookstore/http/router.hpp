@@ -68,9 +68,10 @@ protected:
     ~StaffDirectory() = default;
 };
 
-Response credential_missing(); ///< 401
-Response credential_wrong();   ///< 403
-Response owners_only();        ///< 403
+Response credential_missing();                 ///< 401
+Response credential_wrong();                   ///< 403
+Response owners_only();                        ///< 403
+Response unknown_path(const Request& request); ///< 404
 
 /// The credential that a route requires.
 enum class Access {
@@ -100,6 +101,8 @@ struct Route {
     /// Below /v1, a request with any other query parameter, or with one given twice, gets 400.
     std::vector<Parameter> parameters = {};
     bool any_query = false; ///< even a query that cannot be decoded is ignored
+    /// An open route that also gets each GET outside /v1 whose path no route has.
+    bool takes_unknown = false;
 };
 
 /// What a listener for the public serves of `routes`: the open ones, which ignore credentials there.
