@@ -123,18 +123,14 @@ void set_allowed_origins(Config& config, const std::vector<std::string>& values)
     if (std::count(values.begin(), values.end(), "*") > 0) config.allowed_origins = {"*"};
 }
 
-/// They become part of a content security policy, in which other characters have a meaning.
 void set_cover_origins(Config& config, const std::vector<std::string>& values) {
-    constexpr std::size_t origins_max = 20, origin_bytes_max = 100; // proxies limit the size of headers
+    constexpr std::size_t origins_max = 20; // proxies limit the size of headers
     config.cover_origins.clear();
     if (values == std::vector<std::string>{""}) return;
     if (values.size() > origins_max) throw std::invalid_argument(values.back());
     for (const std::string& value : values) {
         const std::string origin = parse_origin(value);
-        if (!(origin.starts_with("https://") || origin.starts_with("http://")) ||
-            origin.size() > origin_bytes_max ||
-            origin.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-:/") != std::string::npos)
-            throw std::invalid_argument(value);
+        if (!shop::is_cover_origin(origin)) throw std::invalid_argument(value);
         config.cover_origins.push_back(origin);
     }
 }

@@ -7,6 +7,7 @@
 
 #include <unicode/uloc.h>
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/customer.hpp>
@@ -23,6 +24,11 @@ bool is_web_link(std::string_view text) {
     const std::string_view host = rest.substr(0, rest.find_first_of("/?#"));
     return !host.empty() && host.find_first_of("@{") == std::string_view::npos &&
            rest.find_first_of(" \"<>\\") == std::string_view::npos;
+}
+
+/// The length of "https://host:port" in a web link, and 0 for any other text.
+std::size_t origin_length(std::string_view text) {
+    return is_web_link(text) ? std::min(text.find_first_of("/?#", text.find('/') + 2), text.size()) : 0;
 }
 
 bool is_language_tag(const std::string& text) {
@@ -108,6 +114,8 @@ public:
     void check_rules(Settings& settings, const Settings& before, bool has_stripe) {
         check_texts(settings, before);
         check_window(settings);
+        check_cover_origins(settings.cover_origins);
+        check_redirects(settings.redirects);
         check_payments(settings, has_stripe || before.offers(payment_method::stripe));
         check_money(settings);
         check_deliveries(settings.deliveries);
@@ -146,6 +154,42 @@ public:
         for (const std::int64_t item : settings.picks)
             if (const std::string id = std::to_string(item); std::ranges::count(settings.picks, item) > 1)
                 fail({"picks", "duplicate", "has " + id + " twice", {}, {}, id});
+    }
+
+    /// Also cuts the address of a picture down to its origin.
+    void check_cover_origins(std::vector<std::string>& origins) {
+        for (std::string& given : origins) {
+            std::string origin = base::lower_ascii(given);
+            origin.resize(origin_length(origin));
+            if (!is_cover_origin(origin))
+                fail({"cover_origins",
+                      "url",
+                      "must have sites such as https://covers.example",
+                      {},
+                      {},
+                      given});
+            given = std::move(origin);
+        }
+    }
+
+    /// Also cuts a whole former address down to the part that a request has.
+    void check_redirects(std::vector<Redirect>& redirects) {
+        std::set<std::string> seen;
+        for (std::size_t i = 0; i < redirects.size(); ++i) {
+            auto& [from, to] = redirects[i];
+            const std::string path = "redirects." + std::to_string(i) + ".";
+            from = from.substr(0, from.find('#')).substr(origin_length(from));
+            if (!from.starts_with('/') || from == "/" || from.starts_with("/v1/"))
+                fail({path + "from", "path", "must be an address of the former shop such as /products/emma"});
+            if (!seen.insert(from).second)
+                fail({path + "from", "duplicate", "is in an earlier line already", {}, {}, from});
+            if (to.starts_with('?')) to.insert(0, "/");
+            if (!is_web_link(to) && (!to.starts_with('/') || to.starts_with("//") || to.starts_with("/\\")))
+                fail({path + "to", "url", "must be an address such as /?book=12, or begin with https://"});
+        }
+        for (std::size_t i = 0; i < redirects.size(); ++i)
+            if (seen.contains(redirects[i].to))
+                fail({"redirects." + std::to_string(i) + ".to", "loop", "leads to another redirect"});
     }
 
     void check_payments(const Settings& settings, bool allows_stripe) {
@@ -291,6 +335,12 @@ void reset_nulls(Settings& settings, const boost::json::object& patch, SettingsF
 }
 
 } // namespace
+
+bool is_cover_origin(std::string_view origin) {
+    constexpr std::size_t bytes_max = 100; // proxies limit the size of headers
+    return is_web_link(origin) && origin.size() <= bytes_max &&
+           origin.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-:/") == std::string_view::npos;
+}
 
 std::vector<FieldError> patch_settings(Settings& settings, std::string_view patch, bool has_stripe) {
     SettingsForm form;

@@ -205,7 +205,8 @@ class Level10(Level9):
     def check_shop(self, shop: Shop, shown: dict[str, Any], later_keys: Any = ()) -> Any:
         for target, answer in shown['answers'].items():
             if target == '/v1/settings':    # the new ones keep the former behaviour
-                answer = {**answer, 'prices': 'with-tax', 'staff_payments': ['bank', 'cash', 'card']}
+                answer = {**answer, 'prices': 'with-tax', 'staff_payments': ['bank', 'cash', 'card'],
+                          'hours': [], 'cover_origins': [], 'redirects': []}
             if target != '/v1/ledger' or not later_keys:
                 self.assertEqual(answer, read(shop, target), target)
         for url, file in shown['images'].items():

@@ -58,6 +58,17 @@ struct Tax {
     bool operator==(const Tax&) const = default;
 };
 
+/// Leads from an address of a former shop to one of this shop, or of another site.
+struct Redirect {
+    std::string from; ///< a path, which may end in * and may have a query
+    std::string to;   ///< a URL, or a path below the shop's address
+    static constexpr auto fields() {
+        constexpr record::Rules address{.min = 1, .max = 500};
+        return list(field("from", &Redirect::from, address), field("to", &Redirect::to, address));
+    }
+    bool operator==(const Redirect&) const = default;
+};
+
 struct Settings : Seller {
     static constexpr std::size_t json_bytes_max = 48u << 10;
     static constexpr std::int64_t featured_max = 24; ///< picks, and new arrivals
@@ -87,6 +98,9 @@ struct Settings : Seller {
     // These stay empty while they have their default, which earlier releases then can read.
     std::string prices = {};                                     ///< or "without-tax"
     std::optional<std::vector<std::string>> staff_payments = {}; ///< some of staff_methods
+    std::vector<std::string> hours = {};                         ///< lines
+    std::vector<std::string> cover_origins = {}; ///< in addition to those of the configuration file
+    std::vector<Redirect> redirects = {};
 
     static constexpr std::array staff_methods{money_method::bank, money_method::cash, money_method::card};
 
@@ -117,7 +131,13 @@ struct Settings : Seller {
                           {.min = 0, .max = featured_max, .since = release_0_2_level}),
                     field("prices", &S::prices, {.max = 20, .since = release_0_3_level, .optional = true}),
                     field("staff_payments", &S::staff_payments,
-                          {.max = 10, .since = release_0_3_level, .optional = true}));
+                          {.max = 10, .since = release_0_3_level, .optional = true}),
+                    field("hours", &S::hours,
+                          {.max = text_lines.max, .since = release_0_3_level, .optional = true}),
+                    field("cover_origins", &S::cover_origins,
+                          {.max = 20, .since = release_0_3_level, .optional = true}),
+                    field("redirects", &S::redirects,
+                          {.max = 500, .since = release_0_3_level, .optional = true}));
     }
     bool operator==(const Settings&) const = default;
 
@@ -166,6 +186,9 @@ const std::vector<Region>& known_regions();
 
 /// The deliveries with the codes that each line serves in place of "EU" and "*".
 std::vector<Delivery> expanded_deliveries(const Settings& settings);
+
+/// Whether a content security policy can name `origin`, which is in lower case.
+bool is_cover_origin(std::string_view origin);
 
 struct FieldError {
     std::string path;   ///< "deliveries.0.price"; empty: the whole body

@@ -79,6 +79,15 @@ TEST_CASE("the settings for the shop's look are checked", "[api][pages][limits]"
              {R"({"picks": [0]})", "range"},
              {R"({"picks": [1, 1]})", "duplicate"},
              {R"({"picks": [)" + repeated("1", 25) + "]}", "too-many"},
+             {R"({"hours": [)" + repeated(R"("a")", 21) + "]}", "too-many"},
+             {R"({"cover_origins": ["https://a;b"]})", "url"},
+             {R"({"cover_origins": ["covers.example"]})", "url"},
+             {R"({"cover_origins": [)" + repeated(R"("http://a")", 21) + "]}", "too-many"},
+             {R"({"redirects": [{"from": "emma", "to": "/"}]})", "path"},
+             {R"({"redirects": [{"from": "/a", "to": "//other.example"}]})", "url"},
+             {R"({"redirects": [{"from": "/a", "to": "/b"}, {"from": "/b", "to": "/a"}]})", "loop"},
+             {R"({"redirects": [)" + repeated(R"({"from": "/a", "to": "/"})", 2) + "]}", "duplicate"},
+             {R"({"redirects": [)" + repeated(R"({"from": "/a", "to": "/"})", 501) + "]}", "too-many"},
              {R"({"new_arrivals": 25})", "range"},
              {filled(R"({"welcome": $})", std::string(4'001, 'a')), "too-long"}})
         CHECK(shop.staff.patch("/v1/settings", patch).expect(400).text("/errors/0/code") == code);

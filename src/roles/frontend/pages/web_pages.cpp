@@ -29,7 +29,7 @@ http::Response filled_page(std::string_view file, const cluster::Config& config,
                                {"retention-hours", std::to_string(retention.count())},
                                {"checkout", checkout_attribute(cache.selling())},
                                {"upload-bytes", std::to_string(config.upload_bytes_max)}},
-                              config.cover_origins);
+                              cover_origins(config, settings));
     return page.respond(request);
 }
 

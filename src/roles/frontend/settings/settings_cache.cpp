@@ -23,6 +23,12 @@ std::vector<std::string> usable_payments(const cluster::Config& config, const sh
     return payments;
 }
 
+std::vector<std::string> cover_origins(const cluster::Config& config, const shop::Settings& settings) {
+    std::vector<std::string> origins = config.cover_origins;
+    origins.insert(origins.end(), settings.cover_origins.begin(), settings.cover_origins.end());
+    return origins;
+}
+
 SettingsCache::SettingsCache(const NodeContext& context, cluster::LeaderClient& catalog, LeasedCache& cache,
                              LeaseRenewer& lease, const cluster::HealthMonitor& monitor)
     : context_(context),

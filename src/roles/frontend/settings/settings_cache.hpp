@@ -24,6 +24,8 @@ const char* checkout_attribute(Selling selling);
 ConfiguredServices configured_services(const cluster::Config& config);
 /// The payments of `settings` that work with this host's file, which may have lost its Stripe key.
 std::vector<std::string> usable_payments(const cluster::Config& config, const shop::Settings& settings);
+/// The sites from which pages may load pictures: those of the file, and the owner's.
+std::vector<std::string> cover_origins(const cluster::Config& config, const shop::Settings& settings);
 
 /// Thread: the loop. References outlive this, and this its loop's tasks.
 class SettingsCache {

@@ -1,5 +1,8 @@
 // The shop as customers see it, its settings, and the checks of mail and Stripe.
 
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/money.hpp>
 #include <bookstore/outside/notifications.hpp>
@@ -23,7 +26,7 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
                      .currency = config.currency,
                      .decimals = base::decimals_of(config.currency),
                      .locale = settings.locale,
-                     .cover_origins = config.cover_origins,
+                     .cover_origins = cover_origins(config, settings),
                      .time_zone = settings.time_zone == "UTC" ? "" : settings.time_zone,
                      .email = settings.email,
                      .phone = settings.phone,
@@ -87,7 +90,13 @@ http::Response settings_response(const RouteContext& context, const shop::Settin
     ShownSettings shown{settings, configured_services(context.config)};
     if (shown.prices.empty()) shown.prices = "with-tax";
     shown.staff_payments = staff_payments_of(settings);
-    return Reply(shown).with("ETag", entity_tag(number(settings.version)));
+    boost::json::parse_options options;
+    options.allow_invalid_utf8 = true; // texts from the configuration file
+    boost::json::value all = boost::json::parse(record::to_json(shown), {}, options);
+    for (const char* name : {"hours", "cover_origins", "redirects"})
+        all.as_object().emplace(name, boost::json::array());
+    return http::json_response(boost::json::serialize(all))
+        .with("ETag", entity_tag(number(settings.version)));
 }
 
 http::Response settings_mismatch() {
