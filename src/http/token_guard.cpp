@@ -115,7 +115,7 @@ std::optional<std::string> TokenGuard::new_cookie(const Credentials& credentials
     const std::string cookie = cookie_for(credentials, *token);
     if (has_cookie(request, cookie)) return std::nullopt;
     // Without Path, the browser takes the request's folder, which is also right behind a proxy's prefix.
-    return cookie + "; Max-Age=31536000; HttpOnly; SameSite=Strict";
+    return cookie + "; Max-Age=31536000; Secure; HttpOnly; SameSite=Strict";
 }
 
 std::string TokenGuard::cookie_for(const Credentials& credentials, std::string_view token) const {

@@ -62,6 +62,7 @@ class Entrance(unittest.TestCase):
         self.assertIn("Stripe's dashboard to https://new.localhost/v1/stripe/events", said)
         self.start_caddy(self.sites)
         wait_until(lambda: ask('https://new.localhost/') == '200', what='the shop')
+        self.assertEqual('max-age=31536000', ask('https://new.localhost/', '-w', '%header{strict-transport-security}'))
         for name in ('www.new.localhost', 'old.localhost', 'www.old.localhost'):
             self.assertEqual('308 https://new.localhost/?book=1', ask(f'https://{name}/?book=1'))
             self.assertEqual('307 https://new.localhost/?book=1', ask(f'http://{name}/?book=1'))

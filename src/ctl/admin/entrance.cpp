@@ -30,6 +30,8 @@ http://%DOMAIN% {
 %DOMAIN% {
 	import /etc/caddy/bookstored/*.caddy
 %ISSUER%
+	header ?Strict-Transport-Security max-age=31536000
+
 	# An access log has all headers and the query. It gets only requests without keys and searched words.
 	@private not {
 		method GET HEAD

@@ -137,7 +137,7 @@ TEST_CASE("strangers cannot lock out a browser that has signed in before", "[htt
     GuardedRouter first, second, other_shop("another cluster");
     const Response signed_in = first.send(GuardedRouter::request("10.9.9.9", "right"));
     const std::string set_cookie(signed_in.header("Set-Cookie").value_or(""));
-    CHECK_THAT(set_cookie, Catch::Contains("HttpOnly") && !Catch::Contains("right"));
+    CHECK_THAT(set_cookie, Catch::Contains("; Secure; HttpOnly") && !Catch::Contains("right"));
     const auto with_cookie = [&](const std::string& token) {
         Request request = GuardedRouter::request("10.9.9.9", token);
         request.headers.emplace_back("Cookie", "a=b; " + set_cookie.substr(0, set_cookie.find(';')));
