@@ -292,7 +292,9 @@ Refusal Refused::refusal() const {
                 "The order has a version that If-Match or If-None-Match rules out; nothing was changed. Read "
                 "it again."};
     case Reason::client_limit:
-        return {429, "too-many", "You have too many checkouts or orders that are not paid. Pay those first."};
+        return {429, "too-many",
+                "You have too many checkouts or orders that are not paid. Pay those first; free orders count "
+                "until you have the books."};
     case Reason::shop_limit:
         return {429, "too-many", "The shop has too many checkouts or orders that are not paid. Try later."};
     case Reason::address_limit:

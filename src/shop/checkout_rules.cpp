@@ -62,12 +62,15 @@ void place_order(Catalog& catalog, const Reservation& reservation, const std::st
     invoice_new_order(catalog, entry);
 }
 
-std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout& checkout) {
+std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout& checkout,
+                                      const std::vector<SoldLine>& lines) {
     const Holdings::Count& count = checkout.method == payment_method::later
                                        ? catalog.holdings.unpaid_orders()
                                        : catalog.holdings.open_checkouts();
     const Quota& quota = checkout.quota;
-    if (quota.client_max > 0 && count.of(quota.client) >= quota.client_max)
+    const bool pays_now = checkout.method != payment_method::later && total_of(lines) > 0;
+    const std::int64_t free_orders = pays_now ? 0 : catalog.holdings.free_orders().of(quota.client);
+    if (quota.client_max > 0 && count.of(quota.client) + free_orders >= quota.client_max)
         return Refused{Reason::client_limit};
     if (quota.all_max > 0 && count.all >= quota.all_max) return Refused{Reason::shop_limit};
     return std::nullopt;
@@ -264,7 +267,7 @@ bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     if (lines == nullptr) return MUTANT("asks-without-stock");
     const auto expected = expected_in(catalog, command, checkout.tariff, checkout.costs);
     return (!expected || expected == total_of(*lines)) && !raises_a_price(*lines, checkout.costs) &&
-           !lacks_room(catalog) && !exceeded_quota(catalog, checkout);
+           !lacks_room(catalog) && !exceeded_quota(catalog, checkout, *lines);
 }
 
 CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
@@ -289,7 +292,7 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
     if (checkout != nullptr) {
-        if (const auto refusal = exceeded_quota(catalog, *checkout)) return *refusal;
+        if (const auto refusal = exceeded_quota(catalog, *checkout, priced)) return *refusal;
         if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
     }
     return Reserved{reserve(catalog, command, at_agreed_costs(std::move(priced), costs), tariff)};

@@ -102,7 +102,8 @@ void Holdings::put(Reservation row) {
 void Holdings::put(HeldOrder row) {
     row.state.strip_derived();
     if (record::check(row)) return;
-    if (!row.state.is_open() || !row.state.is_unpaid()) row.client = 0;
+    const bool counts = row.state.is_unpaid() || (row.state.total == 0 && packs_orders());
+    if (!row.state.is_open() || !counts) row.client = 0;
     erase_order(row.number);
     if (packs_orders()) {
         row.state.key.clear(); // no decision needs these two
@@ -218,6 +219,7 @@ void Holdings::index(const HeldOrder& row, std::int64_t sign, const PackedOrder*
     if (!order.is_open()) return enter_or_leave(closed_orders_, std::pair(row.entry, row.number), sign);
     for (const OrderLine& line : order.lines)
         add_to(ordered_copies_, line.item, sign * line.left());
+    if (!order.is_unpaid() && row.client != 0) free_orders_.add(row.client, sign);
     if (!order.is_unpaid()) return;
     unpaid_orders_.add(row.client, sign);
     if (order.pay_by) enter_or_leave(unpaid_, std::pair(*order.pay_by, row.number), sign);

@@ -21,7 +21,7 @@ void retreat(OrderView& order, const Entry& entry);
 struct HeldOrder {
     OrderNumber number{};
     EntryNumber entry{};      ///< its last one
-    std::uint32_t client = 0; ///< Quota::client, while it is open and unpaid
+    std::uint32_t client = 0; ///< Quota::client, while it is open, and unpaid or free
     OrderView state;
     static constexpr auto fields() {
         return list(field("number", &HeldOrder::number, {.min = 1}), field("entry", &HeldOrder::entry),
@@ -104,6 +104,7 @@ public:
     std::int64_t needed_bytes() const { return bytes_ - released_bytes_; } ///< make_room() frees the rest
     const Count& open_checkouts() const { return open_checkouts_; }
     const Count& unpaid_orders() const { return unpaid_orders_; }
+    const Count& free_orders() const { return free_orders_; } ///< open ones of strangers
     /// Copies of open orders, which still stand on the shelf.
     std::int64_t ordered_copies(ItemId item) const;
 
@@ -136,7 +137,7 @@ private:
     // By their last entry.
     ByEntry closed_reservations_, ordered_, released_, closed_payments_;
     std::set<std::pair<EntryNumber, OrderNumber>> closed_orders_;
-    Count open_checkouts_, unpaid_orders_;
+    Count open_checkouts_, unpaid_orders_, free_orders_;
     std::map<ItemId, std::int64_t> ordered_copies_;
 };
 

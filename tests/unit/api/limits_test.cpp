@@ -56,6 +56,24 @@ TEST_CASE("the limits of one client are no finding", "[api][limits]") {
     CHECK(codes_after(shop).empty());
 }
 
+TEST_CASE("free orders count for their client until they are handed over", "[api][limits]") {
+    Shop shop(
+        {.settings = pay_by_card + "payment = later\nunpaid-per-client-max = 2\nopen-per-client-max = 2",
+         .books = many_copies + "\n2,Leaflet,sea,0,1000"});
+    const std::string payment = GENERATE("later", "stripe");
+    const std::string leaflet =
+        cart(copies_of(2, 1, filled(R"({"delivery": "pickup", "payment": $})", payment)));
+    check_out(shop, leaflet).expect(201);
+    check_out(shop, leaflet).expect(201);
+    shop.restart_all();
+    check_out(shop, leaflet).expect(429);
+    shop.staff.post("/v1/checkouts", leaflet).expect(201);
+    shop.staff.post("/v1/orders/1/shipment").expect(200);
+    check_out(shop, leaflet).expect(201);
+    check_out(shop, leaflet).expect(429);
+    check_out(shop, cart(by_card)).expect(201);
+}
+
 TEST_CASE("the rate at Stripe is a finding when it refuses a checkout", "[api][limits]") {
     Shop shop({.settings = pay_by_card, .books = many_copies});
     shop.outside.stripe_failure = outside::Reply{429};
