@@ -27,7 +27,7 @@ constexpr base::Duration discarding_time_draining = base::milliseconds(100);
 
 /// Checkouts and sign-ins are limited for each client.
 bool is_limited_by_client(Verb verb, std::string_view path) {
-    return verb == Verb::post && (path.starts_with("/v1/checkouts") || path.starts_with("/v1/sign-ins"));
+    return verb == Verb::post && (path.starts_with("/v1/checkouts") || path.starts_with("/v1/sign-in"));
 }
 
 /// Quotes, checkouts and purchases. A reader can repeat a request, but a buyer who waits may leave.

@@ -46,7 +46,9 @@ std::string to_header_text(std::string_view text) {
     constexpr std::size_t plain_bytes_max = 68;
     constexpr std::size_t word_bytes_max = 39; // "Subject: " and one word fit into 76 columns
     const auto is_plain = [](char c) {
-        return c == ' ' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+        constexpr std::string_view signs = " !#&'()+,-./:;[]"; // none can make an address or an encoded word
+        return signs.find(c) != std::string_view::npos || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
+               (c >= 'A' && c <= 'Z');
     };
     std::string line = to_one_line(text);
     if (line.size() <= plain_bytes_max && std::ranges::all_of(line, is_plain)) return line;

@@ -13,7 +13,7 @@ std::string to_base64(std::string_view bytes);
 /// The padding may be missing.
 std::optional<std::string> from_base64(std::string_view text);
 
-/// A subject or a display name: as it is when it is short and has only letters, digits and spaces, else as
+/// A subject or a display name: as it is when it is short and has only ASCII words and punctuation, else as
 /// encoded words (RFC 2047) on folded lines.
 std::string to_header_text(std::string_view text);
 /// RFC 2045, section 6.7. Each '\n' becomes CRLF.

@@ -30,7 +30,8 @@ std::string mail_date(base::WallTime time) {
 
 /// The address gets a line of its own after a name, which may have filled the first one.
 std::string mailbox_of(std::string_view name, const std::string& address) {
-    const std::string shown = to_header_text(name);
+    std::string shown = to_header_text(name);
+    if (shown.find_first_of(".,:;()[]") != std::string::npos) shown = '"' + shown + '"'; // RFC 5322, 3.2.3
     return shown.find_first_not_of(' ') == std::string::npos ? address : shown + "\r\n <" + address + ">";
 }
 
@@ -87,20 +88,22 @@ bool may_concern_customer(const shop::Entry& entry) {
 
 bool concerns_staff(const shop::Entry& entry) {
     using namespace shop::entry_type;
-    if (entry.type == order_placed) return entry.checkout.has_value();
+    if (entry.type == order_placed)
+        return entry.checkout.has_value() && (entry.checkout->customer != 0 || !entry.payment_id.empty());
     if (entry.type == payment_refunded) return entry.by.empty(); // the staff knows its own refunds
     return std::ranges::count(std::array{payment_unmatched, refund_failed, order_disputed, order_withdrawn},
                               entry.type) > 0;
 }
 
 Mail make_mail(const cluster::Config& config, const std::string& shop_name, const shop::Entry& entry,
-               const Letter& letter, const std::optional<shop::Customer>& customer) {
+               const Letter& letter, const std::optional<shop::Customer>& customer,
+               const std::string& reply_to) {
     // With the time, it differs from the ids of an earlier shop at this domain. Mailboxes drop known ids.
     const std::string id = std::to_string(number(entry.number)) + "." +
                            std::to_string(static_cast<std::int64_t>(entry.at)) +
                            (customer ? ".customer" : ".staff");
     return make_mail({config.mail.from, shop_name, customer ? customer->email : config.mail.staff,
-                      customer ? customer->name : "", entry.at, id},
+                      customer ? customer->name : "", entry.at, id, reply_to},
                      letter);
 }
 
@@ -112,6 +115,7 @@ Mail make_mail(const Envelope& envelope, const Letter& letter) {
     };
     header("From", mailbox_of(envelope.from_name, from));
     header("To", mailbox_of(envelope.to_name, to_one_line(mail.to)));
+    if (!envelope.reply_to.empty()) header("Reply-To", to_one_line(envelope.reply_to));
     header("Subject", to_header_text(letter.subject));
     header("Date", mail_date(envelope.at));
     header("Message-ID", "<" + envelope.id + "@" + from.substr(from.rfind('@') + 1) + ">");

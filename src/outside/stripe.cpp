@@ -269,7 +269,8 @@ std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines, con
         shared.cost = shared.cost * shared.quantity + last.cost * last.quantity;
         shared.quantity = 1;
     }
-    if (terms.shipping > 0) lines.push_back({{}, terms.delivery, 1, terms.shipping});
+    const std::string label = terms.sale ? terms.sale->delivery_label : "";
+    if (terms.shipping > 0) lines.push_back({{}, label.empty() ? terms.delivery : label, 1, terms.shipping});
     if (tax > 0) lines.push_back({{}, "Tax", 1, tax});
     return lines;
 }

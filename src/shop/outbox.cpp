@@ -20,7 +20,14 @@ Outbox::Outbox(record::Tables& tables)
 OrderOutcome Outbox::apply(const ChangeMails& command) {
     using Action = ChangeMails::Action;
     const Action action = command.action;
-    if (record::check(command) || (action == Action::add && is_full())) return InvalidCommand{};
+    const bool adds = action == Action::add || action == Action::confirm;
+    if (record::check(command) || (adds && is_full())) return InvalidCommand{};
+    if (action == Action::confirm) {
+        if (const auto outcome = remember(command)) return *outcome;
+        for (const UnsentMail& mail : command.mails)
+            put(mail);
+        return Done{};
+    }
     for (const UnsentMail& mail : command.mails) {
         const UnsentMail* known = find(mail.id);
         if (known != nullptr && known->since != mail.since) continue; // started again during the attempt
@@ -43,12 +50,14 @@ OrderOutcome Outbox::apply(const ChangeMails& command) {
 std::optional<OrderOutcome> Outbox::remember(const ChangeMails& command) {
     if (command.key_hash == 0) return std::nullopt;
     const bool retries = command.action == ChangeMails::Action::retry;
+    const bool confirms = command.action == ChangeMails::Action::confirm;
     for (const OutboxKey& key : keys_.rows()) {
         if (key.key_hash != command.key_hash) continue;
-        if (key.retries != retries || key.order != command.order) return KeyReused{};
+        if (key.retries != retries || key.confirms != confirms || key.order != command.order)
+            return KeyReused{};
         return Done{};
     }
-    keys_.put({keys_.empty() ? 1 : keys_.back().id + 1, command.key_hash, retries, command.order});
+    keys_.put({keys_.empty() ? 1 : keys_.back().id + 1, command.key_hash, retries, command.order, confirms});
     if (keys_.size() > keys_max) keys_.erase(keys_.front().id);
     return std::nullopt;
 }

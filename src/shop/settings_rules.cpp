@@ -22,6 +22,7 @@ void add_staff_secret(std::vector<StaffSecret>& secrets, StaffSecret added, std:
 
 bool has_its_arguments(const ChangeStaff& command) {
     using enum ChangeStaff::Action;
+    if (command.action == mail_link) return !command.code.empty();
     if (command.action != invite) return command.action != sign_in || !command.token.empty();
     return !command.name.empty() && !command.code.empty() &&
            std::ranges::count(staff_role::words, command.role, &Word::text) > 0;
@@ -30,6 +31,11 @@ bool has_its_arguments(const ChangeStaff& command) {
 /// The employee whom the command concerns, or the end. Adds one who is invited for the first time.
 Staff::iterator employee_for(Staff& staff, const ChangeStaff& command, base::WallTime now) {
     using enum ChangeStaff::Action;
+    if (command.action == mail_link) {
+        const Employee* found = find_by_email(staff, command.email.value_or(""));
+        return found == nullptr || !found->may_get_mail(now) ? staff.end()
+                                                             : staff.begin() + (found - staff.data());
+    }
     if (command.action == sign_in || command.action == sign_out) {
         const Employee* found = command.action == sign_in ? find_by_code(staff, command.code, now)
                                                           : find_by_token(staff, command.token);
@@ -50,10 +56,25 @@ const Employee* find_by_token(const Staff& staff, std::string_view hash) {
 }
 
 const Employee* find_by_code(const Staff& staff, std::string_view hash, base::WallTime now) {
+    const auto works = [&](const StaffSecret& code) {
+        return !hash.empty() && code.hash == hash && now < later_by(code.at, Employee::code_seconds);
+    };
     for (const Employee& employee : staff)
-        for (const StaffSecret& code : employee.codes)
-            if (code.hash == hash && now < later_by(code.at, Employee::code_seconds)) return &employee;
+        if (std::ranges::any_of(employee.codes, works) || std::ranges::any_of(employee.mailed, works))
+            return &employee;
     return nullptr;
+}
+
+const Employee* find_by_email(const Staff& staff, std::string_view hash) {
+    const auto found = std::ranges::find(staff, hash, &Employee::email);
+    return hash.empty() || found == staff.end() ? nullptr : &*found;
+}
+
+bool Employee::may_get_mail(base::WallTime now) const {
+    constexpr std::int64_t hour = 3'600;
+    // A mail from a clock that was far ahead must not lock the person out.
+    return mailed.size() < mails_per_hour_max || now >= later_by(mailed.front().at, hour) ||
+           now < later_by(mailed.front().at, -hour);
 }
 
 CatalogOutcome change(Catalog& catalog, const SaveSettings& command, Entry entry) {
@@ -88,11 +109,21 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
         entry.type = entry_type::staff_invited;
         details.role = employee->role = command.role;
         add_staff_secret(employee->codes, {command.code, entry.at}, Employee::codes_max);
+        if (!command.email || command.email == employee->email) break;
+        if (find_by_email(staff, *command.email) != nullptr) return Denied{Denied::Reason::email_in_use};
+        employee->email = *command.email;
+        employee->mailed.clear(); // the former mailbox has them
+        break;
+    case Action::mail_link:
+        entry.type = entry_type::staff_invited;
+        add_staff_secret(employee->mailed, {command.code, entry.at}, Employee::mails_per_hour_max);
         break;
     case Action::sign_in:
         entry.type = entry_type::staff_signed_in;
         entry.by = employee->name;
         std::erase_if(employee->codes, [&](const StaffSecret& code) { return code.hash == command.code; });
+        for (StaffSecret& code : employee->mailed)
+            if (code.hash == command.code) code.hash.clear();
         add_staff_secret(employee->tokens, {command.token, entry.at}, Employee::tokens_max);
         break;
     case Action::sign_out:
@@ -157,6 +188,8 @@ Refusal Denied::refusal() const {
     case Reason::wrong_code:
         return {403, "wrong-code",
                 "This link is wrong, used or older than a day. Ask the owner for a new one."};
+    case Reason::email_in_use:
+        return {409, "email-in-use", "Another member of the staff has this e-mail address."};
     case Reason::too_many_employees:
         return {409, "too-many-staff",
                 "The staff has " + std::to_string(Employee::count_max) +

@@ -3,6 +3,7 @@ and the answers have the documented status, headers and members."""
 import hmac
 import json
 import re
+import socket
 import time
 import unittest
 import urllib.parse
@@ -32,6 +33,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'uploadImage': JPEG, 'previewPage': {'markdown': '*Hello*'}, 'savePage': {'title': 'Us', 'markdown': 'Hello'},
           'saveSettings': {'notice': 'Hello'}, 'inviteStaff': {'name': 'packer'}, 'signIn': {'code': 'none'},
           'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}},
+          'previewSignIn': {'code': 'none'}, 'mailSignInLink': {'email': 'nobody@books.example'},
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
@@ -44,7 +46,7 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
-                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund')     # each call gets a new order
+                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund', 'confirmAgain')     # each call gets a new order
 PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder', 'getPaper')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
 NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getPaper', 'withdrawOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
@@ -141,7 +143,7 @@ REFUSALS = [
     *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES),
     ('saveSettings', 400, dict(body={'copies_max': -1})),
     *((name, 412, {'If-Match': '"999999"'}) for name in ('getSettings', 'saveSettings')),
-    *((name, status, arguments) for name in ('saveSettings', 'sendTestMail', 'inviteStaff', 'signIn')
+    *((name, status, arguments) for name in ('saveSettings', 'sendTestMail', 'inviteStaff', 'signIn', 'previewSignIn', 'mailSignInLink')
       for status, arguments in ((413, dict(body=LARGE)), (415, dict(body='a=1', headers=FORM)))),
     *((name, 422, {'Idempotency-Key': 'the-first'}) for name in ('saveSettings', 'inviteStaff', 'removeStaff')),
     *((name, 412, dict(headers={'If-Match': '"1"'})) for name in ('inviteStaff', 'removeStaff')),
@@ -322,6 +324,9 @@ class OpenApi(unittest.TestCase):
         with Shop(catalogs=2, orders=2, frontends=1, settings=SETTINGS, books=BOOKS, credentials=True) as self.shop:
             self.stripe = self.enterContext(StripeStandIn(events=events_of(self.shop)))
             self.shop.arguments += self.stripe.options(self.shop.folder)
+            mail = self.enterContext(socket.socket())     # it refuses connections, so mails stay in the outbox
+            mail.bind(('127.0.0.1', 0))
+            self.shop.arguments += [f'--mail.server=smtp://127.0.0.1:{mail.getsockname()[1]}', '--mail.from=shop@books.example']
             self.shop.start()
             self.assertEqual(1, self.ask('createOrder', 'frontend', **{'Idempotency-Key': 'the-first'}).json()['order'])
             self.assertEqual(DOCUMENT, self.shop.get('/openapi.json').json())
@@ -335,7 +340,7 @@ class OpenApi(unittest.TestCase):
             saved = [self.ask('savePage', 'frontend', name=name).status for name in ('about', *range(32))]
             self.assertEqual([200] * 32 + [409], saved)
             for operation in OPERATIONS.values():
-                for role in operation.roles if operation.name not in ('signIn', 'signOut') else ():
+                for role in operation.roles if operation.name not in ('signIn', 'previewSignIn', 'signOut') else ():
                     with self.subTest(f'{operation.name} at {role}'):
                         self.try_operation(operation, role)
             for name, status, arguments in REFUSALS:
@@ -375,6 +380,7 @@ class OpenApi(unittest.TestCase):
     def try_sign_ins(self) -> None:
         """A code and a token can be given up only once."""
         code = {'code': self.ask('inviteStaff', 'frontend').json()['link'].rsplit('/', 1)[1]}
+        self.assertEqual([200, 403, 400], [self.ask('previewSignIn', 'frontend', body=body).status for body in (code, None, {'a': 1})])
         self.assertEqual(412, self.ask('signIn', 'frontend', {'If-Match': '"1"'}, code).status)
         self.token = {'Authorization': 'Bearer ' + self.ask('signIn', 'frontend', body=code).json()['token']}
         self.assertEqual([403, 400], [self.ask('signIn', 'frontend', body=body).status for body in (code, {'a': 1})])

@@ -63,6 +63,7 @@ class OrderCommands(unittest.TestCase):
         number = json.loads(self.ctl('--output=json', *entered))['order']
         for arguments, expected in (
                 (entered, f'^Order {number} .*phone +0123\n +note +A gift\n'),
+                (['orders', '--find=ANN'], f'CUSTOMER\n +{number} [^\n]*Ann\n$'),
                 (['slip', '--to-pack'], 'Ann.*Tides'),
                 (['ready', number], 'open, unpaid, ready\n'),
                 (['invoice', number, 'name=School', 'tax_number=DE9'], r'School.*DE9.*-0001.*22\.50'),

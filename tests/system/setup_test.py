@@ -47,7 +47,7 @@ class Setup(unittest.TestCase):
         before = self.files()
         self.assertEqual('pass #1\n', before['mail-password'])
         self.assertEqual(0o640, (self.folder / 'stripe-key').stat().st_mode & 0o777)
-        for line in ('currency = EUR', 'copies-max = 10', 'new-shop-needs-permit = yes'):
+        for line in ('currency = EUR', 'copies-max = 50', 'new-shop-needs-permit = yes'):
             self.assertIn(f'\n{line}\n', before['bookstored.conf'])
         self.assertIn('Nothing has changed', self.answer(*[''] * 9))
         self.assertEqual(before, self.files())
@@ -89,7 +89,8 @@ class Staff(unittest.TestCase):
         shop = self.enterContext(Shop(1, 1, 1, credentials=True, settings=settings, arguments=['--log-level=debug']))
         shop.start()
         access = f'--config={shop.config}', f'--admin-secret-file={shop.admin_secret_file}'
-        code = ctl(*access, 'staff', 'add', 'Ann Lee', '--role=owner').split('/office#/join/')[1].strip()
+        said = ctl(*access, 'staff', 'add', 'Ann Lee', '--role=owner', '--email=owner@books.example')
+        code = said.split('/office#/join/')[1].strip()
         wait_until(lambda: 'listening for the public' in shop.frontend().log.read_text())
 
         def sign_in(tried: str, client: str) -> http.Answer:
@@ -98,7 +99,7 @@ class Staff(unittest.TestCase):
         self.assertEqual([403] * 10, [sign_in('wrong', '192.0.2.1').status for _ in range(10)])
         self.assertIn(429, [sign_in('wrong', '192.0.2.1').status for _ in range(5)])
         token = sign_in(code, '192.0.2.2').json()['token']
-        self.assertRegex(ctl(*access, 'staff', 'list'), 'Ann Lee +owner +1 +0')
+        self.assertRegex(ctl(*access, 'staff', 'list'), 'Ann Lee +owner +1 +0 +yes')
         ctl(*access, 'staff', 'remove', 'Ann Lee')
         self.assertEqual({'staff': []}, json.loads(ctl(*access, '--output=json', 'staff', 'list')))
 

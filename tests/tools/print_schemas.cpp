@@ -184,6 +184,9 @@ void add_settings(Places& places) {
     places.component<roles::ServiceCheck>("ServiceCheck", Source::own);
     places.request<roles::TestMail>("/v1/settings/test-mail post");
     places.response<roles::json::StaffList>("/v1/staff get");
+    places.request<roles::json::SignInAddress>("/v1/sign-in-links post");
+    places.request<roles::json::SignInCode>("/v1/sign-ins/preview post");
+    places.response<roles::json::SignIn>("/v1/sign-ins/preview post", "200");
     places.request<roles::json::SignInCode>("/v1/sign-ins post");
     places.response<roles::json::SignIn>("/v1/sign-ins post", "201");
     // The patch shares the schemas of deliveries and taxes with the answer.

@@ -22,7 +22,7 @@ struct Letter {
 /// later entry belongs to a plain purchase.
 bool may_concern_customer(const shop::Entry& entry);
 /// Whether the entry is a new order of a checkout, a withdrawal, a stray payment, a failed refund or a
-/// dispute.
+/// dispute. A sale at the counter, which has no customer, is no news.
 bool concerns_staff(const shop::Entry& entry);
 
 /// Replaces line breaks, other control characters, overrides of the direction and invalid UTF-8 by spaces.
@@ -32,11 +32,13 @@ struct Envelope {
     std::string from, from_name, to, to_name;
     base::WallTime at{};
     std::string id; ///< the Message-ID before the sender's domain
+    std::string reply_to = {};
 };
 Mail make_mail(const Envelope& envelope, const Letter& letter);
 /// Addresses the letter to the customer, or else to the staff. Date and Message-ID come from the entry.
 Mail make_mail(const cluster::Config& config, const std::string& shop_name, const shop::Entry& entry,
-               const Letter& letter, const std::optional<shop::Customer>& customer);
+               const Letter& letter, const std::optional<shop::Customer>& customer,
+               const std::string& reply_to = "");
 
 enum class MailResult {
     sent,

@@ -125,7 +125,8 @@ struct ShownOrder : shop::OrderView {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
         constexpr record::Rules added = shop::account_rules;
-        return record::slice<0, original>(OrderView::fields()) +
+        return record::slice<0, 1>(OrderView::fields()) + list(field("key", &S::key, {.optional = true})) +
+               record::slice<2>(record::slice<0, original>(OrderView::fields())) +
                list(field("customer", &S::person, {.optional = true}),
                     field("gross_by_rate", &S::gross_by_rate, {.optional = true}),
                     field("unsent_mails", &S::unsent_mails,
@@ -169,7 +170,7 @@ struct ShownOrder : shop::OrderView {
 /// Linearizable.
 struct MailsRequest {
     shop::OrderNumber order{};                            ///< 0: all mails
-    std::optional<shop::ChangeMails::Action> action = {}; ///< retry or dismiss, before the read
+    std::optional<shop::ChangeMails::Action> action = {}; ///< retry, dismiss or confirm, before the read
     std::uint64_t key_hash = 0;
     static constexpr auto fields() {
         return list(&MailsRequest::order, &MailsRequest::action, &MailsRequest::key_hash);

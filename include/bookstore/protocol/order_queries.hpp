@@ -15,6 +15,7 @@ namespace bookstore::roles {
 /// An empty text selects all orders. Linearizable for each order.
 struct ListOrders {
     static constexpr std::size_t examined_max = 2'000;      ///< orders in one call
+    static constexpr std::size_t searched_max = 20'000;     ///< names in one call
     static constexpr std::size_t page_bytes_max = 1u << 20; ///< a page ends with the order that exceeds it
 
     std::string status = {}, payment = {}, email = {};
@@ -24,11 +25,12 @@ struct ListOrders {
     std::uint64_t limit = 0;   ///< 1 to limits::page_orders_max
     bool with_mails = false;   ///< an unsent mail then flags its order, too
     std::string needs = {};    ///< payment or packing; frontends also know overdue and refund
+    std::string sought = {};   ///< parts of the customer's name, or the number of an invoice
     static constexpr auto fields() {
         using L = ListOrders;
         return list(&L::status, &L::payment, &L::email, &L::flagged, &L::newest, &L::after, &L::limit,
                     field(&L::with_mails, {.since = shop::release_0_2_level}),
-                    field(&L::needs, shop::account_rules));
+                    field(&L::needs, shop::account_rules), field(&L::sought, shop::rules_0_3));
     }
 };
 

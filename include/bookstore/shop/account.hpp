@@ -170,6 +170,8 @@ struct SaleFacts {
     bool by_totals = false;                   ///< see OrderView
     std::string tax_area = {};                ///< see Tariff
     std::vector<std::int64_t> added_tax = {}; ///< see Quote
+    /// From the frontend, for Stripe, which refuses a repeated request with another text.
+    std::string delivery_label = {};
     static constexpr auto fields() {
         using S = SaleFacts;
         return list(field("country", &S::country, {.max = 2, .optional = true}),
@@ -177,7 +179,8 @@ struct SaleFacts {
                     field("invoice", &S::invoice, {.optional = true, .hidden = true}),
                     field("lines", &S::lines, {.max = lines_rules.max}),
                     field("by_totals", &S::by_totals, rules_0_3), field("tax_area", &S::tax_area, rules_0_3),
-                    field("added_tax", &S::added_tax, rules_0_3));
+                    field("added_tax", &S::added_tax, rules_0_3),
+                    field("delivery_label", &S::delivery_label, hidden_rules_0_3));
     }
     bool operator==(const SaleFacts&) const = default;
 };

@@ -488,23 +488,27 @@ struct ChangeStaff {
     static constexpr std::uint64_t feature_level = release_0_2_level;
 
     enum class Action : std::uint8_t {
-        invite,   ///< `name`, `role`, `code`; a known name gets this role, and keeps its tokens
-        sign_in,  ///< exchanges `code` for `token`
-        sign_out, ///< `token`
-        remove,   ///< `name`
+        invite,    ///< `name`, `role`, `code`; a known name gets this role, and keeps its tokens
+        sign_in,   ///< exchanges `code` for `token`
+        sign_out,  ///< `token`
+        remove,    ///< `name`
+        mail_link, ///< adds `code` for the person who has `email`
     };
-    friend constexpr auto levels_of(Action) { return std::array{10u, 10u, 10u, 10u}; }
+    friend constexpr auto levels_of(Action) { return std::array{10u, 10u, 10u, 10u, 11u}; }
 
     Action action = Action::invite;
     std::string name = {}, role = {};
     std::string code = {}, token = {}; ///< hashes
     ChangeTerms terms = {};
+    std::optional<std::string> email = {}; ///< a hash; an invitation sets it, or removes it if it is empty
     static constexpr auto fields() {
         using C = ChangeStaff;
-        return list(&C::action, field("name", &C::name, Employee::name_rules),
-                    field("role", &C::role, {.level_of = record::level_in<staff_role::words>}),
-                    field("code", &C::code, StaffSecret::hash_rules),
-                    field("token", &C::token, StaffSecret::hash_rules), &C::terms);
+        return list(
+            &C::action, field("name", &C::name, Employee::name_rules),
+            field("role", &C::role, {.level_of = record::level_in<staff_role::words>}),
+            field("code", &C::code, StaffSecret::hash_rules),
+            field("token", &C::token, StaffSecret::hash_rules), &C::terms,
+            field("email", &C::email, {.max = StaffSecret::hash_rules.max, .since = release_0_3_level}));
     }
     bool operator==(const ChangeStaff&) const = default;
 };

@@ -24,6 +24,8 @@ inline constexpr std::int64_t failure_bytes_max = 400;
 
 /// UnsentMail::about of the confirmation for a corrected e-mail address. Its entry is order.placed.
 inline constexpr std::string_view email_corrected = "customer.corrected";
+/// The same for one that the staff has asked for.
+inline constexpr std::string_view confirmation_repeated = "confirmation.repeated";
 
 struct UnsentMail {
     std::uint64_t id = 0; ///< rises with the entry
@@ -60,14 +62,15 @@ struct ChangeMails {
         remove,  ///< `mails`, unless they were started again
         retry,   ///< the failed mails of `order` wait again, since `at`
         dismiss, ///< removes the mails of `order` that have a reason; without an order, the failed ones
+        confirm, ///< adds or restarts `mails` of `order`, once for each key; otherwise as `add`
     };
-    friend constexpr auto levels_of(Action) { return std::array{10u, 10u, 10u, 10u, 10u}; }
+    friend constexpr auto levels_of(Action) { return std::array{10u, 10u, 10u, 10u, 10u, 11u}; }
 
     Action action = Action::add;
     std::vector<UnsentMail> mails = {};
     OrderNumber order{}; ///< 0: all mails
     base::WallTime at{};
-    std::uint64_t key_hash = 0; ///< of the idempotency key of a retry or a dismissal; 0: none
+    std::uint64_t key_hash = 0; ///< of the idempotency key of the last three actions; 0: none
     static constexpr auto fields() {
         using C = ChangeMails;
         return list(&C::action, field("mails", &C::mails, {.max = 2}), &C::order, &C::at, &C::key_hash);

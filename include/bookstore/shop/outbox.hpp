@@ -21,15 +21,17 @@ struct StripeAccountRow {
     }
 };
 
-/// A recent retry or dismissal that had an idempotency key.
+/// A recent retry, dismissal or confirmation that had an idempotency key.
 struct OutboxKey {
     std::uint64_t id = 0; ///< rises
     std::uint64_t key_hash = 0;
     bool retries = false;
     OrderNumber order{};
+    bool confirms = false;
     static constexpr auto fields() {
         return list(field("id", &OutboxKey::id, {.min = 1}), field("key_hash", &OutboxKey::key_hash),
-                    field("retries", &OutboxKey::retries), field("order_number", &OutboxKey::order));
+                    field("retries", &OutboxKey::retries), field("order_number", &OutboxKey::order),
+                    field("confirms", &OutboxKey::confirms, rules_0_3));
     }
 };
 

@@ -372,8 +372,14 @@ struct StaffChanged {
 };
 /// A refusal that follows from the settings or the staff. Nothing changed; the key can be used again.
 struct Denied {
-    enum class Reason : std::uint8_t { paused, unknown_employee, wrong_code, too_many_employees };
-    friend constexpr auto levels_of(Reason) { return std::array{10u, 10u, 10u, 10u}; }
+    enum class Reason : std::uint8_t {
+        paused,
+        unknown_employee,
+        wrong_code,
+        too_many_employees,
+        email_in_use
+    };
+    friend constexpr auto levels_of(Reason) { return std::array{10u, 10u, 10u, 10u, 11u}; }
     Reason reason = Reason::paused;
     static constexpr auto fields() { return list(&Denied::reason); }
     bool operator==(const Denied&) const = default;

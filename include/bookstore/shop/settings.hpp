@@ -237,22 +237,31 @@ struct Employee {
     static constexpr std::size_t count_max = 50;
     static constexpr std::size_t codes_max = 5, tokens_max = 10; ///< a further one replaces the oldest
     static constexpr std::int64_t code_seconds = 86'400;
+    static constexpr std::size_t mails_per_hour_max = 3;
     static constexpr record::Rules name_rules{.max = 64};
 
     std::string name, role;
     std::vector<StaffSecret> codes = {}, tokens = {}; ///< the oldest first; codes may have expired
+    std::string email = {};                           ///< a hash, because the journal cannot be erased
+    /// The codes of the last mails, apart from `codes` so that strangers cannot displace an invitation. A
+    /// used one has no hash.
+    std::vector<StaffSecret> mailed = {};
     static constexpr auto fields() {
         constexpr record::Rules hidden{.optional = true, .hidden = true};
         return list(field("name", &Employee::name, name_rules), field("role", &Employee::role),
-                    field("codes", &Employee::codes, hidden), field("tokens", &Employee::tokens, hidden));
+                    field("codes", &Employee::codes, hidden), field("tokens", &Employee::tokens, hidden),
+                    field("email", &Employee::email, hidden_rules_0_3),
+                    field("mailed", &Employee::mailed, hidden_rules_0_3));
     }
     bool operator==(const Employee&) const = default;
+    bool may_get_mail(base::WallTime now) const;
 };
 
 using Staff = std::vector<Employee>; ///< by name
 
 /// These return null when nobody has the hash, or the code has expired.
 const Employee* find_by_token(const Staff& staff, std::string_view hash);
+const Employee* find_by_email(const Staff& staff, std::string_view hash);
 const Employee* find_by_code(const Staff& staff, std::string_view hash, base::WallTime now);
 
 /// The details of an entry about an employee.

@@ -209,7 +209,8 @@ boost::asio::awaitable<void> invite_first_owner(Context& context, const cluster:
         is_signed_in = is_signed_in || one.devices > 0;
     }
     owner.name = context.options.setting("owner").value_or(owner.name);
-    if (!is_signed_in || context.options.has("owner"))
+    owner.email = context.options.setting("owner-email");
+    if (!is_signed_in || context.options.has("owner") || owner.email)
         co_await invite_person(context, client, owner);
     else if (context.json())
         context.print_json({{"changed", changed}});
@@ -268,6 +269,7 @@ constexpr CommandOption setup_options[] = {
     {"stripe-key-file", "FILE", "Holds Stripe's secret key, or none."},
     {"stripe-webhook-secret-file", "FILE", "Holds the signing secret of Stripe's events."},
     {"owner", "NAME", "Prints a link for this owner, also in a later run."},
+    {"owner-email", "ADDRESS", "Lets that owner ask for a new link by mail."},
     {"folder", "DIR", "Only writes the files, to DIR, and starts nothing."},
 };
 

@@ -23,7 +23,7 @@ start-empty = yes
 [checkout]
 delivery = pickup 0
 unpaid-days = 7
-copies-max = 10
+copies-max = 50
 open-per-client-max = 3
 open-max = 100
 unpaid-per-client-max = 3

@@ -29,6 +29,7 @@ std::string order_filters(const Options& options) {
     if (const auto status = one_of(options, "status", {"open", "completed", "cancelled"}))
         query += "&status=" + *status;
     if (const auto email = options.setting("email")) query += "&email=" + http::percent_encode(*email);
+    if (const auto text = options.setting("find")) query += "&q=" + http::percent_encode(*text);
     if (options.has("unpaid")) query += "&payment=unpaid";
     const std::size_t before = query.size();
     for (const auto& [option, need] :
@@ -272,6 +273,7 @@ awaitable<int> handle_mails(Context& context) {
 constexpr CommandOption orders_options[] = {
     {"status", "STATUS", "Only open, completed or cancelled orders."},
     {"email", "ADDRESS", "Only the orders of this customer."},
+    {"find", "TEXT", "A part of the customer's name, or an invoice's number."},
     {"unpaid", "", "Only orders that wait for their money."},
     {"to-pack", "", "Only open orders that are paid or will be collected."},
     {"overdue", "", "Only unpaid orders whose day to pay has passed."},

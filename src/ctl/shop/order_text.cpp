@@ -240,7 +240,7 @@ void print_order(Context& context, const http::Response& response, int decimals)
     decimals = order_decimals(order, decimals);
     const Style& style = context.style;
     context.out << style.bold("Order " + decimal(order.number)) << style.dim("  " + utc_text(order.at))
-                << "  key " << printable(order.key) << "\n"
+                << (order.key.empty() ? "" : "  key " + printable(order.key)) << "\n"
                 << facts_of(order, decimals) << bill_of(order, decimals, style);
 }
 

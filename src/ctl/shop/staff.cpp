@@ -5,10 +5,11 @@ namespace {
 
 boost::asio::awaitable<void> list_people(Context& context) {
     const http::Response response = co_await fetch(context.shop, "/v1/staff");
-    TextTable table({{"NAME"}, {"ROLE"}, {"DEVICES", Align::right}, {"OPEN LINKS", Align::right}});
+    TextTable table(
+        {{"NAME"}, {"ROLE"}, {"DEVICES", Align::right}, {"OPEN LINKS", Align::right}, {"E-MAIL"}});
     for (const auto& one : parse<roles::json::StaffList>(response).staff)
         table.add({printable(one.name), printable(one.role), std::to_string(one.devices),
-                   std::to_string(one.invitations)});
+                   std::to_string(one.invitations), one.has_email ? "yes" : "no"});
     context.out << (context.json() ? response.body + "\n" : table.text(context.style));
 }
 
@@ -27,10 +28,13 @@ boost::asio::awaitable<int> keep_staff(Context& context) {
     const auto role = context.options.setting("role");
     if (role && (words[0] != "add" || (*role != shop::staff_role::staff && *role != shop::staff_role::owner)))
         throw UsageError("--role=" + *role + ": allowed is staff or owner, with add");
+    auto email = context.options.setting("email");
+    if (email && words[0] != "add") throw UsageError("--email: allowed with add");
+    if (email == "none") email = "";
     if (words[0] == "list" && words.size() == 1) {
         co_await list_people(context);
     } else if (words[0] == "add" && words.size() == 2) {
-        const roles::json::Invitation wanted{words[1], role.value_or("")};
+        const roles::json::Invitation wanted{words[1], role.value_or(""), "", email};
         co_await invite_person(context, context.shop, wanted);
     } else if (words[0] == "remove" && words.size() == 2) {
         co_await remove_person(context, words[1]);
@@ -42,6 +46,7 @@ boost::asio::awaitable<int> keep_staff(Context& context) {
 
 constexpr CommandOption staff_options[] = {
     {"role", "ROLE", "staff or owner: the present role, or else staff."},
+    {"email", "ADDRESS", "Lets the person ask for a new link by mail, or none."},
 };
 
 } // namespace

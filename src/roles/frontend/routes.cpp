@@ -1,5 +1,8 @@
 #include "roles/frontend/routes.hpp"
 
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles::frontend {
@@ -35,6 +38,13 @@ shop::ChangeTerms keyed_terms(const NodeContext& context, const http::Request& r
     terms.author = author_of(context, request);
     terms.at = terms.author.at;
     return terms;
+}
+
+void hide_key(http::Response& response) {
+    if (response.status != 201) return;
+    boost::json::value made = boost::json::parse(response.body);
+    made.as_object().erase("key");
+    response.body = boost::json::serialize(made);
 }
 
 http::Response staff_only(bool has_credential) {

@@ -47,6 +47,12 @@ shop::Author author_of(const NodeContext& context, const http::Request& request)
 shop::ChangeTerms keyed_terms(const NodeContext& context, const http::Request& request,
                               shop::ChangeTerms terms);
 
+/// Removes `key` from the answer that gives a person a new order or checkout. See complete_order().
+void hide_key(http::Response& response);
+
+inline http::Response accepted() {
+    return {202, "", {}, ""};
+}
 /// 401 or 403 to a request that only the staff may send.
 http::Response staff_only(bool has_credential);
 /// The answer to a customer who wants copies in a shop that does not sell without payment.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include <boost/algorithm/string/split.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
@@ -69,6 +70,42 @@ awaitable<base::result<StoredCustomer>> read_current_row(OrderReplica& replica, 
     if (!rows.empty()) current = std::move(rows.back());
     co_return current;
 }
+
+/// "Müller" finds "Muller" and "Mueller", and each of these finds "Müller".
+class NamePattern {
+public:
+    explicit NamePattern(std::string_view sought) {
+        for (const base::Umlauts umlauts : spellings) {
+            std::vector<std::string> words;
+            boost::split(words, folded(sought, umlauts), [](char c) { return c == ' ' || c == ','; });
+            std::erase(words, "");
+            if (!words.empty()) choices_.insert(std::move(words));
+        }
+    }
+
+    bool matches(const shop::CustomerRow& row) const {
+        if (!row.data) return false;
+        const shop::Customer& data = *row.data;
+        // An erasure has left only the recipient of an invoice.
+        if (row.row != row.customer && data.billing && data == shop::Customer::of(*data.billing))
+            return false;
+        const std::string name = folded(data.name, spellings[0]) + " " + folded(data.name, spellings[1]);
+        const auto occurs = [&](const std::string& word) { return name.find(word) != std::string::npos; };
+        return std::ranges::any_of(choices_,
+                                   [&](const auto& words) { return std::ranges::all_of(words, occurs); });
+    }
+
+private:
+    static constexpr std::array spellings{base::Umlauts::as_base_letter, base::Umlauts::spelled_out};
+
+    static std::string folded(std::string_view text, base::Umlauts umlauts) {
+        std::string plain = base::fold(text, umlauts);
+        std::erase(plain, base::character_boundary);
+        return plain;
+    }
+
+    std::set<std::vector<std::string>> choices_;
+};
 
 struct OrderOfCustomer {
     shop::EntryNumber placed{}; ///< 0: there is no order
@@ -415,6 +452,40 @@ orders_of_customer(OrderReplica& replica, std::string email, shop::OrderNumber a
         page.after = static_cast<std::int64_t>(rows.back().row);
     }
     co_return std::vector(orders.begin(), orders.end());
+}
+
+Call<std::vector<shop::OrderNumber>> orders_with_name(OrderReplica& replica,
+                                                      std::vector<shop::OrderNumber> orders,
+                                                      std::string sought, base::TimePoint deadline) {
+    const base::Selection range{shop::OrderState::customer_orders_table,
+                                static_cast<std::int64_t>(std::min(orders.front(), orders.back())) - 1,
+                                orders.size()};
+    CO_TRY(pairs, co_await read_archive(replica, replica.state(), range, deadline));
+    std::multimap<std::int64_t, shop::OrderNumber> by_customer;
+    for (const base::Row& pair : pairs)
+        if (const auto order = static_cast<shop::OrderNumber>(std::get<std::int64_t>(pair[0]));
+            order <= std::max(orders.front(), orders.back()))
+            by_customer.emplace(std::get<std::int64_t>(pair[1]), order);
+    if (by_customer.empty()) co_return std::vector<shop::OrderNumber>();
+
+    base::Selection first_rows = Customers::select_rows(
+        static_cast<std::uint64_t>(by_customer.begin()->first - 1), by_customer.size());
+    std::ranges::unique_copy(by_customer | std::views::keys, std::back_inserter(first_rows.keys));
+    CO_TRY(rows, co_await read_customer_rows(replica, first_rows, deadline));
+    const NamePattern pattern(sought);
+    std::set<shop::OrderNumber> found;
+    for (StoredCustomer& row : rows) {
+        if (!row.data && row.customer != 0) { // it was corrected
+            CO_TRY(current, co_await read_current_row(replica, row.customer, deadline));
+            row = std::move(current);
+        }
+        if (!pattern.matches(row)) continue;
+        for (auto [one, end] = by_customer.equal_range(static_cast<std::int64_t>(row.customer)); one != end;
+             ++one)
+            found.insert(one->second);
+    }
+    std::erase_if(orders, [&](shop::OrderNumber order) { return !found.contains(order); });
+    co_return orders;
 }
 
 } // namespace bookstore::roles::order

@@ -94,7 +94,8 @@ private:
             co_return base::Errc::storage_failed;
         shop::Entry entry = stored.entries.front().entry;
         // A second confirmation shows the order as it is now, and needs a Message-ID of its own.
-        const bool is_second = mail.about == shop::email_corrected;
+        const bool is_second =
+            mail.about == shop::email_corrected || mail.about == shop::confirmation_repeated;
         if (is_second) entry.at = mail.since;
         ReadOrderAnswer found;
         if (entry.order != shop::OrderNumber{}) {
@@ -124,8 +125,9 @@ private:
         if (!billing) co_return billing.error();
         const auto letter = papers::letter_to_customer(
             sender, entry, ShownOrder::of(*found.order, found.customer), enclosures.pages, *billing);
-        co_return letter ? outside::make_mail(config, used->name, entry, *letter, found.customer)
-                         : outside::Mail();
+        co_return letter
+            ? outside::make_mail(config, used->name, entry, *letter, found.customer, settings().email)
+            : outside::Mail();
     }
 
     /// A confirmation has the legal texts themselves, because a linked page can change.
@@ -171,6 +173,7 @@ public:
     explicit Mailer(const ServiceContext& context)
         : node_(context.node),
           replica_(context.replica),
+          journal_(context.journal),
           sender_(context),
           follower_(make_service(
               context, {.name = "mail",
@@ -488,9 +491,20 @@ private:
     Call<UnsentMails> answer(MailsRequest request, base::TimePoint deadline) {
         UnsentMails found;
         if (request.action) {
-            const shop::ChangeMails command{
+            shop::ChangeMails command{
                 *request.action, {}, request.order, node_.scheduler.wall_now(), request.key_hash};
+            if (command.action == Action::confirm) {
+                CO_CHECK(co_await journal_.catch_up(deadline));
+                const base::Selection placement = shop::OrderState::select_entries({}, 1, request.order);
+                CO_TRY(stored, co_await read_entries(replica_, placement, deadline));
+                if (stored.entries.empty()) co_return base::Errc::storage_failed;
+                command.mails.push_back(UnsentMail::of(stored.entries.front().entry.number, request.order,
+                                                       std::string(shop::confirmation_repeated),
+                                                       shop::mail_recipient::customer, command.at));
+            }
             CO_TRY(applied, co_await replica_.propose_anywhere(shop::encode(command), deadline));
+            if (applied.outcome == shop::encode(shop::OrderOutcome{shop::InvalidCommand{}}))
+                co_return base::Errc::overloaded;
             found.key_reused = applied.outcome == shop::encode(shop::OrderOutcome{shop::KeyReused{}});
         }
         CO_CHECK(co_await replica_.read_barrier(deadline));
@@ -508,6 +522,7 @@ private:
 
     NodeContext node_;
     OrderReplica& replica_;
+    JournalReader& journal_;
     const bool sends_ = node_.outside != nullptr && !node_.config.mail.server.empty();
     MailSender sender_;
     Backoff server_; ///< of the failures that all mails may share

@@ -1,6 +1,9 @@
 #include <bookstore/protocol/order_queries.hpp>
 
 #include <algorithm>
+#include <set>
+
+#include <boost/algorithm/string/case_conv.hpp>
 
 #include <bookstore/base/text.hpp>
 #include <bookstore/shop/outbox.hpp>
@@ -48,6 +51,8 @@ private:
 
     Call<OrderList> page(ListOrders wanted, base::TimePoint deadline);
     Call<Numbers> candidates(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
+    /// The candidates for ListOrders::sought. Sets `page.next` if it ends before the last order.
+    Call<Numbers> search(ListOrders wanted, OrderList& page, base::TimePoint deadline);
     void add_orders_with_mails(Numbers& numbers, const ListOrders& wanted, std::size_t limit) const;
     Call<Numbers> newest_of_customer(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
     /// Nothing when the filters leave the order out.
@@ -70,9 +75,11 @@ Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) 
     constexpr shop::OrderNumber beyond_all{shop::order_number_max + 1};
     wanted.after = std::min(wanted.after, beyond_all);
     if (wanted.newest && wanted.after == shop::OrderNumber{}) wanted.after = beyond_all;
-    CO_TRY(numbers, co_await candidates(wanted, ListOrders::examined_max + 1, deadline));
-
     OrderList found;
+    auto finding = wanted.sought.empty() ? candidates(wanted, ListOrders::examined_max + 1, deadline)
+                                         : search(wanted, found, deadline);
+    CO_TRY(numbers, co_await std::move(finding));
+
     std::vector<shop::Order> rows;
     std::size_t bytes = 0;
     for (std::size_t at = 0; at < numbers.size(); ++at) {
@@ -113,6 +120,40 @@ Call<OrderQueries::Numbers> OrderQueries::candidates(ListOrders wanted, std::siz
     if (wanted.status == shop::order_status::open)
         co_return context_.replica.state().open_orders(wanted.after, limit, wanted.newest);
     co_return orders_.numbers(wanted.after, limit, wanted.newest);
+}
+
+/// Names have no index, because an erasure could not remove all its copies from the disk.
+Call<OrderQueries::Numbers> OrderQueries::search(ListOrders wanted, OrderList& page,
+                                                 base::TimePoint deadline) {
+    constexpr std::size_t names_at_once = 250; // the loop serves others while the next ones are read
+    Numbers found;
+    if (wanted.sought.find_first_of("0123456789") != std::string::npos) {
+        const ReadInvoices by_number{
+            {}, boost::to_upper_copy(wanted.sought, std::locale::classic()), base::limits::page_orders_max};
+        CO_TRY(issued, co_await ledger_.invoices(by_number, deadline));
+        if (issued.next) co_return base::Errc::not_ready;
+        std::set<shop::OrderNumber> orders; // a number can recur after a restore
+        for (const ListedInvoice& invoice : issued.invoices)
+            if (wanted.newest ? invoice.order < wanted.after : invoice.order > wanted.after)
+                orders.insert(invoice.order);
+        if (!issued.invoices.empty())
+            co_return wanted.newest ? Numbers(orders.rbegin(), orders.rend())
+                                    : Numbers(orders.begin(), orders.end());
+    }
+    const base::Scheduler& clock = context_.node.scheduler;
+    const base::TimePoint stop = clock.now() + (deadline - clock.now()) / 4;
+    for (std::size_t searched = 0;; searched += names_at_once) {
+        const Numbers some = orders_.numbers(wanted.after, names_at_once, wanted.newest);
+        if (some.empty()) co_return found;
+        if (found.size() >= wanted.limit || searched >= ListOrders::searched_max ||
+            (searched > 0 && clock.now() >= stop))
+            break;
+        CO_TRY(named, co_await orders_with_name(context_.replica, some, wanted.sought, deadline));
+        found.insert(found.end(), named.begin(), named.end());
+        wanted.after = some.back();
+    }
+    page.next = wanted.after;
+    co_return found;
 }
 
 void OrderQueries::add_orders_with_mails(Numbers& numbers, const ListOrders& wanted,

@@ -50,5 +50,10 @@ read_customer(OrderReplica& replica, std::uint64_t id, base::TimePoint deadline)
 boost::asio::awaitable<base::result<std::vector<shop::OrderNumber>>>
 orders_of_customer(OrderReplica& replica, std::string email, shop::OrderNumber after, std::size_t limit,
                    base::TimePoint deadline);
+/// Those of `orders` whose customer's name has all words of `sought`, whatever their case and accents.
+/// `orders` are neighbours, at least one.
+Call<std::vector<shop::OrderNumber>> orders_with_name(OrderReplica& replica,
+                                                      std::vector<shop::OrderNumber> orders,
+                                                      std::string sought, base::TimePoint deadline);
 
 } // namespace bookstore::roles::order

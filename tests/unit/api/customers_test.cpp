@@ -65,4 +65,66 @@ TEST_CASE_METHOD(OneOrder, "a customer may have a phone, a note and a domain in 
     staff.patch("/v1/orders/1/customer", R"({"billing": {"name": "N"}})").expect(400);
 }
 
+struct NamedOrders {
+    Shop shop{{.settings = pay_later + "invoices = always\n",
+               .books = "id,title,topic,price,stock\n1,Tides,sea,1,1000"}};
+
+    void place(std::string_view name) const {
+        shop.staff
+            .post("/v1/checkouts",
+                  cart(filled(R"({"delivery": "pickup", "customer": {"name": $, "phone": "1"}})", name)))
+            .expect(201);
+    }
+    std::string found(std::string_view text, const std::string& more = "") const {
+        return each(shop.staff.all("/v1/orders?q=" + http::percent_encode(text) + more, "orders"), "order");
+    }
+};
+
+TEST_CASE_METHOD(NamedOrders, "orders are found by parts of a name, or by an invoice", "[api][customers]") {
+    for (const char* name : {"Firma Müller-Groß", "Café O’Test", "MUELLER 24", "山田書店"})
+        place(name);
+    const std::string invoice = shop.staff.get("/v1/orders/2").text("/invoices/0/number");
+    for (const auto& [text, orders] :
+         std::vector<std::pair<std::string, std::string>>{{"MÜLL", "[1,3]"},
+                                                          {"mueller", "[1,3]"},
+                                                          {"uller", "[1]"},
+                                                          {"gross, firma", "[1]"},
+                                                          {"cafe o'test", "[2]"},
+                                                          {"24", "[3]"},
+                                                          {"田書", "[4]"},
+                                                          {invoice, "[2]"},
+                                                          {"firma cafe", "[]"},
+                                                          {"%", "[]"},
+                                                          {",", "[]"}}) {
+        CAPTURE(text);
+        CHECK(found(text) == orders);
+    }
+    shop.staff.get("/v1/orders?after=2&q=" + invoice).expect(200, R"({"orders": []})");
+    shop.staff.post("/v1/orders/1/cancellation").expect(200);
+    CHECK(found("müller", "&status=open&limit=1") == "[3]");
+    for (const std::string& wrong :
+         std::vector<std::string>{"", "%20", "%ff", "a%00b", std::string(201, 'a')})
+        shop.staff.get("/v1/orders?q=" + wrong).expect(400);
+
+    for (int n = 0; n < 300; ++n) // more than one read takes
+        shop.staff.post("/v1/orders", copies_of(1)).expect(201);
+    place("Müller");
+    CHECK(found("müller", "&limit=1") == "[1,3,305]");
+    CHECK(found("müller", "&limit=1&sort=newest") == "[305,3,1]");
+}
+
+TEST_CASE_METHOD(NamedOrders, "erased and corrected names are not found", "[api][customers]") {
+    for (int n = 0; n < 4; ++n)
+        place("Former");
+    shop.restart_all();
+    shop.staff.remove("/v1/orders/1/customer").expect(204);
+    shop.staff.remove("/v1/orders/2/customer?keep=invoices").expect(204);
+    shop.staff.patch("/v1/orders/3/customer", R"({"name": "Right"})").expect(200);
+    for (int n = 0; n < 2; ++n) {
+        CHECK(found("former") == "[4]");
+        CHECK(found("right") == "[3]");
+        shop.restart_all();
+    }
+}
+
 } // namespace bookstore::api::customers_test

@@ -100,6 +100,45 @@ TEST_CASE("customers and the staff get their mails", "[api][mail]") {
         CHECK(notes[i].id != notes[(i + 1) % 3].id);
 }
 
+TEST_CASE("the staff mails a confirmation again, once for each key", "[api][mail]") {
+    Shop shop({.orders = 3, .settings = with_mail});
+    shop.staff.patch("/v1/settings", R"({"name": "Tide & Co.", "email": "help@books.example"})").expect(200);
+    const std::string key = check_out(shop, cart(R"({"delivery": "pickup"})")).text("/key");
+    shop.staff.post("/v1/orders/1/ready").expect(200);
+    for (int n = 0; n < 2; ++n) {
+        shop.run_for(base::seconds(2));
+        shop.staff.key("again").post("/v1/orders/1/confirmation").expect(202);
+    }
+    shop.run_for(base::seconds(2));
+    const auto mails = shop.outside.mails_to("reader@mail.example");
+    REQUIRE(mails.size() == 3);
+    CHECK_THAT(mails[0].message, Catch::StartsWith("From: \"Tide & Co.\"\r\n") &&
+                                     Catch::Contains("\r\nReply-To: help@books.example\r\n"));
+    CHECK_THAT(mails[0].text, Catch::Contains("sobald") && !Catch::Contains("bei uns abholen"));
+    CHECK_THAT(mails[2].text, Catch::Contains("/#/order/1/" + key) && Catch::Contains("bei uns abholen"));
+    CHECK(mails[2].id != mails[0].id);
+
+    shop.staff.key("again").remove("/v1/mails?order=1").expect(422);
+    shop.staff.post("/v1/orders/2/confirmation").expect(404);
+    shop.configure(without_mail);
+    shop.restart_all();
+    shop.staff.post("/v1/orders/1/confirmation").expect(409, R"({"type": "urn:bookstored:no-mail"})");
+    shop.staff.remove("/v1/orders/1/customer").expect(204);
+    shop.staff.post("/v1/orders/1/confirmation").expect(409, R"({"type": "urn:bookstored:no-email"})");
+}
+
+TEST_CASE("a sale at the counter sends no mail", "[api][mail]") {
+    Shop shop({.settings = with_mail});
+    CHECK_THAT(shop.staff.post("/v1/checkouts", copies_of(1)).expect(400).text("/detail"),
+               Catch::EndsWith("one of pickup, post"));
+    shop.staff.post("/v1/checkouts", copies_of(1, 1, R"({"delivery": "pickup"})")).expect(201);
+    shop.staff.post("/v1/orders/1/payment", R"({"method": "cash"})").expect(200);
+    shop.staff.post("/v1/orders/1/shipment").expect(200);
+    order_for(shop, "later@mail.example");
+    shop.run_until([&] { return !shop.outside.mails_to("later@mail.example").empty(); });
+    CHECK(shop.outside.mails.size() == 2);
+}
+
 TEST_CASE("a new leader repeats an unconfirmed mail unchanged, and sends later ones", "[api][mail]") {
     Shop shop({.orders = 3, .settings = with_mail});
     shop.outside.mail_server = [&](const std::string& to) {

@@ -1,5 +1,6 @@
 #include <map>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json/parse.hpp>
 #include <catch2/catch.hpp>
 
@@ -12,6 +13,9 @@ namespace {
 
 const std::string with_office =
     pay_later + "[frontend]\npublic = 127.0.0.1:8080\npublic-office = yes\nclient-header = X-Forwarded-For\n";
+
+const std::string with_mail =
+    with_office + "[mail]\nserver = smtp://127.0.0.1:2525\nfrom = shop@books.example\n";
 
 std::string code_in(const Answer& invitation) {
     const std::string link = invitation.expect(201).text("/link");
@@ -101,6 +105,159 @@ TEST_CASE("every route admits exactly its roles, on both listeners", "[api][staf
             }
         }
     }
+}
+
+/// Returns the codes of all links that the address has got.
+std::vector<std::string> ask_for_link(Shop& shop, const Client& client, const std::string& email) {
+    CHECK(
+        client.post("/v1/sign-in-links", filled(R"({"email": $})", email)).expect(202).response.body.empty());
+    shop.run_for(base::seconds(1));
+    const std::string link = "\nhttps://books.example/office#/join/";
+    std::vector<std::string> codes;
+    for (const ReceivedMail& mail : shop.outside.mails_to(base::lower_ascii(email)))
+        codes.push_back(mail.text.substr(mail.text.find(link) + link.size(), 40));
+    return codes;
+}
+
+std::string set_email(Shop& shop, std::string_view name, std::string_view email) {
+    return code_in(shop.staff.post("/v1/staff", filled(R"({"name": $, "email": $})", name, email)));
+}
+
+TEST_CASE("no route shows a person the key, code or token of another", "[api][staff]") {
+    const std::string role = GENERATE("staff", "owner");
+    Shop shop({.settings = with_mail + "[checkout]\npayment = stripe\n",
+               .books = "id,title,topic,price,stock\n1,Tides,sea,10.00,1000",
+               .webhook = true});
+    shop.outside.mail_server = [](const std::string& to) {
+        return to.starts_with("reader@") ? outside::Reply{550, "550 5.1.1 no such user"}
+                                         : outside::Reply{250};
+    };
+    const Answer open = check_out(shop, cart(R"({"payment": "stripe"})")).expect(201);
+    std::vector<std::string> secrets{open.text("/key"),
+                                     open.text("/payment_url"),
+                                     "other@books.example",
+                                     shop.staff.post("/v1/orders", copies_of(1)).text("/key"),
+                                     shop.staff.post("/v1/reservations", copies_of(1)).text("/reservation"),
+                                     set_email(shop, "other", "other@books.example"),
+                                     ask_for_link(shop, shop.guest, "other@books.example").at(0),
+                                     sign_in(shop.guest, invite(shop, "other")).text("/token")};
+    const auto has_no_secret = [&](const std::string& text) {
+        for (const std::string& secret : secrets)
+            CHECK_THAT(text, !Catch::Contains(secret));
+    };
+    const Client person = device_of(shop, "person", role);
+    const auto send = [&](const std::string& route, const std::string& body = "") {
+        CAPTURE(route);
+        Answer answer =
+            person.send(route.substr(0, route.find(' ')), route.substr(route.find(' ') + 1), body);
+        std::string text = answer.response.body;
+        for (const auto& header : answer.response.headers)
+            text += header.second;
+        has_no_secret(text);
+        if (route != "GET /openapi.json") CHECK_THAT(text, !Catch::Contains(R"("key":)"));
+        return answer;
+    };
+
+    const std::map<std::string, std::string> bodies{
+        {"POST /v1/orders", copies_of(1)},
+        {"POST /v1/checkouts", cart()},
+        {"PATCH /v1/orders/{number}/customer", R"({"name": "N"})"},
+        {"PATCH /v1/orders/{number}/shipment", R"({"tracking": "2Z"})"},
+        {"POST /v1/orders/{number}/returns", R"({"lines": [], "refund": 1})"},
+        {"POST /v1/orders/{number}/adjustments", R"({"item": 1, "amount": -1})"}};
+    for (const std::string& route : shop.frontend_routes()) {
+        if (route == "DELETE /v1/sign-ins/current") continue;
+        std::string target = boost::replace_all_copy(route, "{paper}", "receipt");
+        boost::replace_all(target, "checkouts/{id}", filled("checkouts/$", open.number("/checkout")));
+        const bool of_order = route.find("/v1/orders/{number}") != std::string::npos;
+        if (of_order) { // each route gets an order whose state allows it
+            const Answer made =
+                shop.staff.post("/v1/checkouts", cart(R"({"delivery": "pickup"})")).expect(201);
+            secrets.push_back(made.text("/key"));
+            const std::string path = filled("/v1/orders/$", made.number("/order"));
+            boost::replace_all(target, "/v1/orders/{number}", path);
+            if (target != "POST " + path + "/payment") send("POST " + path + "/payment");
+            if (target == "PATCH " + path + "/shipment") send("POST " + path + "/shipment");
+            if (target.ends_with("/refunds/{id}"))
+                boost::replace_all(
+                    target, "{id}",
+                    send("POST " + path + "/returns", R"({"lines": [], "refund": 1})").text("/refunds/0/id"));
+        }
+        for (auto at = target.find('{'); at != std::string::npos; at = target.find('{'))
+            target.replace(at, target.find('}') + 1 - at, "1");
+        const std::string body = bodies.contains(route) ? bodies.at(route) : "";
+        const Answer answer = send(target, body);
+        CAPTURE(target, answer.response.body);
+        if (of_order || !body.empty()) CHECK(answer.status() < 300);
+        send(target, body); // most changes are refused now
+    }
+    for (const char* route :
+         {"GET /v1/journal?item=1&limit=1000", "GET /v1/journal?order=2", "GET /v1/orders?q=reader",
+          "GET /v1/orders/1", "GET /v1/orders/2/papers/slip", "GET /v1/mails"})
+        send(route).expect(200);
+    const std::string own = send("POST /v1/reservations", copies_of(1)).text("/reservation");
+    send("POST /v1/orders", filled(R"({"reservation": $})", own)).expect(201);
+    REQUIRE_FALSE(shop.outside.webhooks.empty());
+    for (const outside::HttpCall& call : shop.outside.webhooks)
+        has_no_secret(call.body);
+    CHECK(shop.staff.get("/v1/orders/1").text("/key") == secrets.at(3));
+}
+
+TEST_CASE("a preview names the person, and spends no link", "[api][staff]") {
+    Shop shop({.settings = with_office});
+    const std::string code = invite(shop, "packer"), body = filled(R"({"code": $})", code);
+    const Client visitor = shop.guest.in_public();
+    visitor.post("/v1/sign-ins/preview", body)
+        .expect(200, R"({"name": "packer", "role": "staff", "token": null})");
+    sign_in(visitor, code).expect(201);
+    for (int n = 0; n < 10; ++n)
+        visitor.post("/v1/sign-ins/preview", body).expect(403);
+    visitor.post("/v1/sign-ins/preview", body).expect(429);
+}
+
+TEST_CASE("an owner gets back in by mail, and strangers who ask do no harm", "[api][staff][limits]") {
+    Shop shop({.frontends = 2, .settings = with_mail});
+    const Client owner = device_of(shop, "owner", "owner"), stranger = shop.guest.in_public();
+    const std::string email = "OWNER@books.example";
+    CHECK(ask_for_link(shop, stranger, email).empty());
+    const std::string invitation =
+        code_in(owner.post("/v1/staff", R"({"name": "owner", "email": "Owner@Books.example"})"));
+    invite(shop, "owner", "owner");
+    owner.get("/v1/staff").expect(200, R"({"staff": [{"has_email": true}]})");
+
+    const std::string first = ask_for_link(shop, stranger.key("once"), email).at(0);
+    CHECK(ask_for_link(shop, shop.guest.at("frontend-1").key("once"), email).size() == 1);
+    sign_in(stranger, first).expect(201, R"({"name": "owner", "role": "owner"})");
+    sign_in(stranger, first).expect(403);
+    for (const std::size_t mails : {3U, 6U, 9U}) {
+        for (int n = 0; n < 4; ++n) {
+            shop.guest.at("frontend-1").begin("POST", "/v1/sign-in-links", filled(R"({"email": $})", email));
+            ask_for_link(shop, stranger, email);
+        }
+        shop.restart_all();
+        CHECK(ask_for_link(shop, stranger, email).size() == mails);
+        shop.skip(std::chrono::hours(1));
+    }
+    owner.get("/v1/staff").expect(200);
+    sign_in(stranger, invitation).expect(201);
+    stranger.post("/v1/sign-in-links", R"({"email": "a@books.example\r\nBcc: b@books.example"})").expect(400);
+}
+
+TEST_CASE("a mailed link ends with its address, its person or its day", "[api][staff]") {
+    Shop shop({.settings = with_mail});
+    set_email(shop, "packer", "packer@books.example");
+    shop.staff.post("/v1/staff", R"({"name": "other", "email": "PACKER@books.example"})").expect(409);
+    shop.staff.post("/v1/staff", R"({"name": "other", "email": "packer"})").expect(400);
+    const std::string code = ask_for_link(shop, shop.guest, "packer@books.example").at(0);
+    const std::string end = GENERATE("", "new@books.example", "removal", "day");
+    if (end == "removal")
+        shop.staff.remove("/v1/staff/packer").expect(204);
+    else if (end == "day")
+        shop.skip(std::chrono::hours(25));
+    else
+        set_email(shop, "packer", end);
+    sign_in(shop.guest, code).expect(403);
+    CHECK(ask_for_link(shop, shop.guest, "packer@books.example").size() == (end == "day" ? 2 : 1));
 }
 
 TEST_CASE("an employee works under a name, also on routes that are open to all", "[api][staff]") {

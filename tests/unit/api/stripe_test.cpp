@@ -142,4 +142,31 @@ TEST_CASE_METHOD(StripeShop, "a thin event is answered only after its object is 
     post(event).expect(503);
 }
 
+TEST_CASE_METHOD(StripeShop, "Stripe shows the label of a delivery", "[api][stripe]") {
+    shop.staff
+        .patch("/v1/settings", R"({"deliveries": [{"name": "buchersendung", "label": "Büchersendung",
+                                          "price": 250, "countries": ["DE"]}]})")
+        .expect(200);
+    const Answer made =
+        check_out(shop, cart(R"({"delivery": "buchersendung", "payment": "stripe"})")).expect(201);
+    CHECK(session(made).lines.back().name == "Büchersendung");
+}
+
+TEST_CASE_METHOD(StripeShop, "a page that waits for a slow payment seldom asks Stripe", "[api][stripe]") {
+    const Answer made = begin_checkout(1);
+    REQUIRE(stripe.pay(session(made).id, shop.now(), true));
+    shop.skip(std::chrono::hours(1));
+    const Client customer = shop.guest.key(made.text("/key"));
+    std::uint64_t reads = 0;
+    for (int n = 0; n < 10; ++n) {
+        shop.run_for(base::seconds(2));
+        const std::uint64_t before = stripe.reads();
+        customer.get(made.header("Location")).expect(200, R"({"status": "open"})");
+        reads += stripe.reads() - before;
+    }
+    CHECK(reads == 1);
+    REQUIRE(stripe.settle(session(made).id, true, shop.now()));
+    first_order().expect(200);
+}
+
 } // namespace bookstore::api::stripe_test

@@ -128,7 +128,7 @@ TEST_CASE_METHOD(MailedOrder, "only some entries are mailed", "[papers][mail]") 
     };
     for (const auto unmailed : {type::order_placed, type::order_returned, type::order_paid, type::book_added})
         CHECK(readers(unmailed).empty());
-    entry.checkout.emplace();
+    entry.checkout.emplace().customer = 1;
     entry.refund = 1;
     CHECK(readers(type::order_placed) == "customer+staff");
     CHECK(readers(type::reservation_created).empty());

@@ -18,8 +18,15 @@ struct Cashier::Impl {
     /// of that, except for new sessions.
     static constexpr int new_sessions_per_second = 20, others_per_second = 10;
     static constexpr int idempotency_keys_max = 3; ///< for the session of one checkout
-    /// A frontend asks Stripe about a checkout once in this time, however often browsers ask.
-    static constexpr base::Duration poll_period = base::seconds(1);
+    /// A checkout that is open this long after its time waits for a slow payment, which can take days.
+    static constexpr std::int64_t slow_after_seconds = 600;
+
+    /// A frontend asks Stripe about a checkout once in a period, however often browsers ask.
+    struct Polls {
+        base::Duration period;
+        std::set<shop::EntryNumber> polled = {}; ///< in this period
+        base::TimePoint period_end{};
+    };
 
     explicit Impl(ShopLink& link) : shop(link), context(link.context()) {
         if (!StripeLink::is_configured(context)) return;
@@ -34,12 +41,15 @@ struct Cashier::Impl {
         return {share / new_sessions_per_second, share / others_per_second};
     }
 
-    bool may_poll(shop::EntryNumber checkout) {
+    bool may_poll(const shop::Reservation& checkout) {
+        const bool is_slow =
+            context.scheduler.wall_now() > shop::later_by(checkout.expires_at, slow_after_seconds);
+        auto& [period, polled, period_end] = is_slow ? slow_polls : polls;
         if (context.scheduler.now() >= period_end) {
             polled.clear();
-            period_end = context.scheduler.now() + poll_period;
+            period_end = context.scheduler.now() + period;
         }
-        return polled.insert(checkout).second;
+        return polled.insert(checkout.id).second;
     }
 
     /// Stripe replays a failure for the same key. Another key is safe: a second session gets no customer.
@@ -85,8 +95,7 @@ struct Cashier::Impl {
     ShopLink& shop;
     const NodeContext& context;
     std::unique_ptr<StripeLink> stripe_link; ///< null: the shop does not use Stripe
-    std::set<shop::EntryNumber> polled;      ///< in this period
-    base::TimePoint period_end{};
+    Polls polls{base::seconds(1)}, slow_polls{std::chrono::hours(1)};
     std::optional<shop::NoteStripeAccount> account_note; ///< the latest, until it is sent
     bool noting = false;
     base::LogLimit log_limit{base::seconds(60)};
@@ -125,7 +134,7 @@ bool Cashier::account_is_refused() const {
 Call<shop::Reservation> Cashier::check(shop::Reservation checkout, bool give_up, base::TimePoint deadline) {
     if (!checkout.is_open() || checkout.session.empty()) co_return checkout;
     if (!impl_->stripe_link) co_return Errc::not_ready;
-    if (!give_up && (!impl_->may_poll(checkout.id) || MUTANT("trusts-webhooks-alone"))) co_return checkout;
+    if (!give_up && (!impl_->may_poll(checkout) || MUTANT("trusts-webhooks-alone"))) co_return checkout;
     CO_TRY(state, co_await impl_->stripe_link->check(checkout, give_up, deadline));
     if (state == stripe::Session::State::open || state == stripe::Session::State::processing)
         co_return checkout;

@@ -94,7 +94,7 @@ struct ShownCheckout : shop::CheckoutTerms {
     static constexpr auto fields() {
         using C = ShownCheckout;
         constexpr record::Rules optional{.optional = true};
-        return list(field("checkout", &C::id), field("key", &C::key), field("status", &C::status),
+        return list(field("checkout", &C::id), field("key", &C::key, optional), field("status", &C::status),
                     field("order", &C::order, optional), field("payment_url", &C::payment_url, optional),
                     field("expires_at", &C::expires_at, optional), field("lines", &C::lines),
                     field("total", &C::total), field("added_tax", &C::added_tax, optional)) +

@@ -1,6 +1,7 @@
 // Quotes and checkouts.
 
 #include <numeric>
+#include <set>
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/join.hpp>
@@ -37,6 +38,13 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
         shown.payment_url = checkout.payment_url;
         shown.expires_at = checkout.expires_at;
     }
+    return shown;
+}
+
+/// A person gets nothing that opens the customer's data: see complete_order().
+json::ShownCheckout shown_checkout(const http::Request& request, const shop::Reservation& checkout) {
+    json::ShownCheckout shown = shown_checkout(checkout);
+    if (request.person) shown.key = shown.payment_url = "";
     return shown;
 }
 
@@ -118,6 +126,7 @@ struct Caller {
     bool is_staff = false;
     bool accounts = false; ///< orders have accounts
     base::WallTime now{};
+    bool keeps_label = false; ///< the shop can store SaleFacts::delivery_label
 };
 
 /// The command, without its key and its customer.
@@ -136,7 +145,12 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
                                                : "payment must be one of " + boost::join(payments, ", ")};
     if (wanted.delivery.empty() && settings.deliveries.size() == 1)
         wanted.delivery = settings.deliveries.front().name;
-    if (wanted.delivery.empty()) return {std::nullopt, "delivery is missing"};
+    if (wanted.delivery.empty()) {
+        std::set<std::string> names;
+        for (const shop::Delivery& line : settings.deliveries)
+            names.insert(line.name);
+        return {std::nullopt, "delivery is missing; it must be one of " + boost::join(names, ", ")};
+    }
     const shop::Destination to = destination_of(wanted.customer.value_or(shop::Customer()));
     const auto tariff = tariff_for(settings, wanted.delivery, to);
     if (!tariff.value) return {std::nullopt, tariff.problem};
@@ -147,6 +161,9 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
         later ? seconds_to_pay(config, settings, caller.now) : config.checkout.hold / base::seconds(1);
     checkout.anonymous = !wanted.customer;
     if (caller.accounts) checkout.sale = sale_facts(config, settings, wanted, to.country, caller.now);
+    if (const shop::Delivery* line = settings.find_delivery(wanted.delivery, to.country);
+        line != nullptr && checkout.sale && !later && caller.keeps_label)
+        checkout.sale->delivery_label = line->label;
     checkout.costs = wanted.costs();
     checkout.settings.version = settings.version;
     if (caller.accounts && !settings.is_saved())
@@ -297,7 +314,8 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
     const bool staff = is_staff(node.config, request);
     const bool trusted = staff && !node.config.credentials.administrators.empty();
     const Caller caller{trusted ? 0 : client_number(node.config, request), staff,
-                        context.levels.has_accounts(), node.scheduler.wall_now()};
+                        context.levels.has_accounts(), node.scheduler.wall_now(),
+                        context.levels.has(shop::release_0_3_level)};
     auto command = checkout_command(node.config, settings, *body, caller);
     std::optional<http::Response> refusal;
     if (!command.value) refusal = http::problem(400, command.problem);
@@ -327,6 +345,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
         attempt =
             co_await make_checkout(context, *body, std::move(reserve), std::move(customer), request.deadline);
     }
+    if (request.person) hide_key(attempt);
     attempt.with("Idempotency-Key", key);
     co_return attempt;
 }
@@ -381,7 +400,7 @@ Handling read_checkout(const RouteContext& context, http::Request& request, Chec
     CO_TRY(checkout, co_await find_checkout(context, request, path));
     const auto now = context.node.scheduler.now();
     const auto checked = co_await context.cashier.check(checkout, false, now + (request.deadline - now) / 2);
-    co_return shown_checkout(checked ? *checked : checkout); // without Stripe's answer, as it is
+    co_return shown_checkout(request, checked ? *checked : checkout); // without Stripe's answer, as it is
 }
 
 Handling give_up_checkout(const RouteContext& context, http::Request& request, Release how,
@@ -414,7 +433,8 @@ Handling give_up_checkout(const RouteContext& context, http::Request& request, R
 Handling list_checkouts(const RouteContext& context, http::Request& request, CheckoutsAfter wanted) {
     CO_TRY(found, co_await context.link.find(wanted, request.deadline));
     json::CheckoutPage page;
-    std::ranges::transform(found, std::back_inserter(page.checkouts), &shown_checkout);
+    for (const shop::Reservation& checkout : found)
+        page.checkouts.push_back(shown_checkout(request, checkout));
     if (found.size() == FindReservations::count_max) page.next = found.back().id;
     co_return page;
 }

@@ -106,7 +106,7 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
     }
     if (!taxed) co_return taxed.error();
     found->customer = std::move(answer->customer); // a repeated read may have a later correction
-    co_return shown_order(context, std::move(*found), true);
+    co_return shown_order(context, std::move(*found), request);
 }
 
 Handling correct_customer(const RouteContext& context, http::Request& request, OrderPath path) {

@@ -79,7 +79,7 @@ Handling change_order(const RouteContext& context, const http::Request& request,
         command.terms.key.clear(); // the checkout has used it
     }
     CO_TRY(made, co_await make_order_change(context, std::move(command), request.deadline));
-    co_return shown_order(context, std::move(made), is_staff(context.config, request), status);
+    co_return shown_order(context, std::move(made), request, status);
 }
 
 /// Stores the recipient of an invoice: the given one, or else the order's customer. Returns the id for

@@ -18,7 +18,7 @@ Handling show_order(const RouteContext& context, http::Request& request, OrderPa
     const bool staff = is_staff(context.config, request);
     CO_TRY(found, co_await context.levels.read_order(context.link, path.order, staff, request.deadline));
     if (const auto& order = found.order; order && may_read(context.config, request, order->key))
-        co_return shown_order(context, std::move(found), staff);
+        co_return shown_order(context, std::move(found), request);
     co_return http::problem(404,
                             "There is no such order, or it is somebody else's. To read an order, send "
                             "the Idempotency-Key of its purchase or an administrator's credential.",
@@ -28,7 +28,7 @@ Handling show_order(const RouteContext& context, http::Request& request, OrderPa
 struct OrderFilter : ListOrders {
     void read(http::Parameters& given) {
         using namespace shop::order_status;
-        constexpr std::size_t orders_default = 100, email_bytes_max = 254;
+        constexpr std::size_t orders_default = 100, email_bytes_max = 254, sought_bytes_max = 200;
         given.choice("status", status, {open, completed, cancelled});
         given.choice("payment", payment, {shop::payment_status::unpaid, shop::payment_status::paid});
         if (const auto text = given.text({.name = "email", .min = 1, .max = email_bytes_max})) {
@@ -36,6 +36,12 @@ struct OrderFilter : ListOrders {
             if (email.empty() || email.size() > email_bytes_max)
                 given.refuse("email",
                              "must be text of 1 to " + std::to_string(email_bytes_max) + " bytes in UTF-8");
+        }
+        if (const auto text = given.text({.name = "q", .min = 1, .max = sought_bytes_max})) {
+            sought = base::normalise(*text).value_or("");
+            if (record::problem_with_text("q", sought, {.min = 1, .max = sought_bytes_max}))
+                given.refuse("q",
+                             "must be text of 1 to " + std::to_string(sought_bytes_max) + " bytes in UTF-8");
         }
         given.flag("flagged", flagged);
         given.choice("needs", needs, {"payment", "packing", "overdue", "refund"});
@@ -49,15 +55,24 @@ struct OrderFilter : ListOrders {
 };
 
 Handling answer_order_list(const RouteContext& context, http::Request& request, OrderFilter filter) {
-    const ListOrders wanted = context.levels.fitted(filter);
-    CO_TRY(found, co_await context.link.ask(method::list_orders, wanted, request.deadline));
+    const base::Scheduler& clock = context.node.scheduler;
+    const base::TimePoint stop = request.deadline - (request.deadline - clock.now()) / 2;
+    const bool searches = !filter.sought.empty();
+    if (searches) CO_CHECK(co_await context.levels.require(shop::release_0_3_level, request.deadline));
+    ListOrders wanted = context.levels.fitted(filter);
+    OrderList found;
+    do {
+        wanted.after = found.next.value_or(wanted.after);
+        CO_TRY(page, co_await context.link.ask(method::list_orders, wanted, request.deadline));
+        found = std::move(page);
+    } while (searches && found.orders.empty() && found.next && clock.now() < stop);
     std::erase_if(found.orders, [&, now = context.node.scheduler.wall_now()](const ShownOrder& order) {
         return !has_need(order, order.person, filter.needs) ||
                (filter.needs == "overdue" && order.pay_by.value_or(now) >= now);
     });
     const auto view = co_await context.settings.read_or_last();
     for (ShownOrder& order : found.orders)
-        complete_order(context, view->settings, order, true);
+        complete_order(context, view->settings, order, request);
     co_return Reply(found).with("Cache-Control", "no-store");
 }
 
@@ -201,16 +216,18 @@ void order_list_routes(Routes& routes, const RouteContext& context) {
 }
 
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
-                    bool staff) {
-    order.complete(context.config.currency, staff, context.levels.has_accounts(),
+                    const http::Request& request) {
+    if (request.person) order.key.clear();
+    order.complete(context.config.currency, is_staff(context.config, request), context.levels.has_accounts(),
                    context.levels.has_totals());
     if (order.is_checkout()) papers::describe_delivery(settings, order);
 }
 
-http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, bool staff, int status) {
+http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
+                           int status) {
     auto order = ShownOrder::of(std::move(found.order).value_or(shop::OrderView()), std::move(found.customer),
                                 std::move(found.unsent_mails));
-    complete_order(context, context.settings.last()->settings, order, staff);
+    complete_order(context, context.settings.last()->settings, order, request);
     return Reply(order, status).with("ETag", entity_tag(order.version));
 }
 

@@ -13,11 +13,12 @@ inline shop::Destination destination_of(const shop::Customer& customer) {
     const shop::Address address = customer.address.value_or(shop::Address());
     return {address.country, address.state, address.postal_code};
 }
-/// Adds the members that frontends derive.
+/// Adds the members that frontends derive. A person gets no key, which would outlive their removal.
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
-                    bool staff);
+                    const http::Request& request);
 /// The order that `found` has, with its entity tag.
-http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, bool staff, int status = 200);
+http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
+                           int status = 200);
 /// Gives the order in `found` the tax of its corrected customer's address. After a failure, the request can
 /// be repeated.
 Checking<void> follow_country(const RouteContext& context, const http::Request& request,

@@ -25,6 +25,7 @@ public:
           to_response_(to_response),
           timed_(wants_timing(request)),
           has_credential_(http::bearer(request.headers).has_value()),
+          is_person_(request.person.has_value()),
           admitted_(is_staff(handler.context_.config, request)),
           began_(handler.context_.scheduler.now()),
           deadline_(request.deadline),
@@ -114,6 +115,7 @@ private:
         if (!answer) handler_.events_.purchase_failed();
         --handler_.in_flight_;
         auto response = handler_.response(to_response_, answer, purchase.key);
+        if (is_person_) hide_key(response);
         if (timed_ && answer) add_times(response, answer->times);
         std::move(responder_).send(std::move(response));
     }
@@ -121,7 +123,8 @@ private:
     PurchaseHandler& handler_;
     const ToResponse to_response_;
     const bool timed_, has_credential_; ///< the client asks for the time of each tier
-    bool admitted_;                     ///< it is from the staff, or was sent already and may have bought
+    const bool is_person_;
+    bool admitted_; ///< it is from the staff, or was sent already and may have bought
     const base::TimePoint began_, deadline_;
     ReplicaAttempts attempts_;
     ReplicaAttempts::Attempt attempt_;

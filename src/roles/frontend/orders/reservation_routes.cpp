@@ -83,7 +83,9 @@ Handling buy_reservation(const RouteContext& context, http::Request& request, js
                                 "reservation-ended");
     PurchaseAnswer answer;
     answer.order = shop::Order::of(bought.order, bought.key, bought.closed_at, bought.lines, bought.total);
-    co_return order_response(answer);
+    http::Response response = order_response(answer);
+    if (request.person) hide_key(response);
+    co_return response;
 }
 
 } // namespace

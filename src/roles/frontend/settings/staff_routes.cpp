@@ -1,10 +1,15 @@
 #include "roles/frontend/settings/staff_routes.hpp"
 
+#include <set>
+
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/base/text.hpp>
+#include <bookstore/net/loop.hpp>
+#include <bookstore/papers/papers.hpp>
 #include <bookstore/protocol/staff_json.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
@@ -14,6 +19,8 @@ namespace {
 using boost::asio::awaitable;
 using StaffAction = shop::ChangeStaff::Action;
 
+constexpr std::size_t secret_digits = 40;
+
 /// Has no secret key, so that tokens outlive a change of the cluster's secret. They are too long to guess.
 std::string stored_hash_of(std::string_view secret) {
     return http::hmac_hex("bookstored staff", secret);
@@ -22,10 +29,16 @@ std::string stored_hash_of(std::string_view secret) {
 /// 160 bits that every frontend derives alike when a request is repeated with its Idempotency-Key. `inputs`
 /// include a secret of the client, because the key is stored.
 std::string derive_secret(const NodeContext& node, const http::Request& request, const std::string& inputs) {
-    constexpr std::size_t digits = 40;
     const auto key = request.header("Idempotency-Key");
     const std::string nonce = key ? std::string(shop::unquoted_key(*key)) : node.random.uuid();
-    return http::hmac_hex(node.config.credentials.cluster, nonce + "\n" + inputs).substr(0, digits);
+    return http::hmac_hex(node.config.credentials.cluster, nonce + "\n" + inputs).substr(0, secret_digits);
+}
+
+/// The spelling of an address that is hashed, and that gets the mail.
+Checked<std::string> standard_email(const std::string& typed) {
+    const shop::Customer mailbox{"", base::lower_ascii(shop::ascii_email(typed))};
+    if (const auto problem = mailbox.problem()) return http::problem(400, *problem);
+    return mailbox.email;
 }
 
 base::result<http::Person> holder_of_token(const ShopView& view, std::string_view token) {
@@ -44,7 +57,8 @@ std::string invitation_link(const cluster::Config& config, const std::string& co
 
 Checking<void> change_staff(const RouteContext& context, const http::Request& request,
                             shop::ChangeStaff change) {
-    CO_CHECK(co_await context.levels.require(shop::ChangeStaff::feature_level, request.deadline));
+    CO_CHECK(co_await context.levels.require(
+        change.email ? shop::release_0_3_level : shop::ChangeStaff::feature_level, request.deadline));
     CO_TRY(terms, read_change_terms(request));
     if (terms.expected) co_return http::problem(412, "The staff has no versions; send no condition.");
     const bool has_key = !terms.key.empty();
@@ -68,7 +82,9 @@ Handling list_staff(const RouteContext& context, http::Request& request) {
     json::StaffList shown;
     for (const shop::Employee& one : staff)
         shown.staff.push_back(
-            {one.name, one.role, std::ssize(one.tokens), std::ranges::count_if(one.codes, works)});
+            {one.name, one.role, std::ssize(one.tokens),
+             std::ranges::count_if(one.codes, works) + std::ranges::count_if(one.mailed, works),
+             !one.email.empty()});
     co_return shown;
 }
 
@@ -88,8 +104,12 @@ Handling invite_employee(const RouteContext& context, http::Request& request, js
     const std::string inviter(http::bearer(request.headers).value_or(""));
     const std::string code =
         derive_secret(context.node, request, "code\n" + inviter + "\n" + invitation.role + "\n" + name);
-    const shop::ChangeStaff change{
+    shop::ChangeStaff change{
         .action = StaffAction::invite, .name = name, .role = invitation.role, .code = stored_hash_of(code)};
+    if (invitation.email) {
+        CO_TRY(email, standard_email(invitation.email.value_or("")));
+        change.email = email.empty() ? "" : stored_hash_of(email);
+    }
     CO_CHECK(co_await change_staff(context, request, change));
     invitation.link = invitation_link(context.config, code);
     co_return Reply(invitation, 201).with("Cache-Control", "no-store");
@@ -127,6 +147,75 @@ Handling sign_in_employee(const RouteContext& context, http::Request& request, j
         .with("Cache-Control", "no-store");
 }
 
+Handling preview_sign_in(const RouteContext& context, http::Request& request, json::SignInCode body) {
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    const shop::Employee* employee =
+        shop::find_by_code(view->staff, stored_hash_of(body.code), context.node.scheduler.wall_now());
+    if (employee == nullptr)
+        co_return refusal_response(shop::Denied{shop::Denied::Reason::wrong_code}.refusal());
+    co_return Reply(json::SignIn{"", employee->name, employee->role}).with("Cache-Control", "no-store");
+}
+
+/// POST /v1/sign-in-links. The frontend sends the mail itself, because the outbox would store the code.
+class LinkMailer : public std::enable_shared_from_this<LinkMailer> {
+public:
+    explicit LinkMailer(const RouteContext& context) : context_(context) {}
+
+    /// Does not wait for the work, whose time would tell that the address is known.
+    Handling ask(http::Request& request, json::SignInAddress body, shop::ChangeTerms terms) {
+        const NodeContext& node = context_.node;
+        CO_TRY(email, standard_email(body.email));
+        CO_TRY(view, co_await context_.settings.read(request.deadline));
+        const shop::Employee* employee = shop::find_by_email(view->staff, stored_hash_of(email));
+        if (employee != nullptr && employee->may_get_mail(node.scheduler.wall_now()) &&
+            node.outside != nullptr && !node.config.mail.server.empty() && proposing_.insert(email).second) {
+            const auto task = [self = shared_from_this(), email,
+                               keyed = keyed_terms(node, request, {terms.key})] {
+                return self->send(email, keyed);
+            };
+            net::spawn(node.executor, "sign-in link", task);
+        }
+        co_return accepted();
+    }
+
+private:
+    awaitable<void> send(std::string email, shop::ChangeTerms terms) {
+        const NodeContext& node = context_.node;
+        // A stranger chooses the key, so the code does not follow from it. A repetition gets KeyReused.
+        const std::string code =
+            http::hmac_hex(node.config.credentials.cluster, node.random.uuid()).substr(0, secret_digits);
+        terms.key = "link-" + http::hmac_hex(node.config.credentials.cluster,
+                                             email + "\n" + shop::unquoted_key(terms.key));
+        shop::CatalogCommand command = shop::ChangeStaff{.action = StaffAction::mail_link,
+                                                         .code = stored_hash_of(code),
+                                                         .terms = terms,
+                                                         .email = stored_hash_of(email)};
+        const auto outcome = co_await context_.link.propose(
+            std::move(command), node.scheduler.now() + node.config.http.request_time);
+        proposing_.erase(email);
+        if (!outcome)
+            base::log::error("cannot store a link to sign in", {{"reason", outcome.error().message()}});
+        const auto* person = outcome ? std::get_if<shop::StaffChanged>(&*outcome) : nullptr;
+        if (person == nullptr) co_return;
+
+        const papers::Shop sender = papers::Shop::of(node.config, context_.settings.last()->settings);
+        outside::Mail mail = outside::make_mail(
+            {node.config.mail.from, sender.name, email, person->name, terms.at, node.random.uuid()},
+            papers::write_letter(sender, "mail_to_staff.txt",
+                                 {{"name", sender.name},
+                                  {"person", person->name},
+                                  {"link", invitation_link(node.config, code)}}));
+        const outside::Reply reply = co_await node.outside->send(node.config.mail, std::move(mail),
+                                                                 node.scheduler.now() + base::seconds(60));
+        if (outside::result_of_mail(reply) != outside::MailResult::sent)
+            base::log::error("cannot mail a link to sign in",
+                             {{"person", person->name}, {"reason", outside::describe_mail_failure(reply)}});
+    }
+
+    const RouteContext& context_;
+    std::set<std::string> proposing_; ///< addresses; a flood of requests does not reach the catalog's log
+};
+
 Handling sign_out_employee(const RouteContext& context, http::Request& request) {
     if (!request.person)
         co_return http::problem(404, "This request has no token from a sign-in. A token of admin-secret-file "
@@ -153,6 +242,9 @@ void staff_routes(Routes& routes, const RouteContext& context) {
     route(post, "/v1/staff", for_owners, &invite_employee);
     route(delete_, "/v1/staff/{name}", for_owners, &remove_employee);
     route(post, "/v1/sign-ins", {http::Access::invited, for_staff.level}, &sign_in_employee);
+    route(post, "/v1/sign-ins/preview", {http::Access::invited, for_staff.level}, &preview_sign_in);
+    routes.of(std::make_shared<LinkMailer>(context))(
+        post, "/v1/sign-in-links", {http::Access::invited, shop::release_0_3_level}, &LinkMailer::ask);
     route(get, "/v1/sign-ins/current", {http::Access::administrator}, &show_sign_in);
     route(delete_, "/v1/sign-ins/current", for_staff, &sign_out_employee);
 }

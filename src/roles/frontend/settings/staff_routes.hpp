@@ -2,7 +2,7 @@
 
 /// \file
 /// Invitations, sign-ins and the tokens of the staff. Codes and tokens never leave the frontend, except in
-/// the answer that hands them out: the catalog gets their hashes.
+/// the answer or the mail that hands them out: the catalog gets their hashes.
 
 #include "roles/frontend/routes.hpp"
 
