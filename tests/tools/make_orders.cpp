@@ -76,6 +76,17 @@ void follow(shop::CatalogState& catalog, shop::OrderState& orders) {
     catalog.apply(shop::ConfirmJournal{orders.cursor()});
 }
 
+/// Returns the id of a new customer. The number in the name has letters for digits: "Leser xbcx" is 12.
+std::uint64_t add_customer(shop::OrderState& orders, std::uint64_t n, base::WallTime time) {
+    std::string letters = std::to_string(n);
+    for (char& digit : letters)
+        digit = static_cast<char>(digit - '0' + 'a');
+    const shop::Customer customer{(n % 5 == 0 ? "Bücherei x" : "Leser x") + letters + "x",
+                                  letters + "@mail.example",
+                                  shop::Address{"Marktstraße 1", "", "Köln", "50667", "", "DE"}};
+    return std::get<shop::CustomerStored>(orders.apply(shop::StoreCustomer{n + 1, customer, time})).id;
+}
+
 /// Checkouts of two of 500 books, spread over 2025. 20 are shipped unpaid, and 20 are withdrawn.
 void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> orders, std::uint64_t count) {
     using enum shop::ChangeOrder::Action;
@@ -95,9 +106,9 @@ void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> o
                                       .delivery = "post",
                                       .tariff = {390, {{"books", n % 5 == 0 ? 10'000 : 7'000}}},
                                       .currency = "EUR",
+                                      .customer = add_customer(orders.state, n, author.at),
                                       .seconds = 86'400,
-                                      .sale = shop::SaleFacts{.country = n % 5 == 0 ? "AT" : "DE"},
-                                      .anonymous = true};
+                                      .sale = shop::SaleFacts{.country = n % 5 == 0 ? "AT" : "DE"}};
         const std::vector<shop::Line> lines{{shop::ItemId{1 + random.below(kinds / 2)}},
                                             {shop::ItemId{kinds - random.below(kinds / 2)}}};
         const auto made = std::get<shop::Reserved>(
@@ -115,6 +126,7 @@ void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> o
         if (n % orders_at_once != 0 && n + 1 != count) continue;
         follow(catalog.state, orders.state);
         catalog.state.apply(shop::ForgetKeys{made.order, 0, 0, orders.state.cursor().number});
+        orders.state.apply(shop::ForgetCustomers{shop::later_by(author.at, 1), author.at});
         orders.write();
         catalog.write();
     }
