@@ -74,6 +74,8 @@ bool refuses_sender(const Reply& reply) {
 bool may_concern_customer(const shop::Entry& entry) {
     using namespace shop::entry_type;
     if (entry.type == order_placed) return entry.checkout.has_value();
+    if (entry.queue && entry.subject() == shop::Subject::order)
+        return entry.type != order_allocated || entry.queue->complete;
     if (entry.type == order_paid) return entry.booking.has_value(); // others pay the whole total
     if (entry.type == order_refunded) return entry.refund > 0;
     if (entry.type == order_returned)

@@ -98,7 +98,7 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     Values values = json_of(order).as_object();
     add_sums(values, order);
     values["shop"] = shop_values(settings);
-    values["is"] = Values{{order.status, true}, {"collected", collected}};
+    values["is"] = Values{{order.status, true}, {"collected", collected}, {"waiting", order.waits()}};
     values["pays_on_collection"] = collected && order.is_open();
     if (order.pay_by && order.is_open()) {
         // Orders from below shop::release_0_2_level fall due in the course of a day.
@@ -153,6 +153,18 @@ void add_entry(Values& values, const shop::Entry& entry) {
 }
 
 } // namespace
+
+Values arrival_values(std::string_view arrives, std::string_view today) {
+    if (const auto days = shop::days_until_arrival(arrives))
+        return days->first == days->second ? Values{{"days", days->first}, {"count", days->first}}
+                                           : Values{{"days_min", days->first}, {"days_max", days->second}};
+    Values values;
+    if (arrives != shop::arrives_never && arrives >= today)
+        values["day"] = arrives;
+    else
+        values["unknown"] = true;
+    return values;
+}
 
 void describe_delivery(const shop::Settings& settings, roles::ShownOrder& order) {
     if (const auto address = order.person ? order.person->address : std::nullopt)
@@ -248,6 +260,10 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     Values values = order_values(settings, order);
     add_entry(values, entry);
     if (!entry.returned.empty()) add_titles(values["entry"].as_object()["returned"], order);
+    const std::string today = base::local_day(entry.at, settings.time_zone);
+    for (std::size_t i = 0; i < order.lines.size(); ++i)
+        values["lines"].as_array()[i].as_object()["arrival"] = arrival_values(order.lines[i].arrives, today);
+    values["unavailable"] = entry.queue && entry.reason == shop::QueueChange::unavailable;
     values["has_returned"] = !entry.returned.empty();
     values["lapsed"] = entry.reason == "unpaid"; // the staff's own reason is not meant for the customer
     values["refund_follows"] = order.by_totals && !order.lapsed;

@@ -111,6 +111,8 @@ public:
         std::string raw = scopes.text(name.substr(0, bar));
         if (bar == std::string_view::npos) return raw;
         const std::string format(name.substr(bar + 1));
+        if (format == "date" && raw.size() == 10)
+            return date(raw + "T00:00:00.000Z", icu::DateFormat::kNone, "UTC"); // a day
         if (format == "date") return date(raw, icu::DateFormat::kNone, time_zone);
         if (format == "time") return date(raw, icu::DateFormat::kShort, time_zone);
         const Numbers& formatter = numbers(format, format == "money" ? scopes.text("currency") : "");

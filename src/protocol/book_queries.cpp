@@ -109,6 +109,10 @@ void BookListQuery::read(http::Parameters& given) {
         if (const auto problem = record::check(author, "The parameter \"author\"", shop::author_rules))
             given.refuse(*problem + ".");
     }
+    given.flag("waiting", waiting);
+    if (waiting &&
+        (topic || words || sort != Sort::id || in_stock || stock_max || unlisted || !author.empty()))
+        given.refuse("waiting", "can be combined only with after and limit");
 }
 
 void BookQuery::read(http::Parameters& given) {

@@ -62,6 +62,7 @@ std::string Query::cache_key() const {
     if (stock_max) append_text(key, 'm', std::to_string(*stock_max));
     if (in_stock) key += "/in_stock";
     if (unlisted) key += "/unlisted";
+    if (waiting) key += "/waiting";
     return key;
 }
 

@@ -6,6 +6,8 @@
 #include <stdexcept>
 
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/mutant.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/images.hpp>
 #include <bookstore/shop/spelling.hpp>
@@ -13,13 +15,14 @@
 namespace bookstore::shop {
 namespace {
 
-/// The members in StoredBook::details: all after `isbn`, but `reserved`, which has a column.
+/// The members in StoredBook::details: all after `isbn`, but the numbers, which have columns.
 struct BookDetails : Book {
     static constexpr auto fields() {
         static_assert(record::FieldOf<Book, 8>::name == "isbn" &&
                           record::FieldOf<Book, 15>::name == "reserved",
                       "the index of a field is stored, so append new fields to the list");
-        return record::slice<9, 6>(Book::fields()) + record::slice<16>(Book::fields());
+        return record::slice<9, 6>(Book::fields()) + record::slice<16, 2>(Book::fields()) +
+               record::slice<19, 1>(Book::fields()) + record::slice<21>(Book::fields());
     }
 };
 
@@ -83,6 +86,15 @@ std::uint64_t level_of_cover(std::string_view cover) {
     return is_image_url(cover) ? release_0_2_level : 1;
 }
 
+std::optional<std::pair<std::uint64_t, std::uint64_t>> days_until_arrival(std::string_view arrives) {
+    constexpr std::uint64_t days_max = 365;
+    const std::size_t dash = arrives.find('-');
+    const std::uint64_t least = base::parse_unsigned(arrives.substr(0, dash)).value_or(0);
+    const std::uint64_t most = base::parse_unsigned(arrives.substr(dash + 1)).value_or(0);
+    if (least == 0 || least > most || most > days_max) return std::nullopt;
+    return std::pair(least, most);
+}
+
 void Book::tidy() {
     isbn = parse_isbn(isbn).value_or(isbn);
 }
@@ -97,6 +109,10 @@ record::Problem Book::problem() const {
         return "authors must not be longer than " + std::to_string(authors_bytes_max) + " bytes together";
     if (!published.empty() && !is_date(published))
         return "published must be a year, a month or a day: 1988, 1988-04 or 1988-04-01";
+    if (!arrives.empty() && arrives != arrives_never && !days_until_arrival(arrives) &&
+        !(arrives.size() == 10 && is_date(arrives)))
+        return "arrives must be a day such as 2027-04-15, up to 365 days such as 3 or 2-4, or never";
+    if (arrives == arrives_never && orderable > 0) return "orderable must be 0 for a book that never arrives";
     if (!cover.empty() && !is_web_address(cover) && !is_image_url(cover))
         return "cover must be an address that begins with https:// or http://, or the url of an uploaded "
                "image";
@@ -134,6 +150,7 @@ StoredBook StoredBook::of(const Book& book) {
     StoredBook stored{book.id, book.title, book.topic, book.cost, book.stock, 0, 0, book.change_number};
     stored.isbn = book.isbn.empty() ? 0 : std::stoull(book.isbn);
     stored.unlisted = !book.listed;
+    stored.orderable = book.orderable;
     // The copy has no spare capacity.
     if (const std::string json = record::to_json(BookDetails{book}); json != "{}")
         stored.details = std::string(json);
@@ -155,8 +172,20 @@ Book StoredBook::book() const {
     book.change_number = change_number;
     book.listed = !unlisted;
     book.reserved = reserved;
+    book.orderable = orderable;
+    book.waiting = waiting;
     if (isbn != 0) book.isbn = std::to_string(isbn);
     return book;
+}
+
+std::int64_t StoredBook::on_sale() const {
+    return waiting == 0 || MUTANT("overtakes-queue") ? stock : 0;
+}
+
+Book StoredBook::shown() const {
+    Book whole = book();
+    whole.stock = on_sale();
+    return whole;
 }
 
 std::uint64_t description_hash(std::string_view description) {

@@ -26,6 +26,8 @@ Edited edited(const StoredBook& stored, const record::Patch<Values>& patch) {
     Edited edit{before, {}};
     patch.apply_to(edit.book);
     edit.book.id = stored.id;
+    if (edit.book.arrives == arrives_never && edit.book.orderable > 0) // the newer of the two counts
+        patch.has("arrives") ? void(edit.book.orderable = 0) : edit.book.arrives.clear();
     std::string description = std::exchange(edit.book.description, {});
     edit.changed = record::differences(before, edit.book);
     if (patch.has("description") && description_hash(description) != stored.description_hash) {

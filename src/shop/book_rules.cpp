@@ -150,7 +150,7 @@ CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry) {
         const StoredBook* book = catalog.inventory.find(item);
         if (book == nullptr) return UnknownItem{item};
         if (!entry.of_several) return updated(*book);
-        changed.books.push_back(book->book());
+        changed.books.push_back(book->shown());
     }
     return changed;
 }

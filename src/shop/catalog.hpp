@@ -117,12 +117,13 @@ struct Catalog {
     record::Table<CountedBook> counted_books{tables,
                                              {counted_books_table, "counted_books", release_0_3_level}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
+    ServeQueues touched;      ///< the awaited books that the present command has changed
 };
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
 
 inline Updated updated(const StoredBook& book) {
-    return {book.book(), book.description_hash};
+    return {book.shown(), book.description_hash};
 }
 
 /// The hash of what a client asks for. Hashes of Update and AddBook are stored without their kind.
@@ -148,9 +149,10 @@ inline std::uint64_t request_hash(ImportBooks import) {
 
 /// The lines with their titles and prices, or the refusal.
 using PricedLines = std::variant<std::vector<SoldLine>, CatalogOutcome>;
-PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines);
+PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines, const Waits& waits);
 /// The same for a key that is no reservation's. Refusals are remembered, and repeated, as those of purchases.
-PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, std::optional<std::int64_t> total);
+PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, std::optional<std::int64_t> total,
+                              const Waits& waits);
 /// Whether a purchase, a refusal or a change has this key, with or without quotes.
 bool is_remembered(const Catalog& catalog, const std::string& key);
 
@@ -184,6 +186,25 @@ CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
 CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry);
 /// Issues the invoice that the checkout of a published entry asks for, if the entry has placed its order.
 void invoice_new_order(Catalog& catalog, const Entry& placed);
+/// Gives a waiting order the free copies of `book`. Without any, it tells the order of Book::arrives.
+void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, base::WallTime at);
+
+// ---- queue_rules.cpp ----
+
+/// Whether a line may wait for `copies` of the book.
+bool may_wait(const StoredBook& book, std::int64_t copies, bool special);
+/// Enters the copies that the stock lacks into the `facts` of `lines`. False: there are none.
+bool note_waiting(const Catalog& catalog, const std::vector<SoldLine>& lines, std::vector<LineFacts>& facts);
+/// Sets Entry::queue of an entry that makes, orders or releases a checkout with these lines. `sign` is that
+/// of the change to Book::orderable.
+void queue_checkout(const Catalog& catalog, Entry& entry, const std::vector<SoldLine>& lines,
+                    std::int64_t sign);
+/// The same for an entry that changes a waiting order. Starts the time to pay when the order is complete.
+void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order);
+std::optional<OrderNumber> next_to_serve(const Catalog& catalog, ItemId item);
+/// Ends a command: makes a first step in the queues of its books, and brings its outcome up to date.
+void serve_touched(Catalog& catalog, CatalogOutcome& outcome);
+CatalogOutcome decide(Catalog& catalog, const ServeQueues& command);
 
 // ---- invoices.cpp ----
 

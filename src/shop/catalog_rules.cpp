@@ -181,8 +181,9 @@ CatalogOutcome refuse(Catalog& catalog, const Sell& sell, const auto& refusal) {
 }
 
 /// For a key that is not remembered. Remembers a refusal.
-PricedLines price_or_refuse(Catalog& catalog, const Sell& sell, ExpectedTotal total) {
-    PricedLines priced = price_lines(catalog, sell.lines);
+PricedLines price_or_refuse(Catalog& catalog, const Sell& sell, ExpectedTotal total,
+                            const Waits& waits = {}) {
+    PricedLines priced = price_lines(catalog, sell.lines, waits);
     if (auto* lines = std::get_if<std::vector<SoldLine>>(&priced)) {
         if (total && total != total_of(*lines)) return refuse(catalog, sell, TotalChanged{std::move(*lines)});
         return priced;
@@ -347,6 +348,7 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
         return MemoryFull{};
 
     CatalogOutcome outcome = change(catalog, command, std::move(entry));
+    serve_touched(catalog, outcome);
     if (is_final(outcome)) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});
     return outcome;
 }
@@ -366,25 +368,28 @@ CatalogOutcome decide(Catalog& catalog, const Update& update) {
 
 } // namespace
 
-PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines) {
+PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines, const Waits& waits) {
     OutOfStock refusal;
     std::vector<SoldLine> priced;
     priced.reserve(lines.size());
     for (const Line& line : lines) {
         const StoredBook* book = catalog.inventory.find(line.item);
         if (book == nullptr || book->unlisted) return CatalogOutcome(UnknownItem{line.item});
-        if (book->stock < line.quantity) refusal.items.push_back({line.item, book->stock});
+        if (const std::int64_t missing = line.quantity - book->on_sale();
+            missing > 0 &&
+            (std::ranges::count(waits.items, line.item) == 0 || !may_wait(*book, missing, waits.special)))
+            refusal.items.push_back({line.item, book->on_sale()});
         priced.push_back({line.item, book->title, line.quantity, book->cost});
     }
     if (!refusal.items.empty()) return CatalogOutcome(std::move(refusal));
     return priced;
 }
 
-PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal total) {
+PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal total, const Waits& waits) {
     const std::string key = remembered_form(catalog, sell.key).value_or(sell.key);
     if (catalog.sales.find(key)) return CatalogOutcome(KeyReused{});
     if (auto refusal = refuse_again(catalog, key, sell, total)) return std::move(*refusal);
-    return price_or_refuse(catalog, sell, total);
+    return price_or_refuse(catalog, sell, total, waits);
 }
 
 bool is_remembered(const Catalog& catalog, const std::string& key) {
@@ -392,7 +397,10 @@ bool is_remembered(const Catalog& catalog, const std::string& key) {
 }
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command) {
-    return std::visit([&](const auto& specific) { return decide(catalog, specific); }, command);
+    CatalogOutcome outcome =
+        std::visit([&](const auto& specific) { return decide(catalog, specific); }, command);
+    serve_touched(catalog, outcome);
+    return outcome;
 }
 
 } // namespace bookstore::shop

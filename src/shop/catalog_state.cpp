@@ -160,13 +160,28 @@ bool CatalogState::may_be_outdated() const {
     return impl_->may_be_outdated();
 }
 
-CatalogOutcome CatalogState::quote(const std::vector<Line>& lines, const Tariff& tariff) const {
+CatalogOutcome CatalogState::quote(const std::vector<Line>& lines, const Tariff& tariff,
+                                   const Waits& waits) const {
     if (!impl_->is_open() || impl_->may_be_outdated()) return NotReady{};
     if (problem_with(lines) || record::check(tariff)) return InvalidCommand{};
-    PricedLines priced = price_lines(*impl_, lines);
+    PricedLines priced = price_lines(*impl_, lines, waits);
     if (auto* refusal = std::get_if<CatalogOutcome>(&priced)) return std::move(*refusal);
     std::vector<LineFacts> facts;
-    return Quoted{quote_for(*impl_, std::get<std::vector<SoldLine>>(std::move(priced)), tariff, &facts)};
+    Quote quote = quote_for(*impl_, std::get<std::vector<SoldLine>>(std::move(priced)), tariff, &facts);
+    if (note_waiting(*impl_, quote.lines, facts)) quote.facts = std::move(facts);
+    return Quoted{std::move(quote)};
+}
+
+std::vector<const StoredBook*> CatalogState::awaited(ItemId after, std::size_t limit) const {
+    std::vector<const StoredBook*> books;
+    const auto& queues = impl_->holdings.queues();
+    for (auto one = queues.upper_bound(after); one != queues.end() && books.size() < limit; ++one)
+        if (const StoredBook* book = find(one->first)) books.push_back(book);
+    return books;
+}
+
+bool CatalogState::needs_serving(const StoredBook& book) const {
+    return next_to_serve(*impl_, book.id).has_value();
 }
 
 const Reservation* CatalogState::find_reservation(EntryNumber id) const {
@@ -339,6 +354,8 @@ void CatalogState::check_invariants() const {
     for (const auto& [item, copies] : impl_->sales.check_invariants())
         INVARIANT(find(item) != nullptr && copies <= sold(item));
     impl_->outcomes.check_invariants();
+    for (const StoredBook* book : all({}, size()))
+        INVARIANT(book->waiting == impl_->holdings.queue(book->id).copies);
     INVARIANT(digest() == recompute_digest());
 }
 

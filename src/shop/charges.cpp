@@ -20,6 +20,13 @@ Copies returned_copies(const OrderView& order) {
     return copies;
 }
 
+/// They have left the order while it waited, so they are never charged.
+Copies unsupplied_copies(const OrderView& order) {
+    Copies copies(order.lines.size());
+    std::ranges::transform(order.lines, copies.begin(), &OrderLine::unsupplied);
+    return copies;
+}
+
 Charges prices_without(const OrderView& order, const Copies& gone) {
     Charges prices = ordered_prices(order);
     for (std::size_t i = 0; i < std::min(order.lines.size(), gone.size()); ++i) {
@@ -68,7 +75,7 @@ struct Bill {
 
 Bill bill_before_refunds(const OrderView& order) {
     const std::optional<Copies> removed = removed_before_payment(order);
-    const Copies gone = removed.value_or(returned_copies(order));
+    const Copies gone = removed ? plus(*removed, unsupplied_copies(order)) : returned_copies(order);
     Charges prices = prices_without(order, gone);
     // Nothing else could end a debt for the shipping alone.
     if (std::ranges::equal(gone, order.lines, {}, {}, &OrderLine::quantity)) prices.back() = 0;
@@ -161,7 +168,7 @@ void note_state_before(Payment& payment, const OrderView& order) {
     const Bill bill = bill_before_refunds(order);
     payment.reduced = order.is_cancelled() ? 0 : sum_of(bill.all) - sum_of(order.charges);
     if (!order.is_cancelled() && !bill.is_paid && payment.amount >= balance_of(order))
-        payment.removed = returned_copies(order);
+        payment.removed = plus(returned_copies(order), unsupplied_copies(order), -1);
 }
 
 Charges lowered_by(const Adjustment& adjustment, const OrderView& order) {

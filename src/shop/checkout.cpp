@@ -15,6 +15,9 @@ void add_facts(std::vector<OrderLine>& lines, const SaleFacts& sale) {
         lines[i].variant = sale.lines[i].variant;
         lines[i].isbn = sale.lines[i].isbn;
         lines[i].tax_rate = sale.lines[i].tax_rate;
+        lines[i].waiting = sale.lines[i].waiting;
+        lines[i].arrives = sale.lines[i].arrives;
+        lines[i].special = sale.lines[i].special;
     }
 }
 
@@ -52,6 +55,8 @@ void place(OrderView& order, const Entry& entry) {
         order.by_totals = sale->by_totals;
         order.tax_area = sale->tax_area;
         order.added_tax = sale->added_tax;
+        order.pay_seconds = sale->pay_seconds;
+        order.took_no_stock = std::ranges::none_of(order.lines, &OrderLine::on_shelf);
         open_account(order);
     }
     order.derive();
@@ -118,6 +123,14 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     order.unsent += sign * booking.unsent;
     if (entry.adjustment) push_or_pop(order.adjustments, forwards, *entry.adjustment);
     if (entry.expires_at) order.pay_by = entry.expires_at;
+    for (const QueueDelta& change : entry.queue_deltas()) {
+        const auto line = std::ranges::find(order.lines, change.item, &SoldLine::item);
+        if (line == order.lines.end()) continue;
+        line->waiting += sign * change.waiting;
+        line->arrives = forwards ? change.arrives : change.former;
+        if (type == order_returned) line->unsupplied -= sign * change.waiting;
+    }
+    if (!forwards && order.waits()) order.pay_by.reset();
     if (type == order_paid || type == order_unpaid)
         push_or_pop(order.payments, forwards == (type == order_paid),
                     booking.payment.value_or(Payment{entry.total, booking.method}));
@@ -330,6 +343,9 @@ Refusal Refused::refusal() const {
     case Reason::refund_at_stripe:
         return {409, "order-state",
                 "Stripe has this refund, or it is from before release 0.3.0, so it cannot be taken back."};
+    case Reason::waiting:
+        return {409, "order-state",
+                "The order waits for books. Book their delivery, or take them out of the order."};
     case Reason::method_off:
         return {400, "method-off",
                 "The setting staff_payments does not have this method; nothing was changed."};

@@ -6,10 +6,10 @@
 namespace bookstore::shop {
 namespace {
 
-/// Counts the copies of `lines` as reserved instead of sold; with a `sign` of -1, the other way round.
-void hold_copies(Catalog& catalog, const std::vector<SoldLine>& lines, std::int64_t sign) {
-    for (const SoldLine& line : lines)
-        catalog.inventory.hold(line.item, sign * line.quantity);
+/// Counts the copies of `made` as reserved instead of sold; with a `sign` of -1, the other way round.
+void hold_copies(Catalog& catalog, const auto& made, std::int64_t sign) {
+    for (std::size_t i = 0; i < made.lines.size(); ++i)
+        catalog.inventory.hold(made.lines[i].item, sign * taken_copies(made, i));
 }
 
 void move_copies(Catalog& catalog, const Entry& entry, bool backwards = false) {
@@ -26,10 +26,10 @@ void enact_reservation(Catalog& catalog, const Entry& entry) {
         opened.payment_url = entry.payment_url;
         return catalog.holdings.put(std::move(opened));
     }
-    if (known != nullptr && known->is_open()) hold_copies(catalog, known->lines, -1);
+    if (known != nullptr && known->is_open()) hold_copies(catalog, *known, -1);
     move_copies(catalog, entry);
     if (entry.type == entry_type::reservation_created) {
-        hold_copies(catalog, entry.lines, 1);
+        hold_copies(catalog, entry, 1);
         Reservation made = reservation_of(entry);
         made.client = catalog.client;
         return catalog.holdings.put(std::move(made));
@@ -47,8 +47,7 @@ void enact_reservation(Catalog& catalog, const Entry& entry) {
 
 void undo_reservation(Catalog& catalog, const Entry& entry) {
     const Reservation* known = catalog.holdings.reservation(entry.reservation);
-    if (known != nullptr && entry.type == entry_type::reservation_created)
-        hold_copies(catalog, known->lines, -1);
+    if (known != nullptr && entry.type == entry_type::reservation_created) hold_copies(catalog, *known, -1);
     move_copies(catalog, entry, true);
     catalog.holdings.erase_order(entry.order);
     if (known == nullptr || entry.reservation == entry.number)
@@ -64,7 +63,7 @@ void undo_reservation(Catalog& catalog, const Entry& entry) {
         before.status = reservation_status::open;
         before.closed = {};
         before.closed_at = {};
-        hold_copies(catalog, before.lines, 1);
+        hold_copies(catalog, before, 1);
     }
     catalog.holdings.put(std::move(before));
 }

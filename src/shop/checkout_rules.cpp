@@ -18,8 +18,8 @@ Entry entry_by(const Author& author, std::string_view type) {
 }
 
 void take_copies(Entry& entry) {
-    for (const SoldLine& line : entry.lines)
-        entry.stock.push_back({line.item, -line.quantity});
+    for (std::size_t i = 0; i < entry.lines.size(); ++i)
+        entry.stock.push_back({entry.lines[i].item, -taken_copies(entry, i)});
 }
 
 // ---- Reservations ----
@@ -35,8 +35,9 @@ void release(Catalog& catalog, const Reservation& reservation, std::string_view 
     entry.reservation = reservation.id;
     entry.checkout = reservation.checkout;
     entry.reason = reason;
-    for (const SoldLine& line : reservation.lines)
-        put_back(catalog, entry, line.item, line.quantity);
+    for (std::size_t i = 0; i < reservation.lines.size(); ++i)
+        put_back(catalog, entry, reservation.lines[i].item, taken_copies(reservation, i));
+    queue_checkout(catalog, entry, reservation.lines, 1);
     publish(catalog, entry);
 }
 
@@ -58,6 +59,7 @@ void place_order(Catalog& catalog, const Reservation& reservation, const std::st
         entry.total = reservation.total - total_of(reservation.lines) + total_of(entry.lines);
     }
     if (!reservation.is_open()) take_copies(entry);
+    queue_checkout(catalog, entry, entry.lines, reservation.is_open() ? 0 : -1);
     publish(catalog, entry);
     invoice_new_order(catalog, entry);
 }
@@ -80,7 +82,7 @@ bool is_valid(const Reserve& command) {
     const auto& checkout = command.checkout;
     return is_idempotency_key(command.key) && !record::check(command) &&
            (!checkout || std::ranges::count(payment_method::words, checkout->method, &Word::text) > 0) &&
-           (!checkout || !record::check(checkout->costs));
+           (!checkout || (!record::check(checkout->costs) && (checkout->sale || checkout->waits == Waits())));
 }
 
 std::vector<SoldLine> at_agreed_costs(std::vector<SoldLine> lines, const std::vector<AgreedCost>& costs) {
@@ -121,9 +123,10 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     if (!command.checkout && !tariff.rates.empty()) entry.taxed = taxation_of(catalog, lines, tariff);
     std::vector<LineFacts> facts;
     Quote quote = quote_for(catalog, std::move(lines), tariff, sale || entry.taxed ? &facts : nullptr);
+    const bool waits = note_waiting(catalog, quote.lines, facts);
     if (sale) {
         sale->lines = std::move(facts);
-        sale->by_totals = catalog.has_release_0_3() || tariff.on_top;
+        sale->by_totals = catalog.has_release_0_3() || tariff.on_top || waits;
         sale->tax_area = tariff.area;
         sale->added_tax = std::move(quote.added_tax);
     }
@@ -132,10 +135,11 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     entry.lines = std::move(quote.lines);
     entry.total = quote.total;
     entry.expires_at = later_by(entry.at, command.checkout ? command.checkout->seconds : command.expires_in);
-    take_copies(entry);
     if (const auto& wanted = command.checkout) {
         const bool is_free = sale && quote.total == 0;
-        if (is_free) entry.expires_at.reset();
+        const bool pays_on_arrival = waits && wanted->method == payment_method::later;
+        if (sale && pays_on_arrival && !is_free) sale->pay_seconds = wanted->seconds;
+        if (is_free || pays_on_arrival) entry.expires_at.reset();
         catalog.client = wanted->quota.client;
         entry.checkout = {wanted->method,       wanted->delivery, quote.shipping,
                           std::move(quote.tax), wanted->currency, wanted->url,
@@ -145,6 +149,8 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
             entry.order = OrderNumber{number(catalog.shop.orders) + 1};
         }
     }
+    take_copies(entry);
+    queue_checkout(catalog, entry, entry.lines, -1);
     publish(catalog, entry, true);
     catalog.client = 0;
     invoice_new_order(catalog, entry);
@@ -183,12 +189,14 @@ CatalogOutcome adjust_payment(Catalog& catalog, const StrayPayment& payment,
 }
 
 bool can_order_late(const Catalog& catalog, const Reservation& reservation, base::WallTime now) {
-    const auto is_free = [&](const SoldLine& line) {
+    const auto is_free = [&](const OrderLine& line) {
         const StoredBook* book = catalog.inventory.find(line.item);
-        return book != nullptr && book->stock >= line.quantity;
+        return book != nullptr && book->on_sale() >= line.on_shelf() &&
+               (line.waiting == 0 || may_wait(*book, line.waiting, line.special));
     };
     return now <= later_by(reservation.closed_at, ConfirmPayment::late_seconds_max) &&
-           std::ranges::all_of(reservation.lines, is_free);
+           std::ranges::all_of(
+               lines_with_facts(reservation.lines, reservation.checkout.value_or(CheckoutTerms())), is_free);
 }
 
 } // namespace
@@ -262,7 +270,7 @@ bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     if (checkout.customer != 0 || checkout.anonymous || catalog.is_key_of_reservation(command.key) ||
         is_remembered(catalog, command.key) || refuse_by_settings(catalog, checkout))
         return false;
-    const PricedLines priced = price_lines(catalog, command.lines);
+    const PricedLines priced = price_lines(catalog, command.lines, checkout.waits);
     const auto* lines = std::get_if<std::vector<SoldLine>>(&priced);
     if (lines == nullptr) return MUTANT("asks-without-stock");
     const auto expected = expected_in(catalog, command, checkout.tariff, checkout.costs);
@@ -284,7 +292,8 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     const Tariff tariff = checkout != nullptr ? checkout->tariff : plain_tariff(catalog).value_or(Tariff());
     const auto costs = checkout != nullptr ? checkout->costs : std::vector<AgreedCost>();
     auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at},
-                                   expected_in(catalog, command, tariff, costs));
+                                   expected_in(catalog, command, tariff, costs),
+                                   checkout != nullptr ? checkout->waits : Waits());
     if (auto* refusal = std::get_if<CatalogOutcome>(&lines))
         return with_total(catalog, std::move(*refusal), tariff, costs);
     auto& priced = std::get<std::vector<SoldLine>>(lines);

@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t holding_bytes = 1'024; ///< the row, its indexes and its short texts
 constexpr std::size_t holding_line_bytes = 96;
 constexpr std::size_t packed_order_bytes = 176; ///< beside its state
+constexpr std::int64_t queued_line_bytes = 144;
 
 HeldOrder unpacked(const PackedOrder& row) {
     HeldOrder order{row.number, row.entry, row.client, {}};
@@ -87,6 +88,12 @@ const StrayPayment* Holdings::payment(std::string_view payment_id) const {
 
 std::int64_t Holdings::ordered_copies(ItemId item) const {
     return count_in(ordered_copies_, item);
+}
+
+const Holdings::Queue& Holdings::queue(ItemId item) const {
+    static const Queue empty;
+    const auto found = queues_.find(item);
+    return found == queues_.end() ? empty : found->second;
 }
 
 // ---- Changes ----
@@ -217,11 +224,21 @@ void Holdings::index(const HeldOrder& row, std::int64_t sign, const PackedOrder*
     if (packed != nullptr && !order.payment_id.empty())
         enter_or_leave(paid_, std::pair(base::hash64(order.payment_id), row.number), sign);
     if (!order.is_open()) return enter_or_leave(closed_orders_, std::pair(row.entry, row.number), sign);
-    for (const OrderLine& line : order.lines)
-        add_to(ordered_copies_, line.item, sign * line.left());
+    for (const OrderLine& line : order.lines) {
+        add_to(ordered_copies_, line.item, sign * line.on_shelf());
+        if (line.waiting == 0) continue;
+        Queue& queue = queues_[line.item];
+        queue.copies += sign * line.waiting;
+        add_to(queue.orders, row.number, sign * line.waiting);
+        enter_or_leave(queue.by_arrival, std::pair(line.arrives, row.number), sign);
+        if (queue.copies == 0) queues_.erase(line.item);
+        bytes_ += sign * queued_line_bytes;
+    }
     if (!order.is_unpaid() && row.client != 0) free_orders_.add(row.client, sign);
     if (!order.is_unpaid()) return;
     unpaid_orders_.add(row.client, sign);
+    // Book::orderable limits these. They would otherwise fill the shop's limit for months.
+    if (order.took_no_stock) unpaid_orders_.all -= sign;
     if (order.pay_by) enter_or_leave(unpaid_, std::pair(*order.pay_by, row.number), sign);
 }
 

@@ -60,6 +60,13 @@ public:
         std::int64_t of(std::uint32_t client) const;
     };
 
+    /// The orders that wait for one book. It follows from their lines, so it is not stored.
+    struct Queue {
+        std::int64_t copies = 0;
+        std::map<OrderNumber, std::int64_t> orders;
+        std::set<std::pair<std::string, OrderNumber>> by_arrival; ///< OrderLine::arrives
+    };
+
     Holdings(record::Tables& tables, ShopRow& shop);
 
     const Reservation* reservation(EntryNumber id) const { return reservations_.find(id); }
@@ -107,6 +114,8 @@ public:
     const Count& free_orders() const { return free_orders_; } ///< open ones of strangers
     /// Copies of open orders, which still stand on the shelf.
     std::int64_t ordered_copies(ItemId item) const;
+    const std::map<ItemId, Queue>& queues() const { return queues_; } ///< none is empty
+    const Queue& queue(ItemId item) const;
 
     // See CatalogState for these.
     std::vector<Reservation> payable(EntryNumber after, std::size_t limit) const;
@@ -139,6 +148,7 @@ private:
     std::set<std::pair<EntryNumber, OrderNumber>> closed_orders_;
     Count open_checkouts_, unpaid_orders_, free_orders_;
     std::map<ItemId, std::int64_t> ordered_copies_;
+    std::map<ItemId, Queue> queues_;
 };
 
 } // namespace bookstore::shop

@@ -180,6 +180,7 @@ const StoredBook& Inventory::put(const Book& book, bool described) {
         if (reindex) leave_indexes(*old);
         next.sold = old->sold;
         next.reserved = old->reserved;
+        next.waiting = old->waiting;
         next.description_hash = old->description_hash;
         next.description_key = old->description_key;
     }
@@ -213,6 +214,16 @@ void Inventory::hold(ItemId item, std::int64_t copies) {
         const std::int64_t moved = std::clamp(copies, -book.reserved, book.sold);
         book.sold -= moved;
         book.reserved += moved;
+        book.change_number = ++shop_.changes;
+    });
+}
+
+void Inventory::note_queue(ItemId item, std::int64_t waiting, std::int64_t orderable_delta) {
+    const StoredBook* known = find(item);
+    if (known == nullptr || (known->waiting == waiting && orderable_delta == 0)) return;
+    books_.change(item, [&](StoredBook& book) {
+        book.waiting = waiting;
+        book.orderable += std::clamp(orderable_delta, -book.orderable, room_for_orderable(book));
         book.change_number = ++shop_.changes;
     });
 }

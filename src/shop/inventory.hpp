@@ -25,6 +25,10 @@ struct DescriptionRow {
     }
 };
 
+inline std::int64_t room_for_orderable(const StoredBook& book) {
+    return book.book().arrives == arrives_never ? 0 : amount_max - book.orderable;
+}
+
 /// A hash map for record::Table that grows early, in one step. Rehashing 700,000 books would block the loop
 /// for more than 100 ms on all replicas at once, which can cause an election. Beyond `reserved_rows` it grows
 /// as usual, with that risk.
@@ -86,6 +90,9 @@ public:
     /// Counts sold copies as reserved, or with a negative number the other way round, as far as the book
     /// exists and has them.
     void hold(ItemId item, std::int64_t copies);
+    /// Sets `waiting`, and adds to `orderable` as far as it can. Does nothing for an unknown or unchanged
+    /// book.
+    void note_queue(ItemId item, std::int64_t waiting, std::int64_t orderable_delta);
     /// See RenumberChanges.
     void renumber_changes(std::uint64_t last_known, std::uint64_t next);
 

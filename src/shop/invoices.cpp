@@ -125,7 +125,7 @@ void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base
     // The proposer has read the order a moment before its shipment.
     if (order.status == order_status::completed && !shipped_at) paper.supplied_at = paper.at;
     paper.due = std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
-    if (paper.due > 0) paper.due_at = std::max(order.pay_by.value_or(paper.at), paper.at);
+    if (paper.due > 0 && !order.waits()) paper.due_at = std::max(order.pay_by.value_or(paper.at), paper.at);
     for (const Payment& payment : order.payments)
         if (const base::WallTime at = payment.method == money_method::stripe ? order.at : payment.at;
             at != base::WallTime{})

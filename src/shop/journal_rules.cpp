@@ -36,6 +36,13 @@ std::string sold_key(const Catalog& catalog, const Entry& entry) {
     return is_reserved ? Catalog::as_reserved(entry.key) : entry.key;
 }
 
+/// Follows the change of the order. `sign` is 1, or -1 to take the entry back.
+void note_queues(Catalog& catalog, const Entry& entry, std::int64_t sign) {
+    for (const QueueDelta& change : entry.queue_deltas())
+        catalog.inventory.note_queue(change.item, catalog.holdings.queue(change.item).copies,
+                                     sign * change.orderable);
+}
+
 void enact(Catalog& catalog, Entry& entry) {
     const Subject subject = entry.subject();
     const bool described =
@@ -48,6 +55,7 @@ void enact(Catalog& catalog, Entry& entry) {
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, sold_key(catalog, entry));
+    note_queues(catalog, entry, 1);
     enact_settings(catalog, entry);
     if (entry.book || entry.import || entry.count) enact_import(catalog, entry);
 }
@@ -58,6 +66,7 @@ void undo(Catalog& catalog, const Entry& entry) {
     take_back_import(catalog, entry);
     if (is_held(entry.subject())) {
         undo_holdings(catalog, entry);
+        note_queues(catalog, entry, -1);
     } else if (entry.subject() == Subject::settings) {
         undo_settings(catalog, entry);
     } else {
@@ -72,6 +81,15 @@ void undo(Catalog& catalog, const Entry& entry) {
 }
 
 // ---- Opening the stock ----
+
+std::vector<ItemId> changed_books(const Entry& entry) {
+    std::vector<ItemId> items = entry.items();
+    if (items.empty()) // an order of reserved copies has no deltas
+        std::ranges::transform(entry.lines, std::back_inserter(items), &SoldLine::item);
+    for (const QueueDelta& change : entry.queue_deltas())
+        if (change.waiting != 0 && std::ranges::count(items, change.item) == 0) items.push_back(change.item);
+    return items;
+}
 
 void open_all_again(ShopRow& shop) {
     shop.opening = ItemId{1};
@@ -172,10 +190,7 @@ Entry entry_of(Order order) {
 void publish(Catalog& catalog, Entry& entry, bool reserves) {
     INVARIANT(record::level_in<entry_type::words>(entry.type) <= feature_level);
     if (catalog.shop.opening != ItemId{}) {
-        std::vector<ItemId> items = entry.items();
-        if (items.empty()) // an order of reserved copies has no deltas
-            std::ranges::transform(entry.lines, std::back_inserter(items), &SoldLine::item);
-        for (const ItemId item : items)
+        for (const ItemId item : changed_books(entry))
             if (const StoredBook* book = catalog.inventory.find(item)) open_book(catalog, *book, entry.at);
     }
     if (reserves || entry.import || entry.count || is_held(entry.subject())) { // rows refer to the entry
@@ -184,6 +199,11 @@ void publish(Catalog& catalog, Entry& entry, bool reserves) {
     }
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);
+    if (catalog.holdings.queues().empty()) return;
+    catalog.touched.at = entry.at;
+    for (const ItemId item : changed_books(entry))
+        if (catalog.holdings.queues().contains(item) && std::ranges::count(catalog.touched.items, item) == 0)
+            catalog.touched.items.push_back(item);
 }
 
 CatalogOutcome decide(Catalog& catalog, const StartJournal& start) {

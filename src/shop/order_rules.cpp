@@ -28,6 +28,7 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
                                   bool in_any_state = false) {
     using enum OrderAction;
     if (action >= undo_payment && !order.has_account()) return Reason::no_checkout;
+    if ((action == ship || action == ready) && order.waits()) return Reason::waiting;
     const bool is_full = order.issued().size() >= Invoice::count_max;
     switch (action) {
     case pay:
@@ -154,12 +155,21 @@ public:
             return Refused{Reason::method_off};
         issuer_ = command.issuer;
         shipped_at_ = command.shipped_at;
-        const Charges before = order_.charges;
-        CatalogOutcome outcome = act(command);
-        if (!has_rules_0_3_ || order_.charges == before) return outcome;
-        const Invoice change = missing_figures(order_);
-        if (change.total != 0 || !change.tax.empty()) credit(change);
-        return done();
+        return with_credit_note([&] { return act(command); });
+    }
+
+    /// See serve_order().
+    CatalogOutcome serve(const StoredBook& book) {
+        const OrderLine line = *std::ranges::find(order_.lines, book.id, &SoldLine::item);
+        const std::string arrives = book.book().arrives;
+        if (book.stock == 0 && arrives == arrives_never)
+            return with_credit_note([&] { return remove_waiting(line); });
+        Entry made = entry(book.stock > 0 ? entry_type::order_allocated : entry_type::order_rescheduled);
+        if (book.stock > 0)
+            made.stock = {{book.id, -std::min(book.stock, line.waiting)}};
+        else
+            made.queue = QueueChange{{{book.id, 0, 0, arrives, line.arrives}}};
+        return commit(std::move(made));
     }
 
     /// The order's papers add up to 0.
@@ -170,6 +180,15 @@ public:
     }
 
 private:
+    CatalogOutcome with_credit_note(const auto& action) {
+        const Charges before = order_.charges;
+        CatalogOutcome outcome = action();
+        if (!has_rules_0_3_ || order_.charges == before) return outcome;
+        const Invoice change = missing_figures(order_);
+        if (change.total != 0 || !change.tax.empty()) credit(change);
+        return done();
+    }
+
     CatalogOutcome act(const ChangeOrder& command) {
         switch (command.action) {
         case OrderAction::pay:
@@ -184,7 +203,9 @@ private:
         case OrderAction::ready:
             return commit(entry(entry_type::order_ready));
         case OrderAction::withdraw:
-            return order_.withdrawn_at ? done() : commit(entry(entry_type::order_withdrawn));
+            if (!order_.withdrawn_at) commit(entry(entry_type::order_withdrawn));
+            // No parcel can be on its way, and the next order should get the copies.
+            return order_.waits() ? cancel("withdrawn", true, order_.refundable(), true) : done();
         case OrderAction::cancel:
             return cancel(command.text, command.returned.restock || !order_.has_account(),
                           order_.refundable(), command.refunds_later);
@@ -257,6 +278,7 @@ private:
             booking.method = method_of(order_, made);
         }
         booking.opens = std::exchange(without_account_, {}).has_value();
+        if (order_.waits()) queue_change(catalog_, made, order_);
         if (by_totals_) book_by_totals(made, booking);
         if (order_.has_account()) made.booking = std::move(booking);
         publish(catalog_, made);
@@ -350,7 +372,7 @@ private:
         OutOfStock missing;
         for (const OrderLine& line : order_.lines) {
             const StoredBook* book = catalog_.inventory.find(line.item);
-            const std::int64_t stock = book == nullptr ? 0 : book->stock;
+            const std::int64_t stock = book == nullptr ? 0 : book->on_sale();
             if (stock < line.left()) missing.items.push_back({line.item, stock});
             if (line.left() > 0) made.stock.push_back({line.item, -line.left()});
         }
@@ -397,7 +419,7 @@ private:
         made.reason = reason;
         made.refund = std::max<std::int64_t>(refund, 0);
         for (const OrderLine& line : order_.lines)
-            if (restock && line.left() > 0) put_back(catalog_, made, line.item, line.left());
+            if (restock && line.left() > 0) put_back(catalog_, made, line.item, line.on_shelf());
         // Money that has gone back twice belongs to an earlier refund, which cover_refund() will lower.
         const std::int64_t twice = std::min(made.refund - refund, order_.unexplained);
         // Without charges, an order of any age follows its totals.
@@ -425,7 +447,8 @@ private:
             const auto back = std::ranges::find(made.returned, line.item, &Line::item);
             if (back == made.returned.end()) continue;
             if (back->quantity > line.left()) return Reason::too_many_copies;
-            if (wanted.restock) put_back(catalog_, made, line.item, back->quantity);
+            if (wanted.restock)
+                put_back(catalog_, made, line.item, back->quantity - std::min(back->quantity, line.waiting));
             left -= back->quantity;
         }
         if (made.returned.empty() && wanted.refund == 0) return Reason::too_many_copies;
@@ -433,9 +456,10 @@ private:
     }
 
     /// With a `method` the staff has paid the money back, so Stripe is not asked.
-    CatalogOutcome take_back(const Return& wanted, const std::string& method) {
+    CatalogOutcome take_back(const Return& wanted, const std::string& method, bool unavailable = false) {
         if (method == money_method::stripe) return InvalidCommand{};
         Entry made = entry(entry_type::order_returned);
+        if (unavailable) made.reason = QueueChange::unavailable;
         if (const auto reason = take_copies_back(wanted, made)) return Refused{*reason};
         if (wanted.refund > refund_max(order_)) return Refused{Reason::too_much_money};
         Booking booking{.unexplained = -std::min(wanted.refund, order_.unexplained)};
@@ -444,7 +468,16 @@ private:
         if (made.refund > 0 && !has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
         if (order_.has_account())
             booking.charges = change_to(charges_after(order_, made.returned, wanted.refund));
-        return commit_refund(std::move(made), std::move(booking));
+        return commit_refund(std::move(made), std::move(booking), unavailable);
+    }
+
+    /// For a book that never arrives. Money that the staff has to send stays a debt.
+    CatalogOutcome remove_waiting(const OrderLine& line) {
+        if (copies_left(order_) == line.waiting)
+            return cancel(std::string(QueueChange::unavailable), true, order_.refundable(), true);
+        const std::vector<Line> copies{{line.item, line.waiting}};
+        return take_back({copies, true, has_room_for_refund(order_) ? suggested_refund(order_, copies) : 0},
+                         "", true);
     }
 
     CatalogOutcome adjust(Adjustment adjustment) {
@@ -620,6 +653,13 @@ void invoice_new_order(Catalog& catalog, const Entry& placed) {
     terms.at = placed.at;
     OrderDecision(catalog, held->state, std::move(terms), false)
         .invoice(sale->invoice.value_or(Issuer()), checkout.customer);
+}
+
+void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, base::WallTime at) {
+    Entry terms;
+    terms.at = at;
+    if (auto held = catalog.holdings.order(order))
+        OrderDecision(catalog, std::move(held->state), std::move(terms), false).serve(book);
 }
 
 CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry) {

@@ -160,6 +160,8 @@ std::string to_text(const RememberedChange& change) {
         text += ", version ";
         append(text, book.change_number);
         if (book.reserved != 0) append(text += ", reserved ", book.reserved);
+        if (book.orderable != 0) append(text += ", orderable ", book.orderable);
+        if (book.waiting != 0) append(text += ", waiting ", book.waiting);
     };
     if (const auto* updated = std::get_if<Updated>(&change.outcome)) {
         append_book(updated->book);
@@ -239,6 +241,8 @@ std::optional<RememberedChange> parse_change(std::string_view text) {
             in.expect(", version ");
             book.change_number = in.integer<std::uint64_t>();
             if (in.skip(", reserved ")) book.reserved = in.integer<std::int64_t>();
+            if (in.skip(", orderable ")) book.orderable = in.integer<std::int64_t>();
+            if (in.skip(", waiting ")) book.waiting = in.integer<std::int64_t>();
             if (in.skip(", refused"))
                 change.outcome = UpdateRefused{std::move(book)};
             else

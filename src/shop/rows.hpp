@@ -93,10 +93,12 @@ struct ShopRow {
     bool packs(EntryNumber entry) const { return packed_from != EntryNumber{} && entry >= packed_from; }
 };
 
-/// `book` with the stock, reserved copies, cost and version of `numbers`.
+/// `book` with the copies, cost and version of `numbers`.
 inline Book with_numbers_of(Book book, const Book& numbers) {
     book.stock = numbers.stock;
     book.reserved = numbers.reserved;
+    book.orderable = numbers.orderable;
+    book.waiting = numbers.waiting;
     book.cost = numbers.cost;
     book.change_number = numbers.change_number;
     return book;

@@ -159,7 +159,7 @@ void add_checkout(Places& places) {
     places.request<json::NewReservation>("/v1/reservations post");
     places.response<json::ShownReservation>("/v1/reservations post", "201");
     places.request<json::NewQuote>("/v1/quotes post");
-    places.response<shop::Quote>("/v1/quotes post");
+    places.response<json::ShownQuote>("/v1/quotes post");
     // It shares the schema Customer with orders.
     places.request<json::NewCheckout>("/v1/checkouts post").at("properties").at("customer") =
         schema_of<shop::Customer>(Source::own);

@@ -20,7 +20,8 @@ namespace bookstore::base {
 ///  10: the id of the shop, pauses after a jump in time, the outbox, accounts and invoices, saved settings,
 ///      staff, the history and undoing of imports, images, the owner's pages, pages of authors, the sitemap,
 ///      and more details and new ids of customers
-///  11: a counter of invoices for each year, packed orders, and checkouts with one entry in each log
+///  11: a counter of invoices for each year, packed orders, checkouts with one entry in each log,
+///      adjustments, tax on top, SKUs and conditions, purposes of files, and orders that wait for books
 inline constexpr std::uint64_t feature_level = 11;
 
 } // namespace bookstore::base

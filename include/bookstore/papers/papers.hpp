@@ -26,6 +26,10 @@ struct Shop : shop::Settings {
 /// Sets the order's `address_lines`, `delivery_label` and `tracking_url`.
 void describe_delivery(const shop::Settings& settings, roles::ShownOrder& order);
 
+/// A Book::arrives for templates: `day`, `days_min` and `days_max`, `days` and `count`, or `unknown`. A day
+/// before `today` is unknown.
+boost::json::object arrival_values(std::string_view arrives, std::string_view today);
+
 enum class Format : bool { html, text };
 
 /// Collects sheets for one document.

@@ -44,9 +44,11 @@ struct QuoteRequest {
     std::vector<shop::Line> lines;
     shop::Tariff tariff;
     shop::EntryNumber settings{}; ///< the outcome is NotReady unless the catalog has this version
+    shop::Waits waits = {};
     static constexpr auto fields() {
         return list(&QuoteRequest::lines, &QuoteRequest::tariff,
-                    field(&QuoteRequest::settings, {.since = shop::release_0_2_level}));
+                    field(&QuoteRequest::settings, {.since = shop::release_0_2_level}),
+                    field(&QuoteRequest::waits, shop::rules_0_3));
     }
 };
 

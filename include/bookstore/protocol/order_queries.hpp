@@ -24,7 +24,7 @@ struct ListOrders {
     shop::OrderNumber after{}; ///< 0: from the start
     std::uint64_t limit = 0;   ///< 1 to limits::page_orders_max
     bool with_mails = false;   ///< an unsent mail then flags its order, too
-    std::string needs = {};    ///< payment or packing; frontends also know overdue and refund
+    std::string needs = {};    ///< payment, packing or books; frontends also know overdue and refund
     std::string sought = {};   ///< parts of the customer's name, or the number of an invoice
     static constexpr auto fields() {
         using L = ListOrders;
@@ -37,8 +37,10 @@ struct ListOrders {
 /// The filter ListOrders::needs.
 inline bool has_need(const shop::OrderView& order, const std::optional<shop::Customer>& customer,
                      std::string_view need) {
-    if (need == "payment" || need == "overdue") return order.is_unpaid() && !order.is_cancelled();
     if (need == "refund") return shop::balance_of(order) < 0;
+    if (need == "books") return order.waits();
+    if (order.waits()) return need.empty();
+    if (need == "payment" || need == "overdue") return order.is_unpaid() && !order.is_cancelled();
     const bool is_collected = order.country ? order.country->empty() : !customer || !customer->address;
     return need.empty() || (order.is_open() && (!order.is_unpaid() || is_collected));
 }

@@ -66,6 +66,7 @@ struct Query {
     std::optional<std::int64_t> stock_max = {}; ///< page: only books with at most this many copies
     std::string author = {};                    ///< page: only books with this author, in any spelling
     std::string sku = {};                       ///< books
+    bool waiting = false;                       ///< page: the books that orders wait for, listed or not
 
     static Query of(Shape shape, std::uint64_t item = 0, std::uint64_t limit = 0) {
         return {.shape = shape, .item = item, .topic = {}, .words = {}, .limit = limit};
@@ -75,7 +76,9 @@ struct Query {
     std::uint64_t feature_level() const;
     /// False when a sale or a new price of a book that the answer does not show can change it, or when only
     /// the staff may see it. tags() must then be "new" alone, which has the highest fence.
-    bool is_cacheable() const { return !in_stock && !unlisted && !stock_max && sort != Sort::price; }
+    bool is_cacheable() const {
+        return !in_stock && !unlisted && !waiting && !stock_max && sort != Sort::price;
+    }
     std::string cache_key() const;
     /// The tags that are known before the answer is; they give a miss its fence. The answer also depends on
     /// the books that it shows. A write to one of those raises the fence of its topic too, or by "new" every
@@ -89,7 +92,7 @@ struct Query {
                     field(&Query::sort, added), field(&Query::cursor, added), field(&Query::in_stock, added),
                     field(&Query::unlisted, added), field(&Query::stock_max, added),
                     field(&Query::author, {.since = shop::release_0_2_level}),
-                    field(&Query::sku, shop::sku_rules));
+                    field(&Query::sku, shop::sku_rules), field(&Query::waiting, shop::rules_0_3));
     }
 };
 

@@ -31,7 +31,7 @@ struct Payment {
     // A payment that the staff has entered from release_0_3_level on has these.
     std::string date = {}; ///< as the staff has given it: "2026-12-28"
     base::WallTime at{};   ///< noon of that day, or else the time of its entry
-    /// If it was the first to pay the order in full: the copies of each line that had come back before.
+    /// If it was the first to pay the order in full: the supplied copies that had come back before.
     std::optional<std::vector<std::int64_t>> removed = {};
     std::int64_t reduced = 0; ///< the amount by which refunds had lowered the charges
     static constexpr auto fields() {
@@ -172,6 +172,7 @@ struct SaleFacts {
     std::vector<std::int64_t> added_tax = {}; ///< see Quote
     /// From the frontend, for Stripe, which refuses a repeated request with another text.
     std::string delivery_label = {};
+    std::int64_t pay_seconds = 0; ///< see OrderView
     static constexpr auto fields() {
         using S = SaleFacts;
         return list(field("country", &S::country, {.max = 2, .optional = true}),
@@ -180,7 +181,8 @@ struct SaleFacts {
                     field("lines", &S::lines, {.max = lines_rules.max}),
                     field("by_totals", &S::by_totals, rules_0_3), field("tax_area", &S::tax_area, rules_0_3),
                     field("added_tax", &S::added_tax, rules_0_3),
-                    field("delivery_label", &S::delivery_label, hidden_rules_0_3));
+                    field("delivery_label", &S::delivery_label, hidden_rules_0_3),
+                    field("pay_seconds", &S::pay_seconds, hidden_rules_0_3));
     }
     bool operator==(const SaleFacts&) const = default;
 };

@@ -53,6 +53,8 @@ inline constexpr std::uint64_t release_0_2_level = 10;
 inline constexpr std::uint64_t release_0_3_level = 11;
 
 inline constexpr record::Rules sku_rules{.max = 64, .since = release_0_3_level, .optional = true};
+inline constexpr record::Rules orderable_rules{
+    .min = 0, .max = amount_max, .since = release_0_3_level, .optional = true};
 
 /// Books with one ISBN.
 inline constexpr std::size_t variants_max = 10;
@@ -62,6 +64,11 @@ inline constexpr std::size_t variants_max = 10;
 std::optional<std::string> parse_isbn(std::string_view text);
 /// Nothing for an empty text, and for the result of parse_isbn().
 record::Problem problem_with_isbn(const std::string& isbn);
+
+/// The Book::arrives of a book that will not come. Orders stop waiting for it.
+inline constexpr std::string_view arrives_never = "never";
+/// The least and the most days of "2-4" or "3". Nothing for any other Book::arrives.
+std::optional<std::pair<std::uint64_t, std::uint64_t>> days_until_arrival(std::string_view arrives);
 
 struct Book {
     static constexpr std::size_t authors_bytes_max = 2'000; ///< all names together
@@ -86,6 +93,9 @@ struct Book {
     std::int64_t reserved = 0;  ///< copies in open reservations; `stock` does not have them
     std::string sku = {};       ///< the shop's own code; unique, whatever its case
     std::string condition = {}; ///< of a used copy; empty: new
+    std::int64_t orderable = 0; ///< copies that checkouts may order beyond the stock
+    std::string arrives = {};   ///< "2027-04-15", days such as "2-4", or arrives_never; empty: unknown
+    std::int64_t waiting = 0;   ///< copies that orders wait for
 
     static constexpr auto fields() {
         constexpr auto detail = [](std::int64_t max, bool lines = false) {
@@ -107,7 +117,11 @@ struct Book {
             field("reserved", &Book::reserved,
                   {.since = checkout_level, .optional = true, .read_only = true}),
             field("sku", &Book::sku, sku_rules),
-            field("condition", &Book::condition, {.max = 100, .since = release_0_3_level, .optional = true}));
+            field("condition", &Book::condition, {.max = 100, .since = release_0_3_level, .optional = true}),
+            field("orderable", &Book::orderable, orderable_rules),
+            field("arrives", &Book::arrives, {.max = 100, .since = release_0_3_level, .optional = true}),
+            field("waiting", &Book::waiting,
+                  {.since = release_0_3_level, .optional = true, .read_only = true}));
     }
     auto operator<=>(const Book&) const = default;
 
@@ -143,7 +157,7 @@ struct StoredBook {
     std::uint64_t description_hash = 0; ///< 0: it has no description
     std::uint64_t description_key = 0;  ///< of its row in the table `descriptions`
     bool unlisted = false;
-    std::int64_t reserved = 0;
+    std::int64_t reserved = 0, orderable = 0, waiting = 0;
 
     static constexpr auto fields() {
         using B = StoredBook;
@@ -158,16 +172,22 @@ struct StoredBook {
             field("isbn", &B::isbn, added), field("details", &B::details, added),
             field("description_hash", &B::description_hash, added),
             field("description_key", &B::description_key, added), field("unlisted", &B::unlisted, added),
-            field("reserved", &B::reserved, {.min = 0, .max = INT64_MAX / 4, .since = checkout_level}));
+            field("reserved", &B::reserved, {.min = 0, .max = INT64_MAX / 4, .since = checkout_level}),
+            field("orderable", &B::orderable, orderable_rules),
+            field("waiting", &B::waiting, {.min = 0, .since = release_0_3_level}));
     }
     bool operator==(const StoredBook&) const = default;
     record::Problem problem() const;
 
-    /// Leaves `sold`, `reserved`, `received` and the members for the description 0.
+    /// Leaves `sold`, `reserved`, `waiting`, `received` and the members for the description 0.
     static StoredBook of(const Book& book);
     /// Without the description. Takes about a microsecond for a book with details. Throws std::runtime_error
     /// when `details` is invalid.
     Book book() const;
+    /// Nothing is on sale while orders wait, also while a long queue gets the copies of `stock` step by step.
+    std::int64_t on_sale() const;
+    /// book() with on_sale() as its stock.
+    Book shown() const;
 };
 
 /// StoredBook::description_hash of a text.

@@ -70,7 +70,7 @@ struct Catalog;
 ///
 /// Tables, which operators read with sqlite3:
 ///   books(id, title, topic, cost, stock, sold, received, version, isbn, details, description_hash,
-///         description_key, unlisted, reserved)
+///         description_key, unlisted, reserved, orderable, waiting)
 ///       received = stock + sold + reserved, counted separately as a check. `details` is JSON. The columns
 ///       after `version` appear with the first book that needs them.
 ///   descriptions(key, description)
@@ -201,7 +201,7 @@ public:
     bool may_be_outdated() const;
 
     /// Quoted, or the refusal that a purchase would get.
-    CatalogOutcome quote(const std::vector<Line>& lines, const Tariff& tariff) const;
+    CatalogOutcome quote(const std::vector<Line>& lines, const Tariff& tariff, const Waits& waits = {}) const;
     const Reservation* find_reservation(EntryNumber id) const;
     const Reservation* find_reservation(std::string_view key) const;
     /// The order that the reservation with this key has become after PackOrders, or 0.
@@ -213,7 +213,10 @@ public:
     std::vector<StrayPayment> stray_payments(EntryNumber after, std::size_t limit) const;
     /// At most `limit` commands for the reservations and unpaid orders whose time is over.
     std::vector<CatalogCommand> expiries(base::WallTime now, std::size_t limit) const;
-    NoteTime time_note() const; ///< the last one that was applied, or the default value
+    /// At most `limit` books above `after` that orders wait for, listed or not, by id.
+    std::vector<const StoredBook*> awaited(ItemId after, std::size_t limit) const;
+    bool needs_serving(const StoredBook& book) const; ///< see ServeQueues
+    NoteTime time_note() const;                       ///< the last one that was applied, or the default value
 
     const Settings* settings() const; ///< null until the first save
     Staff staff() const;

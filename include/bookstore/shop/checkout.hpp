@@ -84,6 +84,14 @@ struct CheckoutTerms {
     bool operator==(const CheckoutTerms&) const = default;
 };
 
+/// The copies of line `i` that a reservation or a new order has from the stock.
+inline std::int64_t taken_copies(const auto& made, std::size_t i) {
+    const std::optional<CheckoutTerms>& terms = made.checkout;
+    if (!terms) return made.lines[i].quantity;
+    const std::optional<SaleFacts>& sale = terms->sale;
+    return made.lines[i].quantity - (sale && i < sale->lines.size() ? sale->lines[i].waiting : 0);
+}
+
 namespace reservation_status {
 inline constexpr std::array words{Word("open", 8), Word("ordered", 8), Word("expired", 8)};
 inline constexpr std::string_view open = word(words, "open");
@@ -140,16 +148,25 @@ inline constexpr std::string_view paid = word(words, "paid");
 struct OrderLine : SoldLine {
     std::optional<std::int64_t> returned = {};          ///< absent in a plain purchase without returns
     std::string variant = {}, isbn = {}, tax_rate = {}; ///< see LineFacts
+    std::int64_t waiting = 0;                           ///< copies that the order still waits for
+    std::string arrives = {};                           ///< of those, as the customer was last told
+    bool special = false;
+    std::int64_t unsupplied = 0; ///< the part of `returned` that has left the order while it waited
     static constexpr auto fields() {
         return SoldLine::fields() +
                list(field("returned", &OrderLine::returned,
                           {.min = 0, .max = base::limits::quantity_max, .optional = true}),
                     field("variant", &OrderLine::variant, account_rules),
                     field("isbn", &OrderLine::isbn, account_rules),
-                    field("tax_rate", &OrderLine::tax_rate, account_rules));
+                    field("tax_rate", &OrderLine::tax_rate, account_rules),
+                    field("waiting", &OrderLine::waiting, waiting_rules),
+                    field("arrives", &OrderLine::arrives, rules_0_3),
+                    field("special", &OrderLine::special, hidden_rules_0_3),
+                    field("unsupplied", &OrderLine::unsupplied, hidden_rules_0_3));
     }
     bool operator==(const OrderLine&) const = default;
     std::int64_t left() const { return quantity - returned.value_or(0); }
+    std::int64_t on_shelf() const { return left() - waiting; } ///< while the order is open
 };
 
 /// The lines of a checkout with the facts that `terms` records.
@@ -226,6 +243,8 @@ struct OrderView {
     std::string tax_area = {}; ///< see Taxation for these three
     std::vector<std::int64_t> added_tax = {};
     bool unrated = false;
+    std::int64_t pay_seconds = 0; ///< of an order that has waited: the time to pay that it would have had
+    bool took_no_stock = false;   ///< all its copies had to wait
 
     static constexpr auto fields() {
         using O = OrderView;
@@ -259,7 +278,9 @@ struct OrderView {
             field("by_totals", &O::by_totals, hidden_rules_0_3),
             field("unsent", &O::unsent, hidden_rules_0_3), field("adjustments", &O::adjustments, rules_0_3),
             field("tax_area", &O::tax_area, rules_0_3), field("added_tax", &O::added_tax, rules_0_3),
-            field("unrated", &O::unrated, hidden_rules_0_3));
+            field("unrated", &O::unrated, hidden_rules_0_3),
+            field("pay_seconds", &O::pay_seconds, hidden_rules_0_3),
+            field("took_no_stock", &O::took_no_stock, hidden_rules_0_3));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;
@@ -269,6 +290,7 @@ struct OrderView {
     bool is_cancelled() const { return status == order_status::cancelled; }
     bool is_checkout() const { return !method.empty(); }
     bool has_account() const { return !charges.empty(); }
+    bool waits() const { return std::ranges::any_of(lines, &OrderLine::waiting); }
     std::span<const Invoice> issued() const {
         return invoices ? std::span(*invoices) : std::span<const Invoice>();
     }

@@ -42,6 +42,7 @@ struct NewCheckout {
     bool anonymous = false;             ///< it needs no `customer`
     PlacedUnder settings = {};          ///< the outcome is NotReady unless the catalog has this version
     std::vector<AgreedCost> costs = {};
+    Waits waits = {};
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
@@ -53,7 +54,8 @@ struct NewCheckout {
             field(&C::quota, own), field("sale", &C::sale, {.since = release_0_2_level, .read_only = true}),
             field(&C::anonymous, {.since = release_0_2_level}),
             field("settings", &C::settings, {.since = release_0_2_level, .read_only = true}),
-            field("costs", &C::costs, {.max = lines_rules.max, .since = release_0_3_level}));
+            field("costs", &C::costs, {.max = lines_rules.max, .since = release_0_3_level}),
+            field(&C::waits, rules_0_3));
     }
     bool operator==(const NewCheckout&) const = default;
 };
@@ -163,6 +165,19 @@ struct ChangeStrayPayment {
         return list(&C::action, &C::payment_id, &C::refund, &C::author, field(&C::gone, account_rules));
     }
     bool operator==(const ChangeStrayPayment&) const = default;
+};
+
+/// Makes one bounded step in the queues of these books. The state alone says what is due.
+struct ServeQueues {
+    static constexpr std::uint64_t feature_level = release_0_3_level;
+    static constexpr std::int64_t items_max = 500;
+
+    std::vector<ItemId> items;
+    base::WallTime at{};
+    static constexpr auto fields() {
+        return list(field(&ServeQueues::items, {.max = items_max}), &ServeQueues::at);
+    }
+    bool operator==(const ServeQueues&) const = default;
 };
 
 /// The body of POST /v1/orders/{number}/returns.

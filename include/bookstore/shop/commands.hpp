@@ -538,7 +538,8 @@ using CatalogCommand =
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
-                 SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, PackOrders>;
+                 SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, PackOrders,
+                 ServeQueues>;
 
 // ---- Commands of the order group ----
 

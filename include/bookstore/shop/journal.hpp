@@ -65,6 +65,8 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"page.removed", 10}, Subject::settings},
     {{"order.adjusted", 11}, Subject::order},
     {{"refund.undone", 11}, Subject::order},
+    {{"order.allocated", 11}, Subject::order},
+    {{"order.rescheduled", 11}, Subject::order},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -105,6 +107,8 @@ inline constexpr std::string_view page_changed = word(words, "page.changed");
 inline constexpr std::string_view page_removed = word(words, "page.removed");
 inline constexpr std::string_view order_adjusted = word(words, "order.adjusted");
 inline constexpr std::string_view refund_undone = word(words, "refund.undone");
+inline constexpr std::string_view order_allocated = word(words, "order.allocated");
+inline constexpr std::string_view order_rescheduled = word(words, "order.rescheduled");
 } // namespace entry_type
 
 struct StockDelta {
@@ -121,6 +125,34 @@ struct Count {
     std::vector<ItemId> items;
     static constexpr auto fields() { return list(field("items", &Count::items)); }
     bool operator==(const Count&) const = default;
+};
+
+struct QueueDelta {
+    ItemId item{};
+    std::int64_t waiting = 0, orderable = 0; ///< added to the order's line, and to the book
+    std::string arrives = {}, former = {};   ///< OrderLine::arrives after and before the change
+    static constexpr auto fields() {
+        using Q = QueueDelta;
+        return list(field("item", &Q::item, item_rules), field("waiting", &Q::waiting, delta_rules),
+                    field("orderable", &Q::orderable, delta_rules),
+                    field("arrives", &Q::arrives, {.optional = true}),
+                    field("former", &Q::former, {.optional = true}));
+    }
+    bool operator==(const QueueDelta&) const = default;
+};
+
+/// The change to copies that have not arrived (docs/design/checkout.md).
+struct QueueChange {
+    /// The reason of a cancellation or a return for a book that never arrives.
+    static constexpr std::string_view unavailable = "unavailable";
+
+    std::vector<QueueDelta> lines;
+    bool complete = false; ///< the order has all its copies now
+    static constexpr auto fields() {
+        return list(field("lines", &QueueChange::lines, lines_rules),
+                    field("complete", &QueueChange::complete, {.optional = true}));
+    }
+    bool operator==(const QueueChange&) const = default;
 };
 
 /// The change. It is enough for a catalog that lacks the entry to make the same change.
@@ -165,6 +197,7 @@ struct EntryDetails {
     std::optional<Adjustment> adjustment; ///< of order.adjusted
     std::optional<Taxation> taxed;        ///< of a plain purchase or reservation in a shop with tax rates
     std::optional<Count> count;           ///< of an entry that sets a stock
+    std::optional<QueueChange> queue;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -196,9 +229,12 @@ struct EntryDetails {
             field("import", &E::import, {.since = release_0_2_level, .optional = true}),
             field("page", &E::page, {.since = release_0_2_level, .optional = true}),
             field("adjustment", &E::adjustment, rules_0_3), field("taxed", &E::taxed, rules_0_3),
-            field("count", &E::count, hidden_rules_0_3));
+            field("count", &E::count, hidden_rules_0_3), field("queue", &E::queue, rules_0_3));
     }
     bool operator==(const EntryDetails&) const = default;
+    std::span<const QueueDelta> queue_deltas() const {
+        return queue ? std::span(queue->lines) : std::span<const QueueDelta>();
+    }
 };
 
 struct Entry : EntryDetails {

@@ -201,10 +201,27 @@ struct UnknownIsbn {
         return {404, "unknown-item", "There is no book with the ISBN " + isbn + " and this variant."};
     }
 };
+/// Copies of a delivery that a waiting order gets.
+struct PutAside {
+    static constexpr std::size_t count_max = 1'000; ///< in one answer; the journal has all
+
+    OrderNumber order{};
+    ItemId item{};
+    std::int64_t quantity = 0;
+    static constexpr auto fields() {
+        return list(field("order", &PutAside::order), field("item", &PutAside::item),
+                    field("quantity", &PutAside::quantity));
+    }
+    bool operator==(const PutAside&) const = default;
+};
 /// The books after ChangeStock, each once.
 struct StockChanged {
     std::vector<Book> books;
-    static constexpr auto fields() { return list(field("books", &StockChanged::books)); }
+    std::vector<PutAside> put_aside = {};
+    static constexpr auto fields() {
+        return list(field("books", &StockChanged::books),
+                    field("put_aside", &StockChanged::put_aside, rules_0_3));
+    }
     bool operator==(const StockChanged&) const = default;
 };
 /// Nothing changed: the stock of these books would fall below zero.
@@ -263,10 +280,12 @@ struct Imported {
     std::vector<ImportResult> results;
     bool planned = false; ///< ImportBooks::planned
     EntryNumber import{}; ///< 0: nothing was changed so far
+    std::vector<PutAside> put_aside = {};
     static constexpr auto fields() {
         constexpr record::Rules added{.since = release_0_2_level, .optional = true};
         return list(field("results", &Imported::results), field("planned", &Imported::planned, added),
-                    field("import", &Imported::import, added));
+                    field("import", &Imported::import, added),
+                    field("put_aside", &Imported::put_aside, rules_0_3));
     }
     bool operator==(const Imported&) const = default;
 };
@@ -342,10 +361,11 @@ struct Refused {
         refund_at_stripe,
         method_off,
         cost_above_price,
+        waiting,
     };
     friend constexpr auto levels_of(Reason) {
         return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u,
-                          10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u};
+                          10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }

@@ -63,15 +63,34 @@ struct TaxPart {
     bool operator==(const TaxPart&) const = default;
 };
 
+inline constexpr record::Rules waiting_rules{
+    .min = 0, .max = base::limits::quantity_max, .since = release_0_3_level, .optional = true};
+
+/// The lines of a checkout that may wait for their copies.
+struct Waits {
+    std::vector<ItemId> items = {};
+    bool special = false; ///< also beyond Book::orderable; only for the staff
+    static constexpr auto fields() {
+        return list(field(&Waits::items, {.max = lines_rules.max}), &Waits::special);
+    }
+    bool operator==(const Waits&) const = default;
+};
+
 /// The details of a checkout's line, besides its title and price.
 struct LineFacts {
     std::string variant = {}, isbn = {};
     std::string tax_rate = {}; ///< as in TaxPart; empty: the shop has no tax
+    std::int64_t waiting = 0;  ///< copies that the stock lacks
+    std::string arrives = {};  ///< of those: Book::arrives
+    bool special = false;      ///< they are not taken from Book::orderable
     static constexpr auto fields() {
         constexpr record::Rules optional{.optional = true};
         return list(field("variant", &LineFacts::variant, optional),
                     field("isbn", &LineFacts::isbn, optional),
-                    field("tax_rate", &LineFacts::tax_rate, optional));
+                    field("tax_rate", &LineFacts::tax_rate, optional),
+                    field("waiting", &LineFacts::waiting, waiting_rules),
+                    field("arrives", &LineFacts::arrives, rules_0_3),
+                    field("special", &LineFacts::special, rules_0_3));
     }
     bool operator==(const LineFacts&) const = default;
 };
@@ -83,10 +102,12 @@ struct Quote {
     std::int64_t total = 0;
     /// For each line, and then for the shipping. Empty: the prices include the tax.
     std::vector<std::int64_t> added_tax = {};
+    std::vector<LineFacts> facts = {}; ///< for each line, if any waits
     static constexpr auto fields() {
         return list(field("lines", &Quote::lines, lines_rules), field("shipping", &Quote::shipping),
                     field("tax", &Quote::tax), field("total", &Quote::total),
-                    field("added_tax", &Quote::added_tax, rules_0_3));
+                    field("added_tax", &Quote::added_tax, rules_0_3),
+                    field("facts", &Quote::facts, hidden_rules_0_3));
     }
     bool operator==(const Quote&) const = default;
 };

@@ -120,9 +120,19 @@ public:
                        false);
         if (catalog.journal_opening)
             return add("the journal does not have the stock of every book yet", false);
-        StateAudit::Copies stock;
-        for (const auto& [item, book] : books.entries)
-            stock[item] = stock_in(book);
+        StateAudit::Copies stock, orderable, waiting;
+        for (const auto& [item, book] : books.entries) {
+            boost::json::object members = boost::json::parse(book).as_object();
+            for (const auto& [name, copies] :
+                 {std::pair("stock", &stock), {"orderable", &orderable}, {"waiting", &waiting}})
+                if (const auto* value = members.if_contains(name))
+                    (*copies)[item] = value->to_number<std::int64_t>();
+            if (members.contains("waiting") && stock[item] > 0)
+                add("item " + std::to_string(item) + ": orders wait although it has stock", false);
+        }
+        compare_copies(std::move(orderable), journal.orderable(), "orderable ",
+                       ", but the journal explains ");
+        compare_copies(std::move(waiting), journal.awaited(), "waiting ", ", but the journal explains ");
         compare_copies(std::move(stock), journal.stock(), "stock ", ", but the journal explains ");
         compare_copies(books.reserved, journal.states().reserved(), "",
                        " copies reserved, but open reservations have ");

@@ -37,9 +37,39 @@ void JournalAudit::add_entry(const shop::Entry& entry) {
     if (restores) restored_ = entry.number;
     for (const auto& [item, delta] : entry.stock)
         stock_[number(item)] += delta;
+    add_to_queues(entry);
     if (entry.import) add_imported(entry, *entry.import);
     std::vector<shop::StockDelta> taken = states_.add_entry(entry);
     if (entry.type == shop::entry_type::order_placed) add_placed(entry, std::move(taken));
+}
+
+/// Promise 14.
+void JournalAudit::add_to_queues(const shop::Entry& entry) {
+    namespace type = shop::entry_type;
+    if (const auto& book = entry.book) {
+        if (entry.type != type::book_changed || std::ranges::count(entry.changed, "orderable") > 0)
+            orderable_[number(book->id)] = book->orderable;
+        if (entry.type == type::stock_opened) { // entries may be lost before it
+            awaited_[number(book->id)] = book->waiting;
+            queues_.erase(queues_.lower_bound({book->id, {}}),
+                          queues_.upper_bound({book->id, shop::OrderNumber{shop::order_number_max}}));
+        }
+    }
+    const bool sells = entry.order != shop::OrderNumber{} || entry.type == type::reservation_created;
+    for (const auto& [item, delta] : entry.stock) {
+        const auto head = queues_.lower_bound({item, {}});
+        if (!sells || delta >= 0 || head == queues_.end() || head->first.first != item) continue;
+        if (entry.type != type::order_allocated || entry.order > head->first.second)
+            mismatches.add("entry " + std::to_string(number(entry.number)) + " takes item " +
+                           std::to_string(number(item)) + ", for which order " +
+                           std::to_string(number(head->first.second)) + " waits");
+    }
+    for (const shop::QueueDelta& change : entry.queue_deltas()) {
+        orderable_[number(change.item)] += change.orderable;
+        awaited_[number(change.item)] += change.waiting;
+        const std::int64_t left = queues_[{change.item, entry.order}] += change.waiting;
+        if (left <= 0) queues_.erase({change.item, entry.order});
+    }
 }
 
 void JournalAudit::add_imported(const shop::Entry& entry, const shop::ImportMark& mark) {
@@ -63,6 +93,9 @@ void JournalAudit::add_imported(const shop::Entry& entry, const shop::ImportMark
 }
 
 void JournalAudit::add_placed(const shop::Entry& entry, std::vector<shop::StockDelta> taken) {
+    for (const shop::QueueDelta& later : entry.queue_deltas())
+        for (shop::StockDelta& change : taken)
+            change.delta -= change.item == later.item ? later.waiting : 0;
     if (entry.order > last_sale_) {
         if (!taken.empty()) last_sale_ = entry.order;
         placed_[entry.order] = {entry.number, restored_, entry.total.value_or(0), std::move(taken)};

@@ -26,12 +26,15 @@ public:
     shop::EntryNumber last() const { return last_; }
     /// The sum of the deltas, by item.
     const std::map<std::uint64_t, std::int64_t>& stock() const { return stock_; }
+    const StateAudit::Copies& orderable() const { return orderable_; }
+    const StateAudit::Copies& awaited() const { return awaited_; }
     const StateAudit& states() const { return states_; }
     std::size_t waiting_entries() const { return placed_.size(); }
 
-    FirstTexts gaps;       ///< in the numbers of entries
-    FirstTexts mismatches; ///< entries whose order is missing or different, and wrong undoings
-    FirstTexts unentered;  ///< orders without an entry
+    FirstTexts gaps; ///< in the numbers of entries
+    FirstTexts
+        mismatches; ///< entries whose order is missing or different, wrong undoings, and overtaken orders
+    FirstTexts unentered; ///< orders without an entry
 
 private:
     /// An order.placed entry whose order has not come yet.
@@ -49,6 +52,7 @@ private:
         shop::StockDelta stock;
     };
 
+    void add_to_queues(const shop::Entry& entry);
     void add_imported(const shop::Entry& entry, const shop::ImportMark& mark);
     void add_placed(const shop::Entry& entry, std::vector<shop::StockDelta> taken);
     bool needs_entry() const;
@@ -58,8 +62,9 @@ private:
     /// Placed::restored of the last order that had an entry with deltas.
     std::optional<shop::EntryNumber> entered_since_;
     std::map<shop::OrderNumber, Placed> placed_;
-    std::map<std::uint64_t, std::int64_t> stock_;
-    std::vector<ImportedEntry> imported_; ///< by number
+    StateAudit::Copies stock_, orderable_, awaited_;
+    std::map<std::pair<shop::ItemId, shop::OrderNumber>, std::int64_t> queues_; ///< waiting copies
+    std::vector<ImportedEntry> imported_;                                       ///< by number
     StateAudit states_;
 };
 

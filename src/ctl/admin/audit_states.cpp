@@ -115,6 +115,15 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
         if (std::reduce(prices.begin(), prices.end()) != order.total)
             return "lines and shipping do not add up to the total";
     }
+    if (entry.type == type::order_shipped && order.waits()) return "it waits for books";
+    for (const shop::OrderLine& line : order.lines)
+        for (const auto& [item, delta] : entry.stock) {
+            if (item != line.item) continue;
+            if (entry.type == type::order_allocated && -delta > line.waiting)
+                return "it gets more copies than it waits for";
+            if (line.waiting > 0 && delta > line.on_shelf())
+                return "copies are put back that have not arrived";
+        }
     const bool in_any_state = entry.booking && entry.booking->payment;
     if (entry.type == type::order_paid && !in_any_state &&
         ((!order.is_unpaid() && !entry.booking) || order.is_cancelled()))
@@ -185,6 +194,8 @@ std::vector<shop::StockDelta> StateAudit::add_entry(const shop::Entry& entry) {
         return {};
     }
     if (entry.checkout || entry.taxed) add_change(entry);
+    for (const shop::QueueDelta& change : entry.queue_deltas())
+        put_back_[number(change.item)] += change.waiting;
     // A checkout with payment later, and a late payment, take their copies from the stock.
     if (entry.reservation == shop::EntryNumber{} || !entry.stock.empty()) return entry.stock;
     return close_reservation(entry);

@@ -35,7 +35,7 @@ public:
     /// After the last entry and order: the entries that break a rule, and the orders with another state.
     FirstTexts faults() const;
     Copies reserved() const;
-    /// By cancellations and returns, less those that reopened orders have taken again.
+    /// Ordered copies that have not left the stock, or have come back to it.
     const Copies& put_back() const { return put_back_; }
     std::size_t waiting_orders() const { return unexplained_.size() + early_.size(); }
 

@@ -55,6 +55,12 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
         parts.push_back("total " + amount(*entry.total, decimals) + (currency.empty() ? "" : " " + currency));
     for (const auto& [item, delta] : entry.stock)
         parts.push_back("item " + decimal(item) + (delta < 0 ? " " : " +") + std::to_string(delta));
+    for (const shop::QueueDelta& change : entry.queue_deltas())
+        for (const auto& [name, delta] :
+             {std::pair(" waiting ", change.waiting), {" orderable ", change.orderable}})
+            if (delta != 0)
+                parts.push_back("item " + decimal(change.item) + name + (delta < 0 ? "" : "+") +
+                                std::to_string(delta));
     if (const auto& book = entry.book) {
         if (entry.stock.empty()) parts.push_back("item " + decimal(book->id));
         parts.push_back("\"" + book->title + "\" (" + book->topic + ") at " + amount(book->cost, decimals));

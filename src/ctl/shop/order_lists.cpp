@@ -32,10 +32,13 @@ std::string order_filters(const Options& options) {
     if (const auto text = options.setting("find")) query += "&q=" + http::percent_encode(*text);
     if (options.has("unpaid")) query += "&payment=unpaid";
     const std::size_t before = query.size();
-    for (const auto& [option, need] :
-         {std::pair("to-pack", "packing"), {"overdue", "overdue"}, {"owed", "refund"}}) {
+    for (const auto& [option, need] : {std::pair("to-pack", "packing"),
+                                       {"overdue", "overdue"},
+                                       {"owed", "refund"},
+                                       {"waiting", "books"}}) {
         if (!options.has(option)) continue;
-        if (query.size() > before) throw UsageError("allowed is only one of --to-pack, --overdue and --owed");
+        if (query.size() > before)
+            throw UsageError("allowed is only one of --to-pack, --overdue, --owed and --waiting");
         query.append("&needs=").append(need);
     }
     if (options.has("flagged")) query += "&flagged=true";
@@ -278,6 +281,7 @@ constexpr CommandOption orders_options[] = {
     {"to-pack", "", "Only open orders that are paid or will be collected."},
     {"overdue", "", "Only unpaid orders whose day to pay has passed."},
     {"owed", "", "Only orders for which the shop owes money."},
+    {"waiting", "", "Only orders that wait for books."},
     {"flagged", "", "Only orders that need attention, e.g. after a withdrawal."},
     {"limit", "N", "Shows at most N orders: 100."},
     {"after", "N", "Begins below this order."},

@@ -79,6 +79,10 @@ std::string facts_of(const ShownOrder& order, int decimals) {
     add("state", order_state_text(order));
     add("payment", boost::trim_copy(order.method + " " + order.payment_id));
     if (order.pay_by && order.is_open() && order.is_unpaid()) add("pay by", utc_text(*order.pay_by));
+    for (const shop::OrderLine& line : order.lines)
+        if (line.waiting > 0)
+            add("waiting", std::to_string(line.waiting) + " of item " + decimal(line.item) +
+                               (line.arrives.empty() ? "" : ", arrives " + line.arrives));
     add("dispute", order.dispute);
     for (const shop::Refund& refund : order.refunds)
         if (refund.failed)
@@ -213,6 +217,7 @@ std::string order_state_text(const ShownOrder& order) {
     TextLines words{order.status, order.payment};
     if (std::ranges::any_of(order.lines, [](const shop::OrderLine& line) { return line.returned > 0; }))
         words.emplace_back("returns");
+    if (order.waits()) words.emplace_back("waiting");
     if (order.is_open() && order.ready_at) words.emplace_back("ready");
     if (order.refunded > 0)
         words.emplace_back(order.refunded < order.paid.value_or(order.total) ? "partly refunded"

@@ -2,6 +2,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/static_files.hpp>
 
 #include "ctl/shop/books.hpp"
@@ -19,6 +20,8 @@ boost::asio::awaitable<void> set_up_classics(Context& context, std::vector<net::
         const std::string url = co_await upload_image(client, std::string(file.bytes));
         boost::replace_all(text, file.name, url);
     }
+    const base::WallTime later = shop::later_by(context.scheduler.wall_now(), std::int64_t{100} * 86'400);
+    boost::replace_all(text, "IN_100_DAYS", base::local_day(later, "UTC"));
     const boost::json::value requests = boost::json::parse(text);
     for (const auto& one : requests.as_object()) {
         const std::string line(one.key());

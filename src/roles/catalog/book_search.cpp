@@ -52,8 +52,9 @@ bool has_author(const StoredBook& book, const std::string& name) {
 }
 
 bool passes_filters(const Query& query, const StoredBook& book) {
-    return book.unlisted == query.unlisted && (!query.topic || book.topic == *query.topic) &&
-           (!query.in_stock || book.stock > 0) && (!query.stock_max || book.stock <= *query.stock_max) &&
+    return (book.unlisted == query.unlisted || query.waiting) &&
+           (!query.topic || book.topic == *query.topic) && (!query.in_stock || book.on_sale() > 0) &&
+           (!query.stock_max || book.on_sale() <= *query.stock_max) &&
            (query.author.empty() || has_author(book, query.author));
 }
 
@@ -245,8 +246,9 @@ private:
     void offer_from_state() {
         shop::ItemId after{after_.id};
         for (std::size_t wanted = query_.limit + 1;; wanted *= 2) {
-            const auto books =
-                query_.unlisted ? state_.unlisted(after, wanted) : state_.page(query_.topic, after, wanted);
+            const auto books = query_.waiting    ? state_.awaited(after, wanted)
+                               : query_.unlisted ? state_.unlisted(after, wanted)
+                                                 : state_.page(query_.topic, after, wanted);
             for (const StoredBook* book : books)
                 if (!page_.offer({book}, PageFiller::walk_work)) return;
             if (books.size() < wanted) return;

@@ -21,7 +21,7 @@ bool concerns_sales(const shop::CatalogCommand& command) {
         return (std::holds_alternative<Kinds>(command) || ...);
     };
     return is_one_of.operator()<Sell, SellAtTotal, Reserve, ChangeReservation, ConfirmPayment,
-                                ChangeStrayPayment, ChangeOrder>();
+                                ChangeStrayPayment, ChangeOrder, ServeQueues>();
 }
 
 } // namespace

@@ -35,13 +35,13 @@ std::vector<shop::Book> shown(const Books& books) {
     std::vector<shop::Book> all;
     all.reserve(books.size());
     for (const shop::StoredBook* book : books)
-        all.push_back(book->book());
+        all.push_back(book->shown());
     return all;
 }
 
 /// Does not parse the details, which the original routes leave out.
 shop::OriginalBook original(const shop::StoredBook* book) {
-    return {{book->id, book->title, book->topic, book->cost, book->stock, book->change_number}};
+    return {{book->id, book->title, book->topic, book->cost, book->on_sale(), book->change_number}};
 }
 
 std::string original_json(const Books& books) {
@@ -126,7 +126,7 @@ void answer_one(const Query& query, const shop::CatalogState& state, std::string
         show(state.variants_of(*book), title_tag(book->title));
         if (book->isbn != 0) answer.tags.push_back(isbn_tag(std::to_string(book->isbn)));
     } else if (query.shape == Query::Shape::book) {
-        shop::Book whole = book->book();
+        shop::Book whole = book->shown();
         whole.description = description;
         answer.body = record::to_json(whole);
         answer.change_number = book->change_number;
@@ -320,9 +320,13 @@ http::Response resync_response(const ResyncPage& page, const shop::CatalogState&
     std::string body = "[";
     for (std::size_t i = 0; i < std::min(limit, books.size()); ++i) {
         if (i > 0) body += ',';
-        record::append_json(body, original(books[i]));
+        shop::OriginalBook book = original(books[i]);
+        book.stock = books[i]->stock; // as the journal explains it
+        record::append_json(body, book);
         body.pop_back(); // "sold" becomes the book's last member
         if (books[i]->reserved != 0) body += R"(,"reserved":)" + std::to_string(books[i]->reserved);
+        if (books[i]->orderable != 0) body += R"(,"orderable":)" + std::to_string(books[i]->orderable);
+        if (books[i]->waiting != 0) body += R"(,"waiting":)" + std::to_string(books[i]->waiting);
         body += R"(,"sold":)" + std::to_string(state.sold(books[i]->id)) + "}";
     }
     auto response = http::json_response(body + "]");

@@ -87,7 +87,7 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
     const shop::Settings* saved = replica_.state().settings();
     if (wanted.settings != (saved == nullptr ? shop::EntryNumber{} : saved->version))
         co_return shop::CatalogOutcome(shop::NotReady());
-    co_return replica_.state().quote(wanted.lines, wanted.tariff);
+    co_return replica_.state().quote(wanted.lines, wanted.tariff, wanted.waits);
 }
 
 /// Confirms no leadership. After a wrong answer the log refuses the checkout, as it does when another
@@ -136,8 +136,22 @@ ReservationService::Due ReservationService::find_due() {
         else
             due.expiries.push_back(std::move(command));
     }
+    if (auto items = books_to_serve(); !items.empty())
+        due.expiries.emplace_back(shop::ServeQueues{std::move(items), due.overdue.at});
     if (MUTANT("repeats-invoice-number") && mutated_term_ != replica_.term())
         due.expiries.emplace_back(shop::ChangeOrder{.terms = {.author = {"", due.overdue.at}}});
+    return due;
+}
+
+std::vector<shop::ItemId> ReservationService::books_to_serve() {
+    const auto books = replica_.state().awaited(served_until_, shop::ServeQueues::items_max);
+    std::vector<shop::ItemId> due;
+    for (const shop::StoredBook* book : books)
+        if (replica_.state().needs_serving(*book) ||
+            (MUTANT("gives-copy-twice") && mutated_term_ != replica_.term()))
+            due.push_back(book->id);
+    if (due.empty())
+        served_until_ = std::ssize(books) == shop::ServeQueues::items_max ? books.back()->id : shop::ItemId{};
     return due;
 }
 

@@ -2,7 +2,8 @@
 
 /// \file
 /// The catalog's leader answers reads of reservations, quotes and stray payments, and ends the reservations
-/// and unpaid orders whose time is over. It also keeps the pause for cancellations and erasures.
+/// and unpaid orders whose time is over. It also serves long queues, and keeps the pause for cancellations
+/// and erasures.
 
 #include <bookstore/base/log.hpp>
 
@@ -40,6 +41,8 @@ private:
         std::vector<shop::CatalogCommand> expiries = {}; ///< those that need not wait
     };
     Due find_due();
+    /// Looks at the next awaited books, in a circle.
+    std::vector<shop::ItemId> books_to_serve();
     /// Also sets the gauges.
     bool has_due_work();
     boost::asio::awaitable<void> expire();
@@ -52,6 +55,7 @@ private:
     prometheus::Gauge& pause_seconds_;
     prometheus::Gauge& overdue_orders_;
     base::LogLimit log_limit_{std::chrono::hours(1)};
+    shop::ItemId served_until_{};
     bool progressed_ = false;        ///< in the last run, so more may be due
     std::uint64_t mutated_term_ = 0; ///< only for a MUTANT
     LeaderTask task_;

@@ -67,6 +67,8 @@ ListOrders ShopLevels::fitted(ListOrders wanted) const {
     if (wanted.needs == "refund") wanted.needs.clear();
     if (wanted.needs == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
     if (wanted.needs == "packing" && wanted.status.empty()) wanted.status = shop::order_status::open;
+    if (wanted.needs == "books" && wanted.status.empty()) wanted.status = shop::order_status::open;
+    if (wanted.needs == "books" && !has_totals()) wanted.needs.clear();
     if (!has_accounts()) wanted.needs.clear(); // such replicas take only the two filters above
     return wanted;
 }

@@ -82,8 +82,8 @@ OrderSet set_of_orders(const std::vector<shop::OrderRange>& ranges) {
 
 /// By OrderIndex.
 std::array<bool, 5> indexes_of(const shop::OrderView& order) {
-    return {!shop::flags_of(order).empty(), has_need(order, {}, "payment"), has_need(order, {}, "packing"),
-            order.is_unpaid(), order.is_cancelled()};
+    return {!shop::flags_of(order).empty(), order.is_unpaid() && !order.is_cancelled(),
+            has_need(order, {}, "packing"), order.is_unpaid(), order.is_cancelled()};
 }
 
 /// Clears the keys that the report does not divide by.

@@ -25,7 +25,7 @@ std::optional<OrderIndex> index_for(const ListOrders& wanted) {
     if (wanted.needs == "packing") return OrderIndex::needs_packing;
     const bool unpaid = wanted.payment == shop::payment_status::unpaid;
     if (wanted.status == shop::order_status::cancelled) return OrderIndex::cancelled;
-    if (!wanted.needs.empty() || (unpaid && !wanted.status.empty())) return OrderIndex::needs_payment;
+    if (wanted.needs == "payment" || (unpaid && !wanted.status.empty())) return OrderIndex::needs_payment;
     return unpaid ? std::optional(OrderIndex::unpaid) : std::nullopt;
 }
 

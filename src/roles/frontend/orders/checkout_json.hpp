@@ -35,31 +35,69 @@ struct ReservedOrder {
     }
 };
 
+struct WantedLine : shop::Line {
+    bool wait = false; ///< for the copies that the stock lacks
+    static constexpr auto fields() {
+        return Line::fields() + list(field("wait", &WantedLine::wait, {.optional = true}));
+    }
+};
+
+/// The part that quotes and checkouts share.
+template <typename Line>
+struct Cart {
+    std::vector<Line> lines;
+    bool special_order = false; ///< shop::Waits::special
+
+    record::Problem problem() const { return shop::problem_with(copies()); }
+    std::vector<shop::Line> copies() const { return {lines.begin(), lines.end()}; }
+    shop::Waits waits() const {
+        shop::Waits all{{}, special_order};
+        for (const Line& line : lines)
+            if (line.wait) all.items.push_back(line.item);
+        return all;
+    }
+};
+
 /// POST /v1/quotes.
-struct NewQuote {
-    std::vector<shop::Line> lines;
+struct NewQuote : Cart<WantedLine> {
     std::string delivery = {}, country = {}, state = {}, postal_code = {};
     static constexpr auto fields() {
         return list(field("lines", &NewQuote::lines, shop::lines_rules),
                     field("delivery", &NewQuote::delivery, {.max = 100, .optional = true}),
                     field("country", &NewQuote::country, {.min = 2, .max = 2, .optional = true}),
                     field("state", &NewQuote::state, {.max = 200, .optional = true}),
-                    field("postal_code", &NewQuote::postal_code, {.max = 20, .optional = true}));
+                    field("postal_code", &NewQuote::postal_code, {.max = 20, .optional = true}),
+                    field("special_order", &NewQuote::special_order, {.optional = true}));
     }
-    record::Problem problem() const { return shop::problem_with(lines); }
 };
 
-struct CheckoutLine : shop::Line {
+struct QuotedLine : shop::SoldLine {
+    std::int64_t waiting = 0;
+    std::string arrives = {};
+    static constexpr auto fields() {
+        return SoldLine::fields() + list(field("waiting", &QuotedLine::waiting, {.optional = true}),
+                                         field("arrives", &QuotedLine::arrives, {.optional = true}));
+    }
+};
+
+struct ShownQuote : shop::Quote {
+    std::vector<QuotedLine> shown_lines = {};
+    static constexpr auto fields() {
+        return list(field("lines", &ShownQuote::shown_lines, shop::lines_rules)) +
+               record::slice<1>(Quote::fields());
+    }
+};
+
+struct CheckoutLine : WantedLine {
     std::optional<std::int64_t> cost = {}; ///< only from the staff, and not above the book's
     static constexpr auto fields() {
-        return Line::fields() + list(field("cost", &CheckoutLine::cost,
-                                           {.min = 0, .max = shop::amount_max, .optional = true}));
+        return WantedLine::fields() + list(field("cost", &CheckoutLine::cost,
+                                                 {.min = 0, .max = shop::amount_max, .optional = true}));
     }
 };
 
 /// POST /v1/checkouts. `delivery` and `payment` may be left out when the shop has only one.
-struct NewCheckout {
-    std::vector<CheckoutLine> lines;
+struct NewCheckout : Cart<CheckoutLine> {
     std::string delivery = {}, payment = {};
     std::optional<std::int64_t> expected_total = {};
     std::optional<shop::Customer> customer = {}; ///< only the staff may leave it out
@@ -69,11 +107,10 @@ struct NewCheckout {
         return list(field("lines", &C::lines, shop::lines_rules), field("delivery", &C::delivery, name),
                     field("payment", &C::payment, name),
                     field("expected_total", &C::expected_total, {.min = 0, .optional = true}),
-                    field("customer", &C::customer, {.optional = true}));
+                    field("customer", &C::customer, {.optional = true}),
+                    field("special_order", &C::special_order, {.optional = true}));
     }
-    record::Problem problem() const { return shop::problem_with(copies()); }
 
-    std::vector<shop::Line> copies() const { return {lines.begin(), lines.end()}; }
     std::vector<shop::AgreedCost> costs() const {
         std::vector<shop::AgreedCost> agreed;
         for (const CheckoutLine& line : lines)

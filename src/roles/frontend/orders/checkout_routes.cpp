@@ -48,6 +48,21 @@ json::ShownCheckout shown_checkout(const http::Request& request, const shop::Res
     return shown;
 }
 
+json::ShownQuote shown_quote(const shop::Quote& quote) {
+    json::ShownQuote shown{quote};
+    shown.facts.resize(quote.lines.size());
+    for (std::size_t i = 0; i < quote.lines.size(); ++i)
+        shown.shown_lines.push_back({quote.lines[i], shown.facts[i].waiting, shown.facts[i].arrives});
+    return shown;
+}
+
+Checked<void> check_waits(const RouteContext& context, const http::Request& request,
+                          const shop::Waits& waits) {
+    if (waits.special && !is_staff(context.config, request))
+        return http::problem(400, "only the staff may place a special_order");
+    return waits == shop::Waits() ? Checked<void>() : context.levels.check(shop::release_0_3_level);
+}
+
 /// The reply under one version of the settings.
 struct Attempt : Reply {
     using Reply::Reply;
@@ -72,21 +87,22 @@ Handling under_current_settings(const RouteContext& context, base::TimePoint dea
 }
 
 Attempting quote_under(const RouteContext& context, const shop::Settings& settings,
-                       const json::NewQuote& body, base::TimePoint deadline) {
+                       const json::NewQuote& body, const http::Request& request) {
+    CO_CHECK(check_waits(context, request, body.waits()));
     const auto tariff = tariff_for(
         settings, body.delivery,
         {boost::to_upper_copy(body.country, std::locale::classic()), body.state, body.postal_code});
     if (!tariff.value) co_return http::problem(400, tariff.problem);
-    QuoteRequest wanted{body.lines, *tariff.value, settings.version};
-    CO_TRY(priced, co_await context.link.quote(std::move(wanted), deadline));
-    if (const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome)) co_return quoted->quote;
+    QuoteRequest wanted{body.copies(), *tariff.value, settings.version, body.waits()};
+    CO_TRY(priced, co_await context.link.quote(std::move(wanted), request.deadline));
+    if (const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome)) co_return shown_quote(quoted->quote);
     co_return Attempt(change_response(priced.outcome, 0), priced.other_settings);
 }
 
 Handling answer_quote(const RouteContext& context, http::Request& request, json::NewQuote body) {
     return under_current_settings(context, request.deadline,
                                   [&, body = std::move(body)](const shop::Settings& settings) {
-                                      return quote_under(context, settings, body, request.deadline);
+                                      return quote_under(context, settings, body, request);
                                   });
 }
 
@@ -165,6 +181,7 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
         line != nullptr && checkout.sale && !later && caller.keeps_label)
         checkout.sale->delivery_label = line->label;
     checkout.costs = wanted.costs();
+    checkout.waits = wanted.waits();
     checkout.settings.version = settings.version;
     if (caller.accounts && !settings.is_saved())
         checkout.settings.seller = static_cast<const shop::Seller&>(settings);
@@ -262,7 +279,8 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
     asked.checkout = {.method = made.method,
                       .delivery = wanted.delivery.empty() ? made.delivery : wanted.delivery,
                       .anonymous = !wanted.customer,
-                      .costs = wanted.costs()};
+                      .costs = wanted.costs(),
+                      .waits = wanted.waits()};
     if (!asked.has_made(earlier)) co_return refusal_response(shop::KeyReused().refusal());
     co_return co_await reopen_checkout(context, std::move(earlier), std::move(customer), !wanted.customer,
                                        deadline);
@@ -311,6 +329,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
             "random, visible ASCII characters.",
             "bad-idempotency-key");
     if (!body) co_return body.error();
+    CO_CHECK(check_waits(context, request, body->waits()));
     const bool staff = is_staff(node.config, request);
     const bool trusted = staff && !node.config.credentials.administrators.empty();
     const Caller caller{trusted ? 0 : client_number(node.config, request), staff,

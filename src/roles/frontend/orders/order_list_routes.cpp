@@ -44,7 +44,7 @@ struct OrderFilter : ListOrders {
                              "must be text of 1 to " + std::to_string(sought_bytes_max) + " bytes in UTF-8");
         }
         given.flag("flagged", flagged);
-        given.choice("needs", needs, {"payment", "packing", "overdue", "refund"});
+        given.choice("needs", needs, {"payment", "packing", "overdue", "refund", "books"});
         std::string sort = "number";
         given.choice("sort", sort, {"number", "newest"});
         newest = sort == "newest";
