@@ -284,14 +284,14 @@ awaitable<int> enter_order(Context& context) {
             const int decimals = co_await fetch_decimals(context.shop);
             line["cost"] = parse_money("cost", argument.substr(at + 1), decimals);
         }
-        if (context.options.has("wait")) line["wait"] = true;
+        if (context.options.has("special-order")) line["wait"] = true;
         lines.push_back(std::move(line));
     }
     if (lines.empty()) throw UsageError("sell: a book is missing; allowed is ITEM[xN]");
     boost::json::object body = option_members(context.options);
     body["lines"] = std::move(lines);
     body["payment"] = "later";
-    if (context.options.has("wait")) body["special_order"] = true;
+    if (context.options.has("special-order")) body["special_order"] = true;
     if (!fields.empty()) body["customer"] = customer_members(fields, EmptyField::left_out);
     auto request = request_to(http::Verb::post, "/v1/checkouts", boost::json::serialize(body));
     request.headers.emplace_back("Idempotency-Key", purchase_key(context));
@@ -345,7 +345,7 @@ awaitable<int> issue_invoice(Context& context) {
 
 constexpr CommandOption sell_options[] = {
     {"delivery", "NAME", "One of the shop's deliveries, such as pickup or post."},
-    {"wait", "", "The order waits for the copies that the stock lacks, of any book."},
+    {"special-order", "", "The order waits for the copies that the stock lacks, of any book."},
     {"key", "K", "The same key again is the same order; at least 20 characters."},
 };
 
