@@ -13,11 +13,19 @@ def run(shop, *arguments):
                           timeout=TIMEOUT_S)
 
 
+def settled_doctor(shop, *options):
+    """Its first report without a detour or a probation. A start on a busy machine may cause these for some seconds."""
+    def report():
+        done = run(shop, *options, 'doctor')
+        return None if re.search('only through a third one|a frontend has delayed writes', done.stdout) else done
+    return wait_until(report, what='the end of detours and probations')
+
+
 class Doctor(unittest.TestCase):
     def test_a_healthy_shop_needs_nothing_but_a_backup(self):
         with Shop(catalogs=2, orders=1, frontends=2, settings=LONG_LEASE, credentials=True) as shop:
             shop.start()
-            before = run(shop, 'doctor')
+            before = settled_doctor(shop)
             self.assertEqual(1, before.returncode, before.stdout + before.stderr)
             self.assertIn('no replica knows of a backup', before.stdout)
             self.assertIn('\n1 finding\n', before.stdout)
@@ -25,12 +33,12 @@ class Doctor(unittest.TestCase):
             for p in shop.processes.values():       # they remember it
                 p.stop()
             shop.start()
-            after = run(shop, 'doctor')
+            after = settled_doctor(shop)
             self.assertEqual(0, after.returncode, after.stdout + after.stderr)
             self.assertIn('\nhealthy\n', after.stdout)
             self.assertRegex(after.stdout, r'\nok +alarm +nobody gets a mail')
 
-            support_file = run(shop, '--output=json', 'doctor')
+            support_file = settled_doctor(shop, '--output=json')
             self.assertEqual(0, support_file.returncode)
             said = json.loads(support_file.stdout)['processes']
             self.assertEqual([p.name for p in shop.processes.values()], [p['name'] for p in said])

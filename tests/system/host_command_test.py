@@ -193,7 +193,7 @@ class RunningShop(HostTest):
             process.kill()
             process.start()
         first_file, first = self.config.read_text(), list(self.shop.processes.values())
-        self.ctl('host', 'add', '127.0.0.2')
+        self.ctl(f'--timeout={TIMEOUT_S}', 'host', 'add', '127.0.0.2')
         self.assertEqual('', self.warnings)     # although the groups had no leaders yet
         self.reload()
         wait_until(lambda: 'is changing' in self.ctl('host', 'wait', '--wait=0.01', status=1), what='the change')

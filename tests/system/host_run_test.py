@@ -58,21 +58,23 @@ class Run(unittest.TestCase):
         self.on(host, 'systemctl disable --now "bookstored@*"')
         shutil.rmtree(self.hosts / host)
 
-    def attempt(self, *arguments, **environment):
+    def attempt(self, *arguments, patience_s=TIMEOUT_S, **environment):
         (self.hosts / 'calls').write_text('')
-        return subprocess.run(['bookstorectl', f'--config={self.config}', *arguments], cwd=self.folder, text=True,
-                              capture_output=True, timeout=2 * TIMEOUT_S, start_new_session=True,
-                              env={**os.environ, **environment})
+        return subprocess.run(['bookstorectl', f'--config={self.config}', f'--timeout={patience_s}', *arguments],
+                              cwd=self.folder, text=True, capture_output=True, timeout=2 * TIMEOUT_S,
+                              start_new_session=True, env={**os.environ, **environment})
 
-    def ctl(self, *arguments, status=0):
-        done = self.attempt(*arguments)
+    def ctl(self, *arguments, status=0, **more):
+        done = self.attempt(*arguments, **more)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         return done.stderr if status else done.stdout
 
     def run_with_kills(self, *arguments, first=1):
         """Each attempt is killed one call of ssh later than the one before, until one is complete."""
+        # Halfway to TLS the shop cannot be asked, which is only a warning. Other changes need its answer.
+        patience_s = 2 if arguments == ('tls',) else TIMEOUT_S
         for calls in range(first, STEPS_MAX):
-            done = self.attempt('--timeout=2', 'host', *arguments, '--run', KILL_AFTER=str(calls))
+            done = self.attempt('host', *arguments, '--run', patience_s=patience_s, KILL_AFTER=str(calls))
             if done.returncode != -signal.SIGKILL:
                 break
         self.assertEqual(0, done.returncode, done.stderr)
@@ -107,9 +109,9 @@ class Run(unittest.TestCase):
         self.lose(B)
         self.install(B)
         before = self.files()
-        self.assertIn(f'run host replace {B}', self.ctl('--timeout=1', 'host', 'tls', '--run', status=1))
+        self.assertIn(f'run host replace {B}', self.ctl('host', 'tls', '--run', status=1, patience_s=1))
         (self.folder / 'empty.deb').touch()
-        self.assertIn('finds neither', self.ctl('--timeout=1', 'host', 'upgrade', 'empty.deb', '--run', status=1))
+        self.assertIn('finds neither', self.ctl('host', 'upgrade', 'empty.deb', '--run', status=1, patience_s=1))
         self.assertEqual(before, self.files())
         self.ctl('host', 'replace', B, '--run')
         self.assert_runs_on(A, B)

@@ -5,6 +5,7 @@
 If $KILL_AFTER is N, the Nth call of ssh kills its process group when its command has ended."""
 import os
 import re
+import select
 import signal
 import socket
 import subprocess
@@ -45,11 +46,11 @@ def running(root: Path) -> dict[str, int]:
 
 
 def stop(root: Path, instance: str) -> None:
+    """Waits for its last thread: a process loses its command line before it frees its port and its lock."""
     if pid := running(root).get(instance):
-        os.kill(pid, signal.SIGKILL)
-    end = time.monotonic() + LIMIT_S
-    while instance in running(root) and time.monotonic() < end:
-        time.sleep(0.01)
+        with open(os.pidfd_open(pid), 'rb', buffering=0) as process:
+            os.kill(pid, signal.SIGKILL)
+            select.select([process], [], [], LIMIT_S)
 
 
 def start(root: Path, instance: str) -> None:
