@@ -306,6 +306,8 @@ awaitable<void> CheckoutClient::resolve_mail() {
     http::Request change = dismisses ? make_request(http::Verb::delete_, "/v1/mails")
                                      : make_request(http::Verb::post, "/v1/mails/retry");
     change.query.emplace_back("order", std::to_string(order));
+    if (!dismisses && failed->at("recipient") == "customer" && failed->at("about") == "order.placed")
+        change = make_request(http::Verb::post, "/v1/orders/" + std::to_string(order) + "/confirmation");
     if (one_in(context_.random, 2)) change.headers.emplace_back("Idempotency-Key", new_key());
     static_cast<void>(co_await request(random_frontend(), std::move(change), true));
     const auto look = [&](HostId frontend) -> awaitable<void> {

@@ -2,6 +2,8 @@
 
 #include <ranges>
 
+#include <boost/algorithm/string/erase.hpp>
+
 #include <bookstore/outside/notifications.hpp>
 
 namespace bookstore::shopsim {
@@ -25,6 +27,12 @@ std::set<shop::OrderNumber> orders_with_customer(const Entries& entries, const O
 } // namespace
 
 void SimMailServer::send(const outside::Mail& mail, const std::function<void(outside::Reply)>& answer) {
+    if (mail.to.ends_with("@staff.example")) {
+        const std::string text = boost::erase_all_copy(mail.message, "=\r\n"), link = "#/join/";
+        codes_[mail.to] = text.substr(text.find(link) + link.size(), 40);
+        schedule_.after(base::milliseconds(1), [answer] { answer({250}); });
+        return;
+    }
     constexpr std::string_view header = "Message-ID: <";
     const std::uint64_t entry = std::stoull(mail.message.substr(mail.message.find(header) + header.size()));
     const outside::Reply reply = reply_to({entry, !mail.to.starts_with("staff@")});

@@ -21,6 +21,11 @@ public:
     /// The staff may have removed the mails of this order.
     void note_dismissal(std::uint64_t order) { dismissed_.insert(order); }
 
+    /// The code of the last link to this address at staff.example; empty: none has come.
+    std::string code_for(const std::string& email) const {
+        return codes_.contains(email) ? codes_.at(email) : "";
+    }
+
     /// Names a mail that the server has not taken, unless the staff sees why or it follows such a one.
     std::optional<std::string> find_missing(const Entries& entries,
                                             const std::vector<shop::UnsentMail>& outbox,
@@ -36,6 +41,7 @@ private:
     base::Random& random_;
     std::map<Key, Fate> fates_;
     std::set<Key> taken_;
+    std::map<std::string, std::string> codes_;
     std::set<std::uint64_t> dismissed_;
 };
 

@@ -89,8 +89,11 @@ awaitable<void> Owner::hire() {
     namespace type = shop::entry_type;
     const std::string name = name_ = "packer-" + std::to_string(number_) + "-" + std::to_string(++keys_);
     token_.clear();
-    http::Request next =
-        make_request(http::Verb::post, "/v1/staff", {}, R"({"role":"staff","name":")" + name + R"("})");
+    const bool by_mail = mail_ != nullptr && !context_.scenario.upgrade && sim::one_in(context_.random, 2);
+    const std::string email = name + "@staff.example";
+    http::Request next = make_request(http::Verb::post, "/v1/staff", {},
+                                      R"({"role":"staff","name":")" + name +
+                                          (by_mail ? R"(","email":")" + email : "") + R"("})");
     const OwnerAnswer invited = co_await send(next);
     claim(invited, has_staff_entry(context_.seen, name, type::staff_invited));
     if (invited.status != 201) co_return;
@@ -98,11 +101,35 @@ awaitable<void> Owner::hire() {
     co_await read_back(read);
 
     const std::string link(invited.body.at("link").as_string());
-    next = make_request(http::Verb::post, "/v1/sign-ins", {},
-                        R"({"code":")" + link.substr(link.rfind('/') + 1) + R"("})");
+    std::string code;
+    if (by_mail) code = co_await ask_for_link(email);
+    if (code.empty()) code = link.substr(link.rfind('/') + 1);
+    next = make_request(http::Verb::post, "/v1/sign-ins", {}, R"({"code":")" + code + R"("})");
     const OwnerAnswer signed_in = co_await send(next);
     claim(signed_in, has_staff_entry(context_.seen, name, type::staff_signed_in));
     if (signed_in.status == 201) token_ = signed_in.body.at("token").as_string();
+}
+
+awaitable<std::string> Owner::ask_for_link(std::string email) {
+    http::Request next =
+        make_request(http::Verb::post, "/v1/sign-in-links", {}, R"({"email":")" + email + R"("})");
+    const OwnerAnswer asked = co_await send(next);
+    if (asked.status != 0 && asked.status != 202)
+        context_.fail("a request for a link got " + std::to_string(asked.status));
+    co_await pause(owner_pause);
+    const std::string code = mail_->code_for(email);
+    if (code.empty()) co_return code;
+    next = make_request(http::Verb::post, "/v1/sign-ins/preview", {}, R"({"code":")" + code + R"("})");
+    const auto preview = [&](HostId frontend) -> awaitable<void> {
+        const OwnerAnswer shown = co_await send(next, frontend);
+        claim(shown,
+              [&seen = context_.seen, name = name_](const OwnerAnswer& answer, const Ledger&, std::uint64_t) {
+                  if (answer.status == 200) return answer.body.at("name").as_string() == name;
+                  return seen.may_have_gap() || seen.may_forget() || seen.clocks_jump || seen.day_passed;
+              });
+    };
+    co_await read_back(preview);
+    co_return code;
 }
 
 awaitable<void> Owner::dismiss_during_pause(HostId frontend, base::TimePoint end) {
@@ -171,7 +198,7 @@ awaitable<OwnerAnswer> Owner::send(http::Request sent, std::optional<HostId> fro
                        .call = now()};
     sent.headers.emplace_back("Idempotency-Key",
                               "owner-" + std::to_string(number_) + "-" + std::to_string(++keys_));
-    const bool uses_file_token = !sent.header("Authorization") && sent.path != "/v1/sign-ins";
+    const bool uses_file_token = !sent.header("Authorization") && !sent.path.starts_with("/v1/sign-in");
     for (unsigned attempts = 0; attempts < context_.scenario.attempts_max; ++attempts) {
         const HostId server = frontend ? *frontend : random_frontend();
         const auto response = co_await request(server, sent, uses_file_token);

@@ -5,12 +5,15 @@
 /// request and the answer.
 
 #include "sim/shop/client.hpp"
+#include "sim/shop/mail_server.hpp"
 
 namespace bookstore::shopsim {
 
 class Owner : private Caller {
 public:
-    Owner(ClientContext& context, std::uint64_t number) : Caller(context, number) {}
+    /// With `mail`, which outlives this, some people sign in by mail.
+    Owner(ClientContext& context, std::uint64_t number, const SimMailServer* mail = nullptr)
+        : Caller(context, number), mail_(mail) {}
 
     boost::asio::awaitable<void> run(const bool& stopped);
     /// Invites somebody, who signs in. Does nothing more if that fails.
@@ -25,6 +28,8 @@ private:
     boost::asio::awaitable<void> read_postage(HostId frontend);
     /// Hires somebody, who then signs out or is removed.
     boost::asio::awaitable<void> employ();
+    /// Returns the code, which must work at once at any frontend. Empty: no mail has come.
+    boost::asio::awaitable<std::string> ask_for_link(std::string email);
     boost::asio::awaitable<void> list_staff(HostId frontend, std::string name);
     boost::asio::awaitable<void> try_token(HostId frontend, std::string name, std::string token);
 
@@ -32,6 +37,7 @@ private:
     boost::asio::awaitable<OwnerAnswer> send(http::Request sent, std::optional<HostId> frontend = {});
     void claim(OwnerAnswer answer, OwnerAnswer::Fits fits);
 
+    const SimMailServer* mail_;
     std::string name_, token_; ///< of the last person who was hired; the token is empty after a failure
 };
 

@@ -39,8 +39,8 @@ void Simulation::start_checkout_clients() {
         });
     }
     for (unsigned owners = one_in(2) ? 2 : 0; owners > 0; --owners) { // the other shops keep their files
-        Owner& owner = *owners_.emplace_back(
-            std::make_unique<Owner>(*client_context_, clients_.size() + count + owners));
+        Owner& owner = *owners_.emplace_back(std::make_unique<Owner>(
+            *client_context_, clients_.size() + count + owners, &stripe_->mail_server));
         spawn_client([this, &owner] { return owner.run(clients_stopped_); });
     }
     later(options_.fault_time * static_cast<int>(random_.below(300)) / 100, [this] { pass_a_day(); });
