@@ -210,6 +210,9 @@ boost::asio::awaitable<void> invite_first_owner(Context& context, const cluster:
     }
     owner.name = context.options.setting("owner").value_or(owner.name);
     owner.email = context.options.setting("owner-email");
+    if (owner.email && !context.options.has("owner") &&
+        std::ranges::count(people.staff, owner.role, &roles::json::StaffMember::role) > 1)
+        throw UsageError("--owner-email: allowed with --owner, because the shop has several owners");
     if (!is_signed_in || context.options.has("owner") || owner.email)
         co_await invite_person(context, client, owner);
     else if (context.json())
