@@ -91,8 +91,8 @@ std::vector<base::Row> AnyArchive::not_stored(const base::Selection& selection) 
         for (const std::size_t at : std::ranges::subrange(first, places.end())) {
             if (changes->sorted && count == selection.limit) break;
             if (rows[at].kind() != base::RowChanges::Kind::put || !selection.matches(rows[at])) continue;
+            if (count == 0 || found.back().front() != rows[at].key()) ++count; // an emptied row comes twice
             found.push_back(rows[at].row());
-            ++count;
         }
     }
     selection.sort_and_cut(found);

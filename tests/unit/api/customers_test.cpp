@@ -127,4 +127,12 @@ TEST_CASE_METHOD(NamedOrders, "erased and corrected names are not found", "[api]
     }
 }
 
+TEST_CASE_METHOD(NamedOrders, "an erasure that is not on the disk yet hides no later name",
+                 "[api][customers]") {
+    place("Former");
+    shop.staff.remove("/v1/orders/1/customer").expect(204);
+    place("Later");
+    CHECK(found("er") == "[2]");
+}
+
 } // namespace bookstore::api::customers_test
