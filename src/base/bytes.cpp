@@ -1,7 +1,5 @@
 #include <bookstore/base/bytes.hpp>
 
-#include <limits>
-
 namespace bookstore::base {
 namespace {
 

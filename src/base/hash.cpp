@@ -1,23 +1,12 @@
 #include <bookstore/base/hash.hpp>
 
-#include <random>
-
 #include <boost/algorithm/hex.hpp>
 #include <openssl/sha.h>
 #include <xxhash.h>
 
+#include <bookstore/base/random.hpp>
+
 namespace bookstore::base {
-namespace {
-
-XXH64_hash_t table_seed() {
-    static const XXH64_hash_t seed = [] {
-        std::random_device device;
-        return XXH64_hash_t{device()} << 32 | device();
-    }();
-    return seed;
-}
-
-} // namespace
 
 std::uint64_t hash64(std::string_view bytes) {
     return XXH3_64bits(bytes.data(), bytes.size());
@@ -35,7 +24,8 @@ std::string sha256_hex(std::string_view bytes) {
 }
 
 std::size_t TableHash::operator()(std::string_view key) const {
-    return XXH3_64bits_withSeed(key.data(), key.size(), table_seed());
+    static const XXH64_hash_t seed = random_seed();
+    return XXH3_64bits_withSeed(key.data(), key.size(), seed);
 }
 
 } // namespace bookstore::base

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <boost/algorithm/hex.hpp>
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
@@ -20,21 +21,9 @@ namespace {
 constexpr std::array<std::string_view, 6> level_names{"trace", "debug", "info", "warning", "error", "off"};
 
 spdlog::level::level_enum to_spdlog(Level level) {
-    switch (level) {
-    case Level::trace:
-        return spdlog::level::trace;
-    case Level::debug:
-        return spdlog::level::debug;
-    case Level::info:
-        return spdlog::level::info;
-    case Level::warning:
-        return spdlog::level::warn;
-    case Level::error:
-        return spdlog::level::err;
-    case Level::off:
-        break;
-    }
-    return spdlog::level::off;
+    namespace to = spdlog::level;
+    static constexpr std::array levels{to::trace, to::debug, to::info, to::warn, to::err, to::off};
+    return levels[static_cast<std::size_t>(level)];
 }
 
 /// `<N>`, sd-daemon(3)'s priority prefix.
@@ -86,31 +75,11 @@ bool is_control(char c) {
 }
 
 void append_escaped(std::string& line, char c) {
-    switch (c) {
-    case '\n':
-        line += "\\n";
-        return;
-    case '\r':
-        line += "\\r";
-        return;
-    case '\t':
-        line += "\\t";
-        return;
-    default:
-        break;
-    }
-    std::array<char, 8> hex{};
-    std::snprintf(hex.data(), hex.size(), "\\x%02x", static_cast<unsigned>(static_cast<unsigned char>(c)));
-    line += hex.data();
-}
-
-void append_message(std::string& line, std::string_view message) {
-    for (const char c : message) {
-        if (is_control(c))
-            append_escaped(line, c);
-        else
-            line += c;
-    }
+    if (!is_control(c)) return line.push_back(c);
+    const std::size_t named = std::string_view("\n\r\t").find(c);
+    line += '\\';
+    if (named != std::string_view::npos) return line.push_back("nrt"[named]);
+    line += 'x' + boost::algorithm::hex_lower(std::string(1, c));
 }
 
 void append_value(std::string& line, std::string_view value) {
@@ -123,12 +92,8 @@ void append_value(std::string& line, std::string_view value) {
     }
     line += '"';
     for (const char c : value) {
-        if (is_control(c)) {
-            append_escaped(line, c);
-            continue;
-        }
         if (c == '"' || c == '\\') line += '\\';
-        line += c;
+        append_escaped(line, c);
     }
     line += '"';
 }
@@ -160,7 +125,8 @@ void write(Level level, std::string_view message, Fields fields) {
         if (!enabled(level)) return;
         std::string line;
         line.reserve(256);
-        append_message(line, message);
+        for (const char c : message)
+            append_escaped(line, c);
         for (const Field& field : fields) {
             line += ' ';
             line += field.key;

@@ -1,6 +1,5 @@
 #include <bookstore/base/random.hpp>
 
-#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <system_error>

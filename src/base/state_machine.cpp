@@ -1,6 +1,5 @@
 #include <bookstore/base/state_machine.hpp>
 
-#include <algorithm>
 #include <limits>
 
 #include <bookstore/base/bytes.hpp>
@@ -60,10 +59,7 @@ void RowChanges::add(std::string_view value) {
 }
 
 void RowChanges::add_copy(const Value& value) {
-    if (const auto* number = std::get_if<std::int64_t>(&value))
-        add(*number);
-    else
-        add(std::string_view(std::get<std::string>(value)));
+    std::visit([this](const auto& held) { add(held); }, value);
 }
 
 RowChanges::ValueView RowChanges::view(const Cell& cell) const {
@@ -118,12 +114,8 @@ Row RowChanges::Change::row() const {
 std::uint64_t row_hash(std::uint8_t table, const Row& row) {
     RowHasher hasher;
     hasher.begin(table, row.size());
-    for (const Value& value : row) {
-        if (const auto* number = std::get_if<std::int64_t>(&value))
-            hasher.add(*number);
-        else
-            hasher.add(std::string_view(std::get<std::string>(value)));
-    }
+    for (const Value& value : row)
+        std::visit([&](const auto& held) { hasher.add(held); }, value);
     return hasher.end();
 }
 

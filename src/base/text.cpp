@@ -100,44 +100,14 @@ std::optional<char> plain_punctuation(UChar32 c) {
 
 /// ASCII spelling of lower-case letters that Unicode does not decompose.
 std::string_view plain_letters(UChar32 c, Umlauts umlauts) {
-    switch (c) {
-    case U'æ':
-        return "ae";
-    case U'œ':
-        return "oe";
-    case U'ø':
-        return umlauts == Umlauts::spelled_out ? "oe" : "o";
-    case U'þ':
-        return "th";
-    case U'đ':
-    case U'ð':
-    case U'ɗ':
-        return "d";
-    case U'ħ':
-        return "h";
-    case U'ı':
-        return "i";
-    case U'ĸ':
-    case U'ƙ':
-        return "k";
-    case U'ł':
-        return "l";
-    case U'ŋ':
-        return "n";
-    case U'ŧ':
-        return "t";
-    case U'ɓ':
-        return "b";
-    case U'ə':
-    case U'ɛ':
-        return "e";
-    case U'ɔ':
-        return "o";
-    case U'ƴ':
-        return "y";
-    default:
-        return {};
-    }
+    static constexpr std::pair<UChar32, std::string_view> by_code[] = {
+        {U'æ', "ae"}, {U'ð', "d"}, {U'ø', "o"}, {U'þ', "th"}, {U'đ', "d"}, {U'ħ', "h"}, {U'ı', "i"},
+        {U'ĸ', "k"},  {U'ł', "l"}, {U'ŋ', "n"}, {U'œ', "oe"}, {U'ŧ', "t"}, {U'ƙ', "k"}, {U'ƴ', "y"},
+        {U'ɓ', "b"},  {U'ɔ', "o"}, {U'ɗ', "d"}, {U'ə', "e"},  {U'ɛ', "e"},
+    };
+    if (c == U'ø' && umlauts == Umlauts::spelled_out) return "oe";
+    const auto* found = std::ranges::lower_bound(by_code, c, {}, [](const auto& one) { return one.first; });
+    return found != std::end(by_code) && found->first == c ? found->second : "";
 }
 
 /// The letter that replaces `mark` in a spelled-out umlaut; nothing for other marks.

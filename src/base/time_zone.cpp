@@ -1,7 +1,5 @@
 #include <bookstore/base/time_zone.hpp>
 
-#include <optional>
-
 #include <absl/time/time.h>
 #include <unicode/timezone.h>
 

@@ -1,23 +1,17 @@
 #include <bookstore/net/endpoint.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include <boost/asio/ip/address.hpp>
+
+#include <bookstore/base/text.hpp>
 
 namespace bookstore::net {
 namespace {
 
 namespace ip = boost::asio::ip;
 using base::Errc;
-
-std::optional<std::uint16_t> parse_port(std::string_view text) {
-    std::uint16_t port = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-    if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return port;
-}
 
 bool is_host_name(std::string_view text) {
     const auto allowed = [](char c) {
@@ -62,9 +56,9 @@ base::result<Endpoint> parse_endpoint(std::string_view text, std::uint16_t defau
         if (default_port == 0) return Errc::invalid_argument;
         return Endpoint{std::string(host), default_port};
     }
-    const auto port = parse_port(*port_text);
-    if (!port) return Errc::invalid_argument;
-    return Endpoint{std::string(host), *port};
+    const auto port = base::parse_unsigned(*port_text);
+    if (!port || *port > UINT16_MAX) return Errc::invalid_argument;
+    return Endpoint{std::string(host), static_cast<std::uint16_t>(*port)};
 }
 
 bool is_loopback(const Endpoint& e) {

@@ -17,8 +17,6 @@
 namespace bookstore::net {
 namespace {
 
-using Steady = std::chrono::steady_clock;
-
 /// A timer's wait and its task. Owned by the wait itself, so that it is destroyed with the io_context.
 struct TimerTask {
     explicit TimerTask(asio::io_context& loop) : timer(loop) {}

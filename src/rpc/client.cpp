@@ -80,11 +80,7 @@ Client::Client(std::shared_ptr<TransportContext> context, net::Endpoint peer, bo
       back_off_(context_->limits.reconnect_min) {}
 
 void Client::notify(Method method, std::string_view message) {
-    Frame frame;
-    frame.kind = FrameKind::message;
-    frame.method = method;
-    frame.payload = message;
-    if (!send(frame)) context_->metrics.count_dropped_message();
+    if (!send({.method = method, .payload = message})) context_->metrics.count_dropped_message();
 }
 
 void Client::call(Method method, std::string_view request, base::TimePoint deadline,
@@ -126,13 +122,8 @@ void Client::connect() {
     state_ = State::connecting;
     INVARIANT(queued_.empty());
     greeted_ = 0;
-    if (!context_->fingerprint.empty()) {
-        Frame frame;
-        frame.kind = FrameKind::message;
-        frame.method = fingerprint_method;
-        frame.payload = context_->fingerprint;
-        append_frame(queued_, frame);
-    }
+    if (!context_->fingerprint.empty())
+        append_frame(queued_, {.method = fingerprint_method, .payload = context_->fingerprint});
     auto task = [self = shared_from_this()] { return open(self); };
     net::spawn(context_->loop.get_executor(), "peer connection", task);
 }

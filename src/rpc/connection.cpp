@@ -13,7 +13,6 @@
 #include "http/wire.hpp"
 #include "net/connect.hpp"
 #include <bookstore/base/limits.hpp>
-#include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 
@@ -130,8 +129,6 @@ Connection::Connection(std::shared_ptr<TransportContext> context, net::Stream st
     stream_.socket().set_option(tcp::no_delay(true), ignored);
     detect_death(stream_.socket(), context_->limits.dead_time);
 }
-
-Connection::~Connection() = default;
 
 void Connection::start(OnFrame on_frame, OnEnd on_end) {
     on_frame_ = std::move(on_frame);

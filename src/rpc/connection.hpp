@@ -63,7 +63,6 @@ public:
     /// `queued`: bytes of whole frames that are sent first. `read_ahead`: bytes that came already.
     Connection(std::shared_ptr<TransportContext> context, net::Stream stream, std::string peer,
                std::string read_ahead, std::string queued);
-    ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
