@@ -1,25 +1,16 @@
 #include <bookstore/storage/corruption.hpp>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <string>
 #include <vector>
+
+#include <absl/time/time.h>
 
 #include <bookstore/storage/file.hpp>
 
 namespace bookstore::storage {
 namespace {
-
-/// For people. A wrong clock or an equal time does no harm.
-std::string time_in_name() {
-    const std::time_t now = std::time(nullptr);
-    std::tm parts{};
-    ::gmtime_r(&now, &parts);
-    std::array<char, 32> text{};
-    const auto bytes = std::strftime(text.data(), text.size(), "%Y%m%dT%H%M%SZ", &parts);
-    return {text.data(), bytes};
-}
 
 std::string prefix_of(const std::filesystem::path& path) {
     return path.filename().string() + ".damaged-";
@@ -35,7 +26,10 @@ std::vector<std::filesystem::path> copies_of(const std::filesystem::path& path) 
 }
 
 std::filesystem::path unused_name(const std::filesystem::path& path) {
-    const auto name = path.parent_path() / (prefix_of(path) + time_in_name());
+    // The time is for people. A wrong clock or an equal time does no harm.
+    const auto now =
+        absl::FormatTime("%Y%m%dT%H%M%SZ", absl::FromTimeT(std::time(nullptr)), absl::UTCTimeZone());
+    const auto name = path.parent_path() / (prefix_of(path) + now);
     auto unused = name;
     for (int n = 2; std::filesystem::exists(unused); ++n)
         unused = name.string() + "-" + std::to_string(n);

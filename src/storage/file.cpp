@@ -9,7 +9,6 @@
 #include <optional>
 #include <stdexcept>
 #include <system_error>
-#include <utility>
 
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -26,17 +25,9 @@ constexpr off_t removal_step_bytes_min = 4u << 20;
 constexpr off_t removal_steps_max = 2'048; ///< a stopping process waits for the removal
 
 int flags_of(File::Mode mode) {
-    switch (mode) {
-    case File::Mode::read:
-        return O_RDONLY | O_CLOEXEC;
-    case File::Mode::update:
-        return O_RDWR | O_CLOEXEC;
-    case File::Mode::create:
-        return O_RDWR | O_CREAT | O_CLOEXEC;
-    case File::Mode::truncate:
-        return O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC;
-    }
-    return O_RDONLY | O_CLOEXEC;
+    using enum File::Mode;
+    if (mode == read) return O_RDONLY | O_CLOEXEC;
+    return O_RDWR | O_CLOEXEC | (mode == update ? 0 : O_CREAT) | (mode == truncate ? O_TRUNC : 0);
 }
 
 [[noreturn]] void throw_errno(int error, const std::filesystem::path& path, const std::string& operation) {

@@ -40,64 +40,6 @@ private:
     std::uint64_t bytes_ = 0;
 };
 
-/// A snapshot that arrives in pieces. Its label is in a file beside it, so that it can continue after a
-/// restart.
-class IncomingSnapshot {
-public:
-    explicit IncomingSnapshot(std::filesystem::path path)
-        : path_(std::move(path)), label_path_(path_.string() + ".label") {}
-
-    std::uint64_t resume(std::string_view label) {
-        close();
-        File known(label_path_, File::Mode::create);
-        if (known.read_at(0, label.size() + 1) != label) {
-            remove_stepwise(path_);
-            known.resize(0);
-            known.append(label);
-        }
-        file_.emplace(path_, File::Mode::create);
-        return file_->size();
-    }
-    void append(std::string_view piece) {
-        INVARIANT(file_.has_value());
-        file_->append(piece);
-        file_->sync_stepwise(); // verify() finds what a power cut takes nevertheless
-    }
-    std::optional<SnapshotSummary> verify(std::uint64_t checksum, std::span<const base::Table> tables) {
-        INVARIANT(file_.has_value());
-        if (!checksum_) {
-            file_->sync_data();
-            checksum_.emplace();
-        }
-        if (checksum_->step(*file_)) return std::nullopt;
-        const auto found = *checksum_;
-        close();
-        if (found.value() != checksum)
-            throw CorruptionError(path_.string() + ": damaged: it does not match its sender's checksum");
-        sqlite::Database database(path_.string(), sqlite::Database::Access::immutable);
-        require_schema(database, tables);
-        const auto stored = read_position(database);
-        return SnapshotSummary{stored.position, 0, stored.digest, checksum, found.bytes()};
-    }
-    void drop() {
-        close();
-        remove_stepwise(path_);
-        std::filesystem::remove(label_path_);
-    }
-
-private:
-    /// Before the file becomes state.db: closing it later would release SQLite's locks on it.
-    void close() {
-        file_.reset();
-        checksum_.reset();
-    }
-
-    const std::filesystem::path path_;
-    const std::filesystem::path label_path_;
-    std::optional<File> file_;
-    std::optional<FileChecksum> checksum_; ///< while it is verified
-};
-
 /// The time of the renaming is the copy's ctime. A database goes with its write-ahead log.
 void remove_corrupt_copy(const std::filesystem::path& original, base::Duration age) {
     const auto renamed_until = std::chrono::system_clock::now() - age;
@@ -121,7 +63,7 @@ public:
           tables_(tables),
           files_(directory_),
           made_path_(std::filesystem::path(directory_) / "snapshot.made"),
-          incoming_(files_.received) {}
+          label_path_(files_.received.string() + ".label") {}
 
     std::uint64_t bytes_to_make() override { return bytes_to_copy(directory_); }
     std::optional<SnapshotSummary> make(const std::function<bool()>& wanted) override {
@@ -139,11 +81,41 @@ public:
         remove_stepwise(made_path_);
     }
 
-    std::uint64_t resume(std::string_view label) override { return incoming_.resume(label); }
-    void append(std::string_view piece) override { incoming_.append(piece); }
-    std::optional<SnapshotSummary> verify(std::uint64_t checksum) override {
-        return incoming_.verify(checksum, tables_);
+    /// The label is in a file beside the snapshot, so that the transfer can continue after a restart.
+    std::uint64_t resume(std::string_view label) override {
+        close_received();
+        File known(label_path_, File::Mode::create);
+        if (known.read_at(0, label.size() + 1) != label) {
+            remove_stepwise(files_.received);
+            known.resize(0);
+            known.append(label);
+        }
+        received_file_.emplace(files_.received, File::Mode::create);
+        return received_file_->size();
     }
+    void append(std::string_view piece) override {
+        INVARIANT(received_file_.has_value());
+        received_file_->append(piece);
+        received_file_->sync_stepwise(); // verify() finds what a power cut takes nevertheless
+    }
+    std::optional<SnapshotSummary> verify(std::uint64_t checksum) override {
+        INVARIANT(received_file_.has_value());
+        if (!checksum_) {
+            received_file_->sync_data();
+            checksum_.emplace();
+        }
+        if (checksum_->step(*received_file_)) return std::nullopt;
+        const auto found = *checksum_;
+        close_received();
+        if (found.value() != checksum)
+            throw CorruptionError(files_.received.string() +
+                                  ": damaged: it does not match its sender's checksum");
+        sqlite::Database database(files_.received.string(), sqlite::Database::Access::immutable);
+        require_schema(database, tables_);
+        const auto stored = read_position(database);
+        return SnapshotSummary{stored.position, 0, stored.digest, checksum, found.bytes()};
+    }
+
     std::optional<Rows> next_rows() override {
         if (!rows_) rows_.emplace(files_.current, tables_);
         Rows rows;
@@ -155,7 +127,9 @@ public:
     }
     void drop_received() override {
         rows_.reset();
-        incoming_.drop();
+        close_received();
+        remove_stepwise(files_.received);
+        std::filesystem::remove(label_path_);
     }
     void drop_corrupt_copies(base::Duration age) override {
         remove_corrupt_copy(files_.current, age);
@@ -163,12 +137,18 @@ public:
     }
 
 private:
+    /// Before the file becomes state.db: closing it later would release SQLite's locks on it.
+    void close_received() {
+        received_file_.reset();
+        checksum_.reset();
+    }
+
     const std::string directory_;
     const std::span<const base::Table> tables_;
     const StateFiles files_;
-    const std::filesystem::path made_path_;
-    std::optional<File> made_file_;
-    IncomingSnapshot incoming_;
+    const std::filesystem::path made_path_, label_path_;
+    std::optional<File> made_file_, received_file_;
+    std::optional<FileChecksum> checksum_; ///< while the received file is verified
     std::optional<StateReader> rows_;
 };
 

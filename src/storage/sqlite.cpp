@@ -7,6 +7,8 @@
 
 #include <sqlite3.h>
 
+#include <boost/algorithm/string/replace.hpp>
+
 #include <bookstore/base/error.hpp>
 #include <bookstore/storage/corruption.hpp>
 
@@ -22,17 +24,10 @@ constexpr int pages_per_question = 64;
 constexpr int instructions_per_look = 10;
 
 /// Tells SQLite that the file cannot change.
-std::string immutable_uri(const std::string& path) {
-    std::string uri = "file:";
-    for (const char c : path) {
-        if (c == '%' || c == '?' || c == '#') {
-            constexpr const char* digits = "0123456789abcdef";
-            uri += {'%', digits[c >> 4], digits[c & 15]};
-        } else {
-            uri += c;
-        }
-    }
-    return uri + "?immutable=1";
+std::string immutable_uri(std::string path) {
+    for (const auto& [sign, code] : {std::pair{"%", "%25"}, {"?", "%3f"}, {"#", "%23"}})
+        boost::replace_all(path, sign, code);
+    return "file:" + path + "?immutable=1";
 }
 
 } // namespace

@@ -7,7 +7,6 @@
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/hash.hpp>
-#include <bookstore/base/state_machine.hpp>
 #include <bookstore/storage/file.hpp>
 
 namespace bookstore::storage {

@@ -7,7 +7,6 @@
 #include <optional>
 #include <stdexcept>
 #include <utility>
-#include <vector>
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/log.hpp>
