@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <functional>
 #include <map>
-#include <optional>
 #include <ostream>
 
 #include <boost/algorithm/string/join.hpp>
@@ -90,10 +89,6 @@ std::vector<std::string> warnings_about(const Config& config, const InForce& in_
     for (const auto& [key, setting] : in_force)
         warnings.insert(warnings.end(), setting.warnings.begin(), setting.warnings.end());
     return warnings;
-}
-
-std::filesystem::path default_data_dir(const Config& config) {
-    return std::filesystem::path("/var/lib/bookstored") / config.name();
 }
 
 constexpr Role all_roles[] = {Role::catalog, Role::order, Role::frontend};
@@ -254,15 +249,7 @@ void load_secrets(Config& config, const AsWritten& as_written) {
 } // namespace
 
 std::string_view to_string(Role role) {
-    switch (role) {
-    case Role::catalog:
-        return "catalog";
-    case Role::order:
-        return "order";
-    case Role::frontend:
-        break;
-    }
-    return "frontend";
+    return std::array{"catalog", "order", "frontend"}.at(static_cast<std::size_t>(role));
 }
 
 std::string Config::name() const {
@@ -340,7 +327,7 @@ Config ConfigReader::read(int argc, const char* const* argv, const std::vector<s
     check(config, written, place_given);
     config.warnings = warnings_about(config, in_force);
     complete_checkout(config, written);
-    if (!given("data-dir") && place_given) config.data_dir = default_data_dir(config);
+    if (!given("data-dir") && place_given) config.data_dir = "/var/lib/bookstored/" + config.name();
 
     for (const Key& key : all_keys()) {
         const auto found = in_force.find(&key);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <map>
 #include <sstream>
 #include <stdexcept>
@@ -98,8 +97,7 @@ void set_public(Config& config, const std::vector<std::string>& values) {
 
 /// As browsers write it into Origin: lower case, and without the port that the scheme has anyway.
 std::string parse_origin(std::string text) {
-    std::transform(text.begin(), text.end(), text.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    text = base::lower_ascii(text);
     const std::size_t scheme_end = text.find("://");
     const auto is_wrong = [](char c) {
         return c <= ' ' || c >= '\x7f' || std::string_view("/?#@*").find(c) != std::string_view::npos;
@@ -166,16 +164,10 @@ void set_locale(Config& config, const std::string& text) {
 /// Long, so that it is not set by accident.
 constexpr std::string_view unsafe_allowed = "for-measurement-only";
 
-void require_spelt_out(const std::string& text) {
+template <bool Unsafe::* member>
+void set_unsafe(Config& config, const std::string& text) {
     if (text != unsafe_allowed) throw std::invalid_argument(text);
-}
-void set_no_cache(Config& config, const std::string& text) {
-    require_spelt_out(text);
-    config.unsafe.no_cache = true;
-}
-void set_no_invalidation(Config& config, const std::string& text) {
-    require_spelt_out(text);
-    config.unsafe.no_invalidation = true;
+    config.unsafe.*member = true;
 }
 
 constexpr std::string_view endpoints_allowed =
@@ -382,10 +374,10 @@ const std::array keys{
         &set_flag<&Config::empty_catalog>},
 
     Key{"unsafe", "no-cache", "WORDS", "", "", {}, unsafe_allowed,
-        "Unsafe. Given as \"for-measurement-only\", frontends cache nothing.", &set_no_cache},
+        "Unsafe. Given as \"for-measurement-only\", frontends cache nothing.", &set_unsafe<&Unsafe::no_cache>},
     Key{"unsafe", "no-invalidation", "WORDS", "", "", {}, unsafe_allowed,
         "Unsafe. Given as \"for-measurement-only\", writes invalidate nothing: reads are stale.",
-        &set_no_invalidation},
+        &set_unsafe<&Unsafe::no_invalidation>},
 };
 
 const std::array retired{
@@ -394,15 +386,6 @@ const std::array retired{
         "frontend.public address", SetText{}},
 };
 // clang-format on
-
-void store_number(const Key& key, const std::string& text, SetNumber set, Config& config) {
-    uint64_t number = 0;
-    const char* end = text.data() + text.size();
-    const auto [stop, failure] = std::from_chars(text.data(), end, number);
-    if (failure != std::errc{} || stop != end || number < key.range.least || number > key.range.most)
-        throw std::invalid_argument(text);
-    set(config, number);
-}
 
 } // namespace
 
@@ -463,12 +446,12 @@ std::span<const Key> retired_keys() {
 }
 
 void store(const Key& key, const std::vector<std::string>& values, Config& config) {
-    if (const auto* list = std::get_if<SetList>(&key.set))
-        (*list)(config, values);
-    else if (const auto* text = std::get_if<SetText>(&key.set))
-        (*text)(config, values.back());
-    else
-        store_number(key, values.back(), std::get<SetNumber>(key.set), config);
+    if (const auto* list = std::get_if<SetList>(&key.set)) return (*list)(config, values);
+    if (const auto* text = std::get_if<SetText>(&key.set)) return (*text)(config, values.back());
+    const auto number = base::parse_unsigned(values.back());
+    if (!number || *number < key.range.least || *number > key.range.most)
+        throw std::invalid_argument(values.back());
+    std::get<SetNumber>(key.set)(config, *number);
 }
 
 namespace {

@@ -25,11 +25,10 @@ namespace po = boost::program_options;
 
 constexpr std::string_view environment_prefix = "BOOKSTORED_";
 
-template <typename Name>
-const Key* find_key(std::string_view wanted, Name name) {
+const Key* find_key(std::string_view wanted, std::string (Key::*name)() const = &Key::option) {
     for (const auto keys : {all_keys(), retired_keys()})
         for (const Key& key : keys)
-            if (name(key) == wanted) return &key;
+            if ((key.*name)() == wanted) return &key;
     return nullptr;
 }
 
@@ -62,8 +61,7 @@ std::string shown(const Key& key, const std::string& value) {
 /// Adds to a list; anything else may be given once by each source.
 void add(Settings& settings, const Key& key, const std::string& value, const std::string& from,
          const std::string& as_written) {
-    auto setting =
-        std::find_if(settings.begin(), settings.end(), [&](const Setting& s) { return s.key == &key; });
+    auto setting = std::ranges::find(settings, &key, &Setting::key);
     if (setting == settings.end()) {
         setting = settings.insert(setting, Setting{&key, {}, {}, as_written});
     } else if (key.is_list()) {
@@ -186,10 +184,8 @@ void add_instance(Settings& settings, const std::string& value) {
     const std::size_t dash = value.rfind('-');
     if (dash == std::string::npos)
         throw ConfigError(as_written + ": allowed is ROLE-N, e.g. catalog-0, order-1 or frontend-0");
-    add(settings, *find_key("role", std::mem_fn(&Key::option)), value.substr(0, dash), "command line",
-        as_written);
-    add(settings, *find_key("id", std::mem_fn(&Key::option)), value.substr(dash + 1), "command line",
-        as_written);
+    add(settings, *find_key("role"), value.substr(0, dash), "command line", as_written);
+    add(settings, *find_key("id"), value.substr(dash + 1), "command line", as_written);
 }
 
 } // namespace
@@ -229,7 +225,7 @@ Settings settings_of_file(const std::filesystem::path& file) {
                               "' is not a setting; allowed is INI: [section], key = value, # comment");
         const std::size_t equals = line.find('=');
         const std::string name = section + std::string(trimmed(line.substr(0, equals)));
-        const Key* key = find_key(name, std::mem_fn(&Key::in_file));
+        const Key* key = find_key(name, &Key::in_file);
         if (key == nullptr) unknown_in_file(from, name);
         const std::string value = boost::trim_copy(std::string(before_comment(line.substr(equals + 1))));
         add(settings, *key, value, from, from + ": " + name + " = " + shown(*key, value));
@@ -253,7 +249,7 @@ Environment settings_of_environment(const std::vector<std::string>& environment)
             result.file = file_named(value);
             continue;
         }
-        const Key* key = find_key(name, std::mem_fn(&Key::variable));
+        const Key* key = find_key(name, &Key::variable);
         if (key == nullptr) {
             result.unknown.push_back(spelled_out(name) + suggestion_for(name));
             continue;
@@ -274,8 +270,7 @@ CommandLine settings_of_command_line(int argc, const char* const* argv) {
         }
         if (option.position_key != -1)
             throw ConfigError("'" + spelled_out(value) + "': not an option; allowed is what --help lists");
-        const auto* flag =
-            std::find_if(std::begin(flags), std::end(flags), [&](const Flag& f) { return f.name == name; });
+        const auto* flag = std::ranges::find(flags, name, &Flag::name);
         if (flag != std::end(flags)) {
             result.*(flag->member) = true;
         } else if (name == "config") {
@@ -287,7 +282,7 @@ CommandLine settings_of_command_line(int argc, const char* const* argv) {
         } else if (name == "instance") {
             add_instance(result.settings, std::string(unquoted(value)));
         } else {
-            const Key* key = find_key(name, std::mem_fn(&Key::option));
+            const Key* key = find_key(name);
             add(result.settings, *key, value, "command line", "--" + name + "=" + shown(*key, value));
         }
     }

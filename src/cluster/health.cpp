@@ -10,15 +10,7 @@
 namespace bookstore::cluster {
 
 std::string_view to_string(ReplicaState state) {
-    switch (state) {
-    case ReplicaState::down:
-        return "down";
-    case ReplicaState::resyncing:
-        return "resyncing";
-    case ReplicaState::up:
-        break;
-    }
-    return "up";
+    return std::array{"down", "resyncing", "up"}.at(static_cast<std::size_t>(state));
 }
 
 ReplicaHealth::ReplicaHealth(unsigned rise, unsigned fall, ReplicaView replica)
@@ -110,6 +102,11 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
 
     std::deque<Watched>& of(Role role) { return watched[static_cast<std::size_t>(role)]; }
 
+    std::size_t up(Role role) {
+        const auto state = [](const Watched& replica) { return replica.health.view().state; };
+        return static_cast<std::size_t>(std::ranges::count(of(role), ReplicaState::up, state));
+    }
+
     void poll(Watched& replica) {
         if (!running || replica.polling || replica.retired) return;
         replica.polling = true;
@@ -143,10 +140,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
 
     /// The last replica that was up has gone. Another may have restarted since its last heartbeat.
     void poll_others(const ReplicaView& gone) {
-        const auto is_up = [](const Watched& replica) {
-            return replica.health.view().state == ReplicaState::up;
-        };
-        if (std::ranges::any_of(of(gone.role), is_up)) return;
+        if (up(gone.role) > 0) return;
         awaited_until[static_cast<std::size_t>(gone.role)] = scheduler.now() + request_time;
         for (Watched& other : of(gone.role)) {
             if (other.retired || other.health.view().id == gone.id) continue;
@@ -229,17 +223,12 @@ base::TimePoint HealthMonitor::awaited_until(Role role) const {
 }
 
 std::size_t HealthMonitor::up(Role role) const {
-    std::size_t count = 0;
-    for (unsigned id = 0; id < ids(role); ++id)
-        if (view(role, id).state == ReplicaState::up) ++count;
-    return count;
+    return impl_->up(role);
 }
 
 bool HealthMonitor::shop_is_closed() const {
     // The last heartbeat of a retired process counts only while no order replica can tell.
-    const bool current = std::ranges::any_of(impl_->of(Role::order), [](const auto& order) {
-        return order.health.view().state == ReplicaState::up;
-    });
+    const bool current = up(Role::order) > 0;
     for (const auto& replicas : impl_->watched)
         for (const auto& replica : replicas)
             if (!(replica.retired && current) && replica.health.view().last.checkout) return impl_->may_close;
