@@ -191,81 +191,56 @@ private:
 
 // The report
 
-class ReportBuilder {
-public:
-    ReportBuilder(const History& history, const CheckLimits& limits) : history_(history), limits_(limits) {
-        report_.operations = history.size();
-    }
-
-    void add(const std::vector<std::string>& problems) {
-        for (const std::string& problem : problems)
-            add(Finding{problem, {}});
-    }
-
-    void check_items() {
-        std::vector<std::string> problems;
-        const auto items = split_by_item(history_, problems);
-        add(problems);
-        report_.items = items.size();
-        for (const ItemHistory& item : items) {
-            const SearchResult result = search(item, limits_.configurations_max);
-            report_.configurations += result.configurations;
-            if (result.result == Result::undecided) report_.undecided_items.push_back(item.item);
-            if (result.result != Result::violation) continue;
-            const Shrunk small = shrink(item, result);
-            add({explain(history_, small.item, small.failed), counter_example(small.item, small.failed)});
-        }
-    }
-
-    Report finish() {
-        if (!report_.findings.empty() || report_.findings_not_shown > 0)
-            report_.result = Result::violation;
-        else if (!report_.undecided_items.empty())
-            report_.result = Result::undecided;
-        return std::move(report_);
-    }
-
-private:
-    void add(Finding finding) {
-        if (report_.findings.size() < limits_.findings_max)
-            report_.findings.push_back(std::move(finding));
-        else
-            ++report_.findings_not_shown;
-    }
-
-    static CounterExample counter_example(const ItemHistory& item, const SearchResult& failed) {
-        const auto origins = [&](const std::vector<std::size_t>& operations) {
-            std::vector<std::size_t> all;
-            for (const std::size_t operation : operations)
-                if (item.operations[operation].origin != no_position)
-                    all.push_back(item.operations[operation].origin);
-            return all;
-        };
-        CounterExample example;
-        example.item = item.item;
-        if (item.folded > 0)
-            example.start = CounterExample::Start{*item.operations.front().effect.result, item.folded};
-        example.prefix = origins(failed.prefix);
-        example.misfit = item.operations[failed.misfit].origin;
-        example.open = origins(failed.open);
-        return example;
-    }
-
-    const History& history_;
-    const CheckLimits& limits_;
-    Report report_;
-};
+CounterExample counter_example(const ItemHistory& item, const SearchResult& failed) {
+    const auto origins = [&](const std::vector<std::size_t>& operations) {
+        std::vector<std::size_t> all;
+        for (const std::size_t operation : operations)
+            if (item.operations[operation].origin != no_position)
+                all.push_back(item.operations[operation].origin);
+        return all;
+    };
+    CounterExample example;
+    example.item = item.item;
+    if (item.folded > 0)
+        example.start = CounterExample::Start{*item.operations.front().effect.result, item.folded};
+    example.prefix = origins(failed.prefix);
+    example.misfit = item.operations[failed.misfit].origin;
+    example.open = origins(failed.open);
+    return example;
+}
 
 } // namespace
 
 Report check(const History& history, const std::optional<OrderBook>& book, const CheckLimits& limits) {
     const History resolved = book ? resolve(history, *book) : History();
     const History& checked = book ? resolved : history;
-    ReportBuilder report(checked, limits);
-    report.add(OrderCheck(checked).run());
-    if (book) report.add(BookCheck(history, *book).run());
-    report.check_items();
-    return report.finish();
+    std::vector<std::string> problems = OrderCheck(checked).run();
+    if (book) std::ranges::move(BookCheck(history, *book).run(), std::back_inserter(problems));
+    const auto items = split_by_item(checked, problems);
+
+    Report report;
+    report.operations = checked.size();
+    report.items = items.size();
+    const auto add = [&](Finding finding) {
+        report.result = Result::violation;
+        if (report.findings.size() < limits.findings_max)
+            report.findings.push_back(std::move(finding));
+        else
+            ++report.findings_not_shown;
+    };
+    for (std::string& problem : problems)
+        add({std::move(problem)});
+    for (const ItemHistory& item : items) {
+        const SearchResult result = search(item, limits.configurations_max);
+        report.configurations += result.configurations;
+        if (result.result == Result::undecided) report.undecided_items.push_back(item.item);
+        if (result.result != Result::violation) continue;
+        const Shrunk small = shrink(item, result);
+        add({explain(checked, small.item, small.failed), counter_example(small.item, small.failed)});
+    }
+    if (report.result == Result::correct && !report.undecided_items.empty())
+        report.result = Result::undecided;
+    return report;
 }
 
 History resolve(History history, const OrderBook& book) {

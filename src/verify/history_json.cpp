@@ -49,17 +49,12 @@ std::string_view name_of(Enum value, Names<std::type_identity_t<Enum>> names) {
 
 // Reading
 
-/// An invalid line. The caller adds the line's number.
-class LineError : public std::runtime_error {
-public:
-    using std::runtime_error::runtime_error;
-};
-
-/// Typed access to the members of an object, which outlives this. Throws LineError. null counts as missing.
+/// Typed access to the members of an object, which outlives this. Throws ParseError without the line's
+/// number. null counts as missing.
 class Fields {
 public:
     Fields(const json::value& value, const char* what) : object_(value.if_object()) {
-        if (object_ == nullptr) throw LineError(std::string(what) + " must be an object");
+        if (object_ == nullptr) throw ParseError(std::string(what) + " must be an object");
     }
 
     bool has(std::string_view name) const { return find(name) != nullptr; }
@@ -68,7 +63,7 @@ public:
     std::int64_t amount(std::string_view name, std::int64_t min = -amount_max) const {
         const std::int64_t value = integer(name, min);
         if (value > amount_max || value < -amount_max)
-            throw LineError(quoted(name) + " must be at most " + std::to_string(amount_max));
+            throw ParseError(quoted(name) + " must be at most " + std::to_string(amount_max));
         return value;
     }
     std::optional<std::int64_t> optional_amount(std::string_view name) const {
@@ -81,8 +76,8 @@ public:
         const std::int64_t value =
             found != nullptr && found->is_number() ? found->to_number<std::int64_t>(failure) : 0;
         if (found == nullptr || !found->is_number() || failure || value < min)
-            throw LineError(quoted(name) + " must be a whole number" +
-                            (min < -amount_max ? "" : " of at least " + std::to_string(min)));
+            throw ParseError(quoted(name) + " must be a whole number" +
+                             (min < -amount_max ? "" : " of at least " + std::to_string(min)));
         return value;
     }
     std::uint64_t positive(std::string_view name) const {
@@ -93,17 +88,17 @@ public:
     }
     std::string text(std::string_view name) const {
         const json::value* found = find(name);
-        if (found == nullptr || !found->is_string()) throw LineError(quoted(name) + " must be a string");
+        if (found == nullptr || !found->is_string()) throw ParseError(quoted(name) + " must be a string");
         return std::string(found->get_string());
     }
     bool boolean(std::string_view name) const {
         const json::value* found = find(name);
-        if (found == nullptr || !found->is_bool()) throw LineError(quoted(name) + " must be true or false");
+        if (found == nullptr || !found->is_bool()) throw ParseError(quoted(name) + " must be true or false");
         return found->get_bool();
     }
     const json::array& array(std::string_view name) const {
         const json::value* found = find(name);
-        if (found == nullptr || !found->is_array()) throw LineError(quoted(name) + " must be an array");
+        if (found == nullptr || !found->is_array()) throw ParseError(quoted(name) + " must be an array");
         return found->get_array();
     }
     template <typename Value>
@@ -114,7 +109,7 @@ public:
             if (word == given) return value;
             allowed += (allowed.empty() ? "" : ", ") + std::string(word);
         }
-        throw LineError(quoted(name) + " is \"" + given.substr(0, 40) + "\"; allowed are " + allowed);
+        throw ParseError(quoted(name) + " is \"" + given.substr(0, 40) + "\"; allowed are " + allowed);
     }
 
 private:
@@ -136,7 +131,7 @@ std::vector<BuyLine> read_lines(const Fields& fields, bool with_costs) {
         lines.push_back(
             {line.positive("item"), line.amount("quantity", 1), with_costs ? line.amount("cost", 0) : 0});
     }
-    if (lines.empty()) throw LineError("\"lines\" must not be empty");
+    if (lines.empty()) throw ParseError("\"lines\" must not be empty");
     return lines;
 }
 
@@ -169,7 +164,7 @@ void read_update(const Fields& fields, Operation& operation) {
     update.item = fields.positive("item");
     update.delta = fields.optional_amount("delta");
     update.cost = fields.optional_amount("cost");
-    if (!update.delta && !update.cost) throw LineError("an update needs \"delta\" or \"cost\"");
+    if (!update.delta && !update.cost) throw ParseError("an update needs \"delta\" or \"cost\"");
     update.outcome = fields.one_of<Update::Outcome>("outcome", update_outcomes);
     if (update.outcome == Update::Outcome::done && fields.has("stock"))
         update.after =
@@ -182,7 +177,7 @@ void read_add(const Fields& fields, Operation& operation) {
     Add add;
     add.outcome = fields.one_of<Add::Outcome>("outcome", add_outcomes);
     add.item = fields.number_or_zero("item");
-    if (add.item == 0 && add.outcome == Add::Outcome::done) throw LineError("\"item\" is missing");
+    if (add.item == 0 && add.outcome == Add::Outcome::done) throw ParseError("\"item\" is missing");
     add.shown = {fields.amount("stock", 0), fields.amount("cost", 0)};
     operation.what = add;
 }
@@ -202,22 +197,17 @@ constexpr std::pair<std::string_view, ReadOperation> operations[] = {
 /// Only an unknown outcome lacks a return; and purchases whose outcome resolve() has found.
 void require_consistent(const Operation& operation) {
     if (operation.returned) {
-        if (*operation.returned < operation.call) throw LineError("\"return\" is before \"call\"");
+        if (*operation.returned < operation.call) throw ParseError("\"return\" is before \"call\"");
         return;
     }
-    const bool may_lack_return = std::visit(
-        [](const auto& what) {
-            using What = std::decay_t<decltype(what)>;
-            if constexpr (std::is_same_v<What, Buy>)
-                return what.outcome == Buy::Outcome::unknown || what.outcome == Buy::Outcome::bought ||
-                       what.outcome == Buy::Outcome::refused;
-            else if constexpr (std::is_same_v<What, Update> || std::is_same_v<What, Add>)
-                return what.outcome == What::Outcome::unknown;
-            else
-                return false;
-        },
-        operation.what);
-    if (!may_lack_return) throw LineError("an operation with an answer needs a \"return\"");
+    using enum Buy::Outcome;
+    const auto* buy = std::get_if<Buy>(&operation.what);
+    const auto* update = std::get_if<Update>(&operation.what);
+    const auto* add = std::get_if<Add>(&operation.what);
+    const bool may_lack_return = (buy && buy->outcome != out_of_stock && buy->outcome != unknown_item) ||
+                                 (update && update->outcome == Update::Outcome::unknown) ||
+                                 (add && add->outcome == Add::Outcome::unknown);
+    if (!may_lack_return) throw ParseError("an operation with an answer needs a \"return\"");
 }
 
 /// Calls `take` with each line's object, and adds the line's number to errors.
@@ -240,7 +230,7 @@ void for_each_line(std::istream& in, Take take) {
         if (failure) throw error("not JSON: " + failure.message());
         try {
             take(Fields(value, "a line"));
-        } catch (const LineError& e) {
+        } catch (const ParseError& e) {
             throw error(e.what());
         }
     }

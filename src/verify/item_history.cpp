@@ -42,55 +42,34 @@ std::optional<State> Effect::apply(const State& state) const {
 }
 
 Effect add_effect(const BookState& book) {
-    Effect effect;
-    effect.needs_absent = true;
-    effect.adds = true;
-    effect.result = book;
-    return effect;
+    return {.needs_absent = true, .adds = true, .result = book};
 }
 
 namespace {
 
 Effect sale_effect(std::int64_t quantity, std::optional<std::int64_t> cost) {
-    Effect effect;
-    effect.stock_min = quantity;
-    effect.cost_is = cost;
-    effect.delta = -quantity;
-    return effect;
+    return {.stock_min = quantity, .cost_is = cost, .delta = -quantity};
 }
 
 /// `stock`: what was left, if the answer named it.
 Effect shortage_effect(std::int64_t quantity, std::optional<std::int64_t> stock) {
-    Effect effect;
-    effect.stock_min = stock;
-    effect.stock_max = stock ? std::min(*stock, quantity - 1) : quantity - 1;
-    return effect;
+    return {.stock_min = stock, .stock_max = stock ? std::min(*stock, quantity - 1) : quantity - 1};
 }
 
 Effect read_effect(const State& shown) {
-    Effect effect;
-    effect.needs_absent = !shown;
-    effect.result = shown;
-    return effect;
+    return {.needs_absent = !shown, .result = shown};
 }
 
 Effect update_effect(const Update& update) {
+    if (update.outcome == Update::Outcome::unknown_item) return read_effect(std::nullopt);
     Effect effect;
     const std::int64_t delta = update.delta.value_or(0);
-    switch (update.outcome) {
-    case Update::Outcome::unknown_item:
-        effect.needs_absent = true;
-        return effect;
-    case Update::Outcome::refused:
+    if (update.outcome == Update::Outcome::refused) {
         // The shop may also refuse to add copies, at a limit of its own that the model does not have.
         if (delta < 0) effect.stock_max = -delta - 1;
         return effect;
-    case Update::Outcome::done:
-        effect.result = update.after;
-        break;
-    case Update::Outcome::unknown:
-        break;
     }
+    if (update.outcome == Update::Outcome::done) effect.result = update.after;
     if (delta < 0) effect.stock_min = -delta;
     effect.delta = delta;
     effect.new_cost = update.cost;

@@ -18,6 +18,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bitset>
 #include <tuple>
 #include <unordered_map>
 #include <utility>
@@ -46,24 +47,7 @@ std::vector<Event> events_of(const std::vector<ItemOperation>& operations) {
 }
 
 /// A set of pending operations. While it is pending, each has a slot of its own.
-class SlotSet {
-public:
-    static constexpr std::size_t slots = 128;
-
-    bool has(std::size_t slot) const { return (words_[slot / 64] >> slot % 64 & 1) != 0; }
-    void add(std::size_t slot) { words_[slot / 64] |= std::uint64_t{1} << slot % 64; }
-    void remove(std::size_t slot) { words_[slot / 64] &= ~(std::uint64_t{1} << slot % 64); }
-    bool includes(const SlotSet& other) const {
-        for (std::size_t i = 0; i < words_.size(); ++i)
-            if ((other.words_[i] & ~words_[i]) != 0) return false;
-        return true;
-    }
-    bool operator==(const SlotSet&) const = default;
-    const auto& words() const { return words_; }
-
-private:
-    std::array<std::uint64_t, slots / 64> words_{};
-};
+using SlotSet = std::bitset<128>;
 
 struct Configuration {
     State state;
@@ -105,12 +89,10 @@ public:
 
 private:
     std::uint64_t hash_of(const Configuration& c) const {
-        const auto hash = [](const auto& words) {
-            return base::hash64({reinterpret_cast<const char*>(words.data()), sizeof words});
-        };
         const std::array<std::int64_t, 4> place{static_cast<std::int64_t>(c.event), c.state ? 1 : 0,
                                                 c.state ? c.state->stock : 0, c.state ? c.state->cost : 0};
-        std::uint64_t all = hash(place) * 31 + hash(c.writes.words());
+        std::uint64_t all = base::hash64({reinterpret_cast<const char*>(place.data()), sizeof place}) * 31 +
+                            std::hash<SlotSet>()(c.writes);
         for (std::size_t k = 0; k < certain_classes_; ++k)
             all = all * 1'000'003 + c.used[k];
         return all;
@@ -123,7 +105,7 @@ private:
     }
 
     bool allows_all_of(const Configuration& a, const Configuration& b) const {
-        if (!a.reads.includes(b.reads)) return false;
+        if ((b.reads & ~a.reads).any()) return false;
         for (std::size_t k = certain_classes_; k < a.used.size(); ++k)
             if (a.used[k] > b.used[k]) return false;
         return true;
@@ -157,7 +139,7 @@ public:
           events_(events),
           slot_of_(operations.size(), 0),
           class_of_(operations.size(), 0),
-          in_slot_(SlotSet::slots, 0) {
+          in_slot_(SlotSet().size(), 0) {
         assign_slots();
         assign_classes();
     }
@@ -188,7 +170,7 @@ public:
     template <typename Take>
     void for_each_choice(const Configuration& c, Take take) const {
         for (std::size_t i = 0; i < writes_.size(); ++i)
-            if (!c.writes.has(slot_of_[writes_[i]]) && !has_equal_before(c, i))
+            if (!c.writes.test(slot_of_[writes_[i]]) && !has_equal_before(c, i))
                 take(Choice{false, slot_of_[writes_[i]]}, operations_[writes_[i]].effect);
         for (std::size_t k = 0; k < classes_.size(); ++k)
             if (c.used[k] < classes_[k].operations.size()) take(Choice{true, k}, classes_[k].effect);
@@ -198,7 +180,7 @@ public:
     template <typename Take>
     void for_each_effect(const Configuration& c, Take take) const {
         for (const std::size_t operation : writes_)
-            if (!c.writes.has(slot_of_[operation])) take(operations_[operation].effect, std::int64_t{1});
+            if (!c.writes.test(slot_of_[operation])) take(operations_[operation].effect, std::int64_t{1});
         for (std::size_t k = 0; k < classes_.size(); ++k)
             if (c.used[k] < classes_[k].operations.size())
                 take(classes_[k].effect,
@@ -219,7 +201,7 @@ public:
 private:
     void assign_slots() {
         std::vector<std::size_t> free;
-        for (std::size_t slot = SlotSet::slots; slot > 0; --slot)
+        for (std::size_t slot = SlotSet().size(); slot > 0; --slot)
             free.push_back(slot - 1);
         for (const Event& event : events_) {
             if (operations_[event.operation].returned == never) continue;
@@ -277,7 +259,7 @@ private:
 
     bool has_equal_before(const Configuration& c, std::size_t write) const {
         for (std::size_t i = 0; i < write; ++i)
-            if (!c.writes.has(slot_of_[writes_[i]]) &&
+            if (!c.writes.test(slot_of_[writes_[i]]) &&
                 operations_[writes_[i]].effect == operations_[writes_[write]].effect)
                 return true;
         return false;
@@ -352,8 +334,8 @@ private:
             }
             const std::size_t slot = pending_.slot_of(operation);
             SlotSet& done = is_read ? c.reads : c.writes;
-            if (!done.has(slot)) return;
-            done.remove(slot);
+            if (!done.test(slot)) return;
+            done.reset(slot);
         }
     }
 
@@ -385,7 +367,7 @@ private:
     bool is_indistinguishable(const Configuration& c, const Effect& wanted) const {
         if (!wanted.only_moves_stock()) return false;
         for (const std::size_t operation : pending_.reads())
-            if (!c.reads.has(pending_.slot_of(operation))) return false;
+            if (!c.reads.test(pending_.slot_of(operation))) return false;
         bool reveals_nothing = true, sets_cost = false;
         std::int64_t least = c.state->stock + std::min<std::int64_t>(wanted.delta, 0);
         pending_.for_each_effect(c, [&](const Effect& effect, std::int64_t count) {
@@ -420,7 +402,7 @@ private:
         if (choice.unreturned)
             ++to.used[choice.at];
         else
-            to.writes.add(choice.at);
+            to.writes.set(choice.at);
         append_step(to, operation);
         for (const std::size_t read : pending_.reads())
             try_read(to, read);
@@ -429,8 +411,8 @@ private:
 
     void try_read(Configuration& c, std::size_t operation) {
         const std::size_t slot = pending_.slot_of(operation);
-        if (c.reads.has(slot) || !operations_[operation].effect.apply(c.state)) return;
-        c.reads.add(slot);
+        if (c.reads.test(slot) || !operations_[operation].effect.apply(c.state)) return;
+        c.reads.set(slot);
         append_step(c, operation);
     }
 
