@@ -25,18 +25,16 @@ void check_last_backup(const Facts& facts, Check& check) {
         "bookstorectl backup FILE now; journalctl -u bookstored-backup says why the daily one is missing";
     check.summary = "the last backup was made on " + date(last);
     if (last == 0)
-        check.findings.push_back(
-            {"backup-missing", Severity::warning, "shop", "no replica knows of a backup", remedy});
+        check.warning("backup-missing", "shop", "no replica knows of a backup", remedy);
     else if (facts.now - last >= backup_age_max)
-        check.findings.push_back({"backup-old", Severity::warning, "shop", check.summary, remedy});
+        check.warning("backup-old", "shop", check.summary, remedy);
     const auto has_failed = [&](std::string_view group) {
         const double begun = highest(facts, "bookstored_backup_attempt_timestamp_seconds", group);
         return begun > highest(facts, "bookstored_backup_timestamp_seconds", group) &&
                facts.now - begun > backup_time_max;
     };
     if (std::ranges::any_of(groups, has_failed))
-        check.findings.push_back({"backup-failed", Severity::warning, "shop",
-                                  "the last backup was begun, but not completed", remedy});
+        check.warning("backup-failed", "shop", "the last backup was begun, but not completed", remedy);
 }
 
 void check_follower(const Facts& facts, Check& check) {
@@ -52,23 +50,20 @@ void check_follower(const Facts& facts, Check& check) {
         }
     if (informed == nullptr) {
         if (highest(facts, "bookstored_backup_followed") > 0)
-            check.findings.push_back({"follower-behind", Severity::warning, "shop",
-                                      "the following backup has stopped", remedy + or_end});
+            check.warning("follower-behind", "shop", "the following backup has stopped", remedy + or_end);
         return;
     }
     const std::string behind =
         "the following backup is up to " + whole(std::max(delay, 0.0) + 1) + " s behind";
     check.summary += "; " + behind;
-    if (delay > following_delay_max)
-        check.findings.push_back({"follower-behind", Severity::warning, "shop", behind, remedy + or_end});
+    if (delay > following_delay_max) check.warning("follower-behind", "shop", behind, remedy + or_end);
     if (total(*informed, "bookstored_backup_follower_ahead") > 0)
-        check.findings.push_back({"follower-ahead", Severity::error, "shop",
-                                  "the following backup has changes that the shop has lost",
-                                  "see docs/operate/restore.md#if-the-shop-has-gone-back-in-time"});
+        check.error("follower-ahead", "shop", "the following backup has changes that the shop has lost",
+                    "see docs/operate/restore.md#if-the-shop-has-gone-back-in-time");
     if (total(*informed, "bookstored_backup_follower_cannot_mail") > 0)
-        check.findings.push_back({"follower-cannot-mail", Severity::warning, "shop",
-                                  "the following backup cannot mail the owner if the shop goes silent",
-                                  remedy + "; then restart that unit"});
+        check.warning("follower-cannot-mail", "shop",
+                      "the following backup cannot mail the owner if the shop goes silent",
+                      remedy + "; then restart that unit");
 }
 
 } // namespace
@@ -84,10 +79,9 @@ double last_followed(const Facts& facts) {
 
 void check_backups(const Facts& facts, Check& check) {
     if (highest(facts, "bookstored_rehearsal") > 0)
-        return check.findings.push_back(
-            {"rehearsal", Severity::warning, "shop",
-             "is a rehearsal: it sends no mail and no webhook, and never calls Stripe",
-             "to open it for customers, restore again without --rehearsal"});
+        return check.warning("rehearsal", "shop",
+                             "is a rehearsal: it sends no mail and no webhook, and never calls Stripe",
+                             "to open it for customers, restore again without --rehearsal");
     check_last_backup(facts, check);
     check_follower(facts, check);
 }

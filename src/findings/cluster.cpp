@@ -94,34 +94,32 @@ void check_workarounds(const Facts& facts, Check& check) {
         if (total(process, "bookstored_detours") > 0) detouring.push_back(process.name);
     }
     if (!detouring.empty())
-        check.findings.push_back(
-            {"detour", Severity::warning, "shop",
-             boost::join(detouring, ", ") + " reach other processes only through a third one",
-             "repair the network or the firewall between the hosts that their logs name"});
+        check.warning("detour", "shop",
+                      boost::join(detouring, ", ") + " reach other processes only through a third one",
+                      "repair the network or the firewall between the hosts that their logs name");
     if (highest(facts, "bookstored_frontends_on_probation") > 0)
-        check.findings.push_back({"frontend-on-probation", Severity::warning, "shop",
-                                  "a frontend has delayed writes, and serves no customers",
-                                  "the log of the catalog's leader names it; check its host, and that the "
-                                  "catalog servers can reach its port"});
+        check.warning("frontend-on-probation", "shop",
+                      "a frontend has delayed writes, and serves no customers",
+                      "the log of the catalog's leader names it; check its host, and that the "
+                      "catalog servers can reach its port");
 }
 
 /// Frontends derive these two metrics from what they have seen lately.
 void check_recent_failures(const Facts& facts, const Process& process, Check& check) {
     double restarts = 0;
     for (const Process& frontend : facts.processes)
-        for_each(frontend, "bookstored_recent_restarts", [&](const Sample& sample) {
+        for (const Sample& sample : samples_of(frontend, "bookstored_recent_restarts"))
             if (label(sample, "process") == process.name) restarts = std::max(restarts, sample.value);
-        });
     if (restarts >= restarts_min)
-        check.findings.push_back({"replica-restarts", Severity::warning, place_of(process),
-                                  "has restarted " + whole(restarts) + " times in 15 minutes",
-                                  "on its host, journalctl -u " + unit_of(process) + " says why"});
+        check.warning("replica-restarts", place_of(process),
+                      "has restarted " + whole(restarts) + " times in 15 minutes",
+                      "on its host, journalctl -u " + unit_of(process) + " says why");
     const double failed = total(process, "bookstored_recent_failed_sales");
     if (failed >= failed_sales_min && failed > total(process, "bookstored_recent_sales") / 10)
-        check.findings.push_back(
-            {"sales-fail", Severity::error, place_of(process),
-             "has answered " + whole(failed) + " purchases and checkouts with 503 in two minutes",
-             "mend the other findings first; on its host, journalctl -u " + unit_of(process) + " says more"});
+        check.error("sales-fail", place_of(process),
+                    "has answered " + whole(failed) + " purchases and checkouts with 503 in two minutes",
+                    "mend the other findings first; on its host, journalctl -u " + unit_of(process) +
+                        " says more");
 }
 
 /// The value that most processes have; in a tie, the first one.
@@ -135,18 +133,17 @@ std::string most_common(const std::map<std::string, std::string>& value_by_proce
 /// The processes report these faults of their configuration themselves.
 void check_reloads_and_warnings(const Facts& facts, Check& check) {
     for (const Process& process : facts.processes)
-        for_each(process, "bookstored_config_last_reload_successful", [&](const Sample& sample) {
-            if (sample.value != 0) return;
-            check.findings.push_back({"reload-refused", Severity::error, place_of(process),
-                                      "has refused its last reload, and keeps its former settings and tokens",
-                                      "on its host, journalctl -u " + unit_of(process) +
-                                          " says why; correct that, and reload again"});
-        });
+        for (const Sample& sample : samples_of(process, "bookstored_config_last_reload_successful")) {
+            if (sample.value != 0) continue;
+            check.error("reload-refused", place_of(process),
+                        "has refused its last reload, and keeps its former settings and tokens",
+                        "on its host, journalctl -u " + unit_of(process) +
+                            " says why; correct that, and reload again");
+        }
     for (const char* metric : {"bookstored_config_warning_info", "bookstored_ignored_address_info"})
-        for_each_text(facts, metric, "warning", [&](const std::string& warning, const std::string& where) {
-            check.findings.push_back({"config-warning", Severity::warning, where, warning,
-                                      "change the configuration, and restart these processes"});
-        });
+        for (const auto& [warning, where] : places_by_label(facts, metric, "warning"))
+            check.warning("config-warning", where, warning,
+                          "change the configuration, and restart these processes");
 }
 
 /// The keys in the frontends' files that saved settings override.
@@ -180,20 +177,18 @@ void check_roster(const Facts& facts, std::string_view group, Check& check) {
             if (text(shown, "group") != group || list(shown, "members").empty()) continue;
             const auto change = roles::member_or_default<json::value>(shown, "change");
             if (change.is_object() && text(change, "state") == "refused")
-                check.findings.push_back({"members-refused", Severity::warning, where,
-                                          "refuses a change of its members: " + text(change, "detail"),
-                                          "remove that cause, or correct the replica lines and reload"});
+                check.warning("members-refused", where,
+                              "refuses a change of its members: " + text(change, "detail"),
+                              "remove that cause, or correct the replica lines and reload");
             else if (change.is_object())
-                check.findings.push_back(
-                    {"members-changing", Severity::warning, where,
-                     "is changing its members: " + text(change, "detail"),
-                     "start the new processes, and stop no other until the change is done"});
+                check.warning("members-changing", where, "is changing its members: " + text(change, "detail"),
+                              "start the new processes, and stop no other until the change is done");
             const auto names = roles::member_or_default<std::vector<std::string>>(shown, "files_differ");
             const std::string processes = boost::join(names, ", ");
             if (!processes.empty())
-                check.findings.push_back({"members-differ", Severity::warning, where,
-                                          "has other members than the replica lines of " + processes,
-                                          "give all hosts the same file, and reload"});
+                check.warning("members-differ", where,
+                              "has other members than the replica lines of " + processes,
+                              "give all hosts the same file, and reload");
             return;
         }
 }
@@ -220,23 +215,21 @@ void check_saved_settings(const Facts& facts, Check& check) {
 void check_configuration(const Facts& facts, Check& check) {
     std::map<std::string, std::map<std::string, std::string>> values; // by key and process
     for (const Process& process : facts.processes)
-        for_each(process, "bookstored_config_info", [&](const Sample& sample) {
+        for (const Sample& sample : samples_of(process, "bookstored_config_info")) {
             const std::string key = label(sample, "key"), value = label(sample, "value");
             // On one host, as in the lab, each process may reach the others through relays of its own.
             const bool is_local =
                 key.ends_with(".replica") && (" " + value).find(" 127.") != std::string::npos;
             if (label(sample, "source") == "file" && !is_local) values[key][process.name] = value;
             if (key.starts_with("unsafe.") && !value.empty())
-                check.findings.push_back({"config-unsafe", Severity::error, place_of(process),
-                                          "has an unsafe setting: " + key,
-                                          "remove this key, and restart all processes"});
+                check.error("config-unsafe", place_of(process), "has an unsafe setting: " + key,
+                            "remove this key, and restart all processes");
             if (key == "consensus.feature-level-max" &&
                 std::strtoull(value.c_str(), nullptr, 10) < shop::feature_level)
-                check.findings.push_back(
-                    {"level-limited", Severity::warning, place_of(process),
-                     std::string(key).append(" = ").append(value).append(" keeps new features off"),
-                     "if you will not undo the upgrade, remove this key and restart the process"});
-        });
+                check.warning("level-limited", place_of(process),
+                              std::string(key).append(" = ").append(value).append(" keeps new features off"),
+                              "if you will not undo the upgrade, remove this key and restart the process");
+        }
     for (const std::string& key : ignored_file_keys(facts))
         values.erase(key);
     std::map<std::string, std::string> differences;
@@ -250,26 +243,26 @@ void check_configuration(const Facts& facts, Check& check) {
     }
     for (const Process& process : facts.processes)
         if (differences.contains(process.name))
-            check.findings.push_back(
-                {"config-differs", Severity::warning, place_of(process), differences[process.name],
-                 "use the same configuration file on all hosts, then systemctl restart " + unit_of(process)});
+            check.warning("config-differs", place_of(process), differences[process.name],
+                          "use the same configuration file on all hosts, then systemctl restart " +
+                              unit_of(process));
     const bool is_new = highest(facts, "bookstored_never_had_checkout") > 0;
     for (const Process& frontend : facts.processes)
         if (roles::member_or_default<bool>(frontend.status, "closed"))
-            check.findings.push_back(
-                {is_new ? "shop-not-open" : "shop-closed", Severity::warning, place_of(frontend),
-                 is_new
-                     ? "is closed to customers: no payment is chosen yet"
-                     : "is closed to customers: the shop has had a checkout, but checkout.payment is not set",
-                 "choose a payment in the back office's settings; checkout.sell-without-payment = yes gives "
-                 "copies away instead"});
+            check.warning(
+                is_new ? "shop-not-open" : "shop-closed", place_of(frontend),
+                is_new
+                    ? "is closed to customers: no payment is chosen yet"
+                    : "is closed to customers: the shop has had a checkout, but checkout.payment is not set",
+                "choose a payment in the back office's settings; checkout.sell-without-payment = yes gives "
+                "copies away instead");
     for (const Process& frontend : facts.processes)
         if (roles::member_or_default<bool>(frontend.status, "lacks_stripe"))
-            check.findings.push_back(
-                {"stripe-missing", Severity::warning, place_of(frontend),
-                 "offers no cards: the settings have the payment stripe, but its file lacks [stripe] or "
-                 "checkout.url",
-                 "add them and restart, or remove the payment in the back office's settings"});
+            check.warning(
+                "stripe-missing", place_of(frontend),
+                "offers no cards: the settings have the payment stripe, but its file lacks [stripe] or "
+                "checkout.url",
+                "add them and restart, or remove the payment in the back office's settings");
     check_reloads_and_warnings(facts, check);
     check.summary = "the same in all processes";
 }
@@ -294,9 +287,8 @@ void check_versions(const Facts& facts, Check& check) {
     std::string all;
     for (const auto& [version, names] : processes)
         all.append(all.empty() ? "" : "; ").append(version).append(" at ").append(names);
-    check.findings.push_back({"versions-differ", Severity::warning, "shop",
-                              "processes run different versions: " + all,
-                              "finish the upgrade: install the newest package on every host"});
+    check.warning("versions-differ", "shop", "processes run different versions: " + all,
+                  "finish the upgrade: install the newest package on every host");
 }
 
 void check_votes(const Facts& facts, Check& check) {
@@ -309,14 +301,13 @@ void check_votes(const Facts& facts, Check& check) {
                     ++leaders;
         const std::string where = std::string(group) + " group";
         if (leaders == 0)
-            check.findings.push_back({std::string(group) + "-no-leader", Severity::error, where,
-                                      "has no leader, so it accepts no writes",
-                                      "start more of its processes: it needs a majority"});
+            check.error(std::string(group) + "-no-leader", where, "has no leader, so it accepts no writes",
+                        "start more of its processes: it needs a majority");
         if (highest(facts, "bookstored_raft_slots_without_voter", group) > 0)
-            check.findings.push_back(
-                {"votes-missing", Severity::warning, where,
-                 "tolerates fewer failures: votes are missing at " + slots_without_voter(facts, group),
-                 "start them; bookstorectl member list " + std::string(group) + " shows when they vote"});
+            check.warning(
+                "votes-missing", where,
+                "tolerates fewer failures: votes are missing at " + slots_without_voter(facts, group),
+                "start them; bookstorectl member list " + std::string(group) + " shows when they vote");
         check_roster(facts, group, check);
     }
     const bool all_answer = std::ranges::all_of(facts.processes, &std::string::empty, &Process::failure);
@@ -328,22 +319,20 @@ void check_shop_id(const Facts& facts, Check& check) {
     const std::uint64_t id = usual_shop_id(facts.processes);
     check.summary = id == 0 ? "no process knows one" : base::hex(id);
     std::vector<std::string> shops;
-    for_each_text(
-        facts, "bookstored_shop_info", "shop",
-        [&](const std::string& shop, const std::string& where) { shops.push_back(shop + " at " + where); });
+    for (const auto& [shop, where] : places_by_label(facts, "bookstored_shop_info", "shop"))
+        shops.push_back(shop + " at " + where);
     if (shops.size() > 1)
-        check.findings.push_back(
-            {"foreign-data", Severity::error, "shop", "has data of another shop: " + boost::join(shops, "; "),
-             "stop the processes with the wrong data, and move their data directories away"});
+        check.error("foreign-data", "shop", "has data of another shop: " + boost::join(shops, "; "),
+                    "stop the processes with the wrong data, and move their data directories away");
     std::map<std::uint64_t, std::string> newest;
     for (const auto& [file, shop] : facts.backups)
         if (id != 0 && shop != 0 && shop != id) newest[shop] = file;
     for (const auto& [shop, file] : newest)
-        check.findings.push_back({"foreign-backup", Severity::warning, file,
-                                  "is the last backup of another shop (" + base::hex(shop) +
-                                      ") than this one (" + base::hex(id) + ")",
-                                  "if this shop has lost its data and opened empty, restore that backup; "
-                                  "otherwise move that shop's backups away"});
+        check.warning("foreign-backup", file,
+                      "is the last backup of another shop (" + base::hex(shop) + ") than this one (" +
+                          base::hex(id) + ")",
+                      "if this shop has lost its data and opened empty, restore that backup; "
+                      "otherwise move that shop's backups away");
 }
 
 /// Mail, webhooks, refunds and open checkouts. Each frontend repeats what the order group's leader says.
@@ -354,30 +343,28 @@ void check_stuck_work(const Facts& facts, Check& check) {
             const std::string name =
                 "order-" + std::to_string(roles::member_or_default<unsigned>(replica, "id"));
             for (const auto& stuck : roles::member_or_default<std::vector<std::string>>(replica, "stuck"))
-                check.findings.push_back({stuck.starts_with("mail ")     ? "mail-stuck"
-                                          : stuck.starts_with("Stripe ") ? "stripe-refuses"
-                                                                         : "work-stuck",
-                                          Severity::error, name + " (" + text(replica, "address") + ")",
-                                          stuck,
-                                          "remove the cause; the shop keeps trying. See "
-                                          "docs/operate/monitor.md#stuck-work"});
+                check.error(stuck.starts_with("mail ")     ? "mail-stuck"
+                            : stuck.starts_with("Stripe ") ? "stripe-refuses"
+                                                           : "work-stuck",
+                            name + " (" + text(replica, "address") + ")", stuck,
+                            "remove the cause; the shop keeps trying. See "
+                            "docs/operate/monitor.md#stuck-work");
         }
         if (!check.findings.empty()) break;
     }
     for (const Process& process : facts.processes)
         if (const double unsent = total(process, "bookstored_unsent_mails"); unsent > 0)
-            check.findings.push_back({"mails-unsent", Severity::warning, "shop",
-                                      "mails that were not sent: " + std::to_string(std::llround(unsent)),
-                                      "bookstorectl mails names their orders and the reasons"});
+            check.warning("mails-unsent", "shop",
+                          "mails that were not sent: " + std::to_string(std::llround(unsent)),
+                          "bookstorectl mails names their orders and the reasons");
 }
 
 void check_alarm(const Facts& facts, Check& check) {
     for (const Process& process : facts.processes)
         if (total(process, "bookstored_alarm_failing") > 0)
-            check.findings.push_back({"alarm-not-sent", Severity::warning, place_of(process),
-                                      "cannot mail the findings to the owner",
-                                      "check [mail] and the server; on its host, journalctl -u " +
-                                          unit_of(process) + " has the reason"});
+            check.warning("alarm-not-sent", place_of(process), "cannot mail the findings to the owner",
+                          "check [mail] and the server; on its host, journalctl -u " + unit_of(process) +
+                              " has the reason");
     check.summary = highest(facts, "bookstored_alarm_enabled") > 0
                         ? "findings go to the owner's mail address; the back office can send a test mail"
                         : "nobody gets a mail about findings; see docs/operate/monitor.md";

@@ -34,9 +34,8 @@ void check_own_proxy(const Process& frontend, double now, Severity severity, Che
         check.findings.push_back({"entrance-misrouted", severity, host,
                                   "Caddy answers for the domain, but does not lead to the shop", repair});
     else if (expiry - now < notice)
-        check.findings.push_back({"entrance-expiry", Severity::warning, host,
-                                  "Caddy has not renewed its certificate, which expires at " + date(expiry),
-                                  renew});
+        check.warning("entrance-expiry", host,
+                      "Caddy has not renewed its certificate, which expires at " + date(expiry), renew);
 }
 
 } // namespace
@@ -63,31 +62,28 @@ void check_entrance(const Facts& facts, Check& check) {
     for (const auto& [host, frontend] : hosts) {
         check_own_proxy(*frontend, facts.now, takes_customers ? Severity::warning : Severity::error, check);
         if (entrance_gauge(*frontend, "address_shared") > entrance_gauge(*frontend, "keepalived_up"))
-            check.findings.push_back(
-                {"keepalived-down", Severity::warning, host,
-                 "keepalived does not run, so this host cannot take the shared address",
-                 "run `systemctl start keepalived` there, and see `journalctl -u keepalived`"});
+            check.warning("keepalived-down", host,
+                          "keepalived does not run, so this host cannot take the shared address",
+                          "run `systemctl start keepalived` there, and see `journalctl -u keepalived`");
     }
     if (holders.size() > 1)
-        check.findings.push_back(
-            {"address-contested", Severity::warning, "the shared address",
-             "several hosts have it: " + boost::join(holders, ", "),
-             "let VRRP (IP protocol 112) pass between the hosts, and check that keepalived runs on each"});
+        check.warning(
+            "address-contested", "the shared address", "several hosts have it: " + boost::join(holders, ", "),
+            "let VRRP (IP protocol 112) pass between the hosts, and check that keepalived runs on each");
     // A silent host may have the address, but not one that is cut off from most others.
     if (holders.empty() && sharers > silent.size())
-        check.findings.push_back(
-            {"address-unheld", Severity::error, "the shared address",
-             "no host has it, so customers do not reach the shop",
-             "run `/usr/share/bookstored/entrance on` on each host, and see `journalctl -u keepalived`"});
+        check.error(
+            "address-unheld", "the shared address", "no host has it, so customers do not reach the shop",
+            "run `/usr/share/bookstored/entrance on` on each host, and see `journalctl -u keepalived`");
 }
 
 void check_time_zone(const Facts& facts, Check& check) {
     for (const Process& process : facts.processes)
         if (total(process, "bookstored_time_zone_unknown") > 0)
-            check.findings.push_back(
-                {"time-zone-unknown", Severity::warning, place_of(process),
-                 "its host lacks the shop's time zone, so dates in reports, papers and mails are in UTC",
-                 "upgrade the package tzdata there, and restart the process; or choose another time zone"});
+            check.warning(
+                "time-zone-unknown", place_of(process),
+                "its host lacks the shop's time zone, so dates in reports, papers and mails are in UTC",
+                "upgrade the package tzdata there, and restart the process; or choose another time zone");
 }
 
 } // namespace bookstore::findings

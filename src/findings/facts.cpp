@@ -54,9 +54,8 @@ std::optional<Sample> parse_sample(std::string_view line) {
 
 std::string key_in_force(const Process& process, std::string_view key) {
     std::string value;
-    for_each(process, "bookstored_config_info", [&](const Sample& sample) {
+    for (const Sample& sample : samples_of(process, "bookstored_config_info"))
         if (label(sample, "key") == key) value = label(sample, "value");
-    });
     return value;
 }
 
@@ -70,37 +69,47 @@ std::vector<Sample> parse_metrics(std::string_view text) {
 std::uint64_t usual_shop_id(const std::vector<Process>& processes) {
     std::map<std::uint64_t, int> counts{{0, 0}};
     for (const Process& process : processes)
-        for_each(process, "bookstored_shop_info", [&](const Sample& sample) {
+        for (const Sample& sample : samples_of(process, "bookstored_shop_info"))
             ++counts[base::parse_unsigned(label(sample, "shop"), 16).value_or(0)];
-        });
     return std::ranges::max_element(counts, {}, [](const auto& count) { return count.second; })->first;
 }
 
 void Process::take_metrics(std::string_view text, base::WallTime asked, base::WallTime answered) {
     samples = parse_metrics(text);
     ahead_error = (base::unix_seconds(answered) - base::unix_seconds(asked)) / 2;
-    for_each(*this, "bookstored_time_seconds",
-             [&](const Sample& sample) { ahead = sample.value - base::unix_seconds(asked) - ahead_error; });
+    for (const Sample& sample : samples_of(*this, "bookstored_time_seconds"))
+        ahead = sample.value - base::unix_seconds(asked) - ahead_error;
 }
 
 double total(const Process& process, std::string_view name) {
     double sum = 0;
-    for_each(process, name, [&](const Sample& sample) { sum += sample.value; });
+    for (const Sample& sample : samples_of(process, name))
+        sum += sample.value;
     return sum;
 }
 
 double highest(const Facts& facts, std::string_view name, std::string_view group) {
     double most = 0;
     for (const Process& process : facts.processes)
-        for_each(process, name, [&](const Sample& sample) {
+        for (const Sample& sample : samples_of(process, name))
             if (group.empty() || label(sample, "group") == group) most = std::max(most, sample.value);
-        });
     return most;
 }
 
 std::string label(const Sample& sample, std::string_view name) {
     const auto found = sample.labels.find(name);
     return found == sample.labels.end() ? "" : found->second;
+}
+
+std::map<std::string, std::string> places_by_label(const Facts& facts, std::string_view metric,
+                                                   std::string_view name) {
+    std::map<std::string, std::string> places;
+    for (const Process& process : facts.processes)
+        for (const Sample& sample : samples_of(process, metric)) {
+            std::string& where = places[label(sample, name)];
+            where += (where.empty() ? "" : ", ") + process.name;
+        }
+    return places;
 }
 
 std::string place_of(const Process& process) {

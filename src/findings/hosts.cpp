@@ -22,29 +22,28 @@ void check_trusted_time(const Facts& facts, Check& check) {
                  customers = highest(facts, "bookstored_overdue_customers");
     std::string doubting;
     for (const Process& process : facts.processes)
-        for_each(process, "bookstored_clock_majority", [&](const Sample& sample) {
+        for (const Sample& sample : samples_of(process, "bookstored_clock_majority"))
             if (sample.value == 0) doubting += (doubting.empty() ? "" : ", ") + process.name;
-        });
     if (!doubting.empty())
-        check.findings.push_back({"clocks-disagree", Severity::warning, doubting,
-                                  "no majority agrees on the time, so cancellations and erasures by age wait",
-                                  "start and upgrade all hosts, and on each run timedatectl set-ntp true"});
+        check.warning("clocks-disagree", doubting,
+                      "no majority agrees on the time, so cancellations and erasures by age wait",
+                      "start and upgrade all hosts, and on each run timedatectl set-ntp true");
     if (pause > 0)
-        check.findings.push_back(
-            {"deadlines-pause", Severity::warning, "shop",
-             "after a jump in time, a long stop or a restore, cancellations and erasures by age pause for " +
-                 whole(std::ceil(pause / hour)) + " h; unpaid orders due: " + whole(orders) +
-                 ", customers due: " + whole(customers),
-             "check the date, and mark paid orders as paid; the back office lists the due ones"});
+        check.warning(
+            "deadlines-pause", "shop",
+            "after a jump in time, a long stop or a restore, cancellations and erasures by age pause for " +
+                whole(std::ceil(pause / hour)) + " h; unpaid orders due: " + whole(orders) +
+                ", customers due: " + whole(customers),
+            "check the date, and mark paid orders as paid; the back office lists the due ones");
 }
 
 /// These events are over in a moment, so their findings stay for an hour.
 void check_recent_losses(const Facts& facts, const Process& process, Check& check) {
     const auto add = [&](std::string_view metric, const char* code, const char* problem, const char* remedy) {
         double last = 0;
-        for_each(process, metric, [&](const Sample& sample) { last = std::max(last, sample.value); });
-        if (last > 0 && facts.now - last < hour)
-            check.findings.push_back({code, Severity::warning, place_of(process), problem, remedy});
+        for (const Sample& sample : samples_of(process, metric))
+            last = std::max(last, sample.value);
+        if (last > 0 && facts.now - last < hour) check.warning(code, place_of(process), problem, remedy);
     };
     if (std::ranges::count(check.findings, "data-damaged", &Finding::code) == 0)
         add("bookstored_damage_timestamp_seconds", "data-repaired",
@@ -73,10 +72,10 @@ void check_clocks(const Facts& facts, Check& check) {
         const double difference = has_majority && std::abs(error) > 2 ? error : process.ahead - median;
         if (process.samples.empty() || std::abs(difference) < clock_difference_max + process.ahead_error)
             continue;
-        check.findings.push_back({"clock-differs", Severity::warning, place_of(process),
-                                  "its clock is " + whole(std::abs(difference)) + " s " +
-                                      (difference > 0 ? "ahead of" : "behind") + " most others",
-                                  "on its host, timedatectl set-ntp true"});
+        check.warning("clock-differs", place_of(process),
+                      "its clock is " + whole(std::abs(difference)) + " s " +
+                          (difference > 0 ? "ahead of" : "behind") + " most others",
+                      "on its host, timedatectl set-ntp true");
     }
     check_trusted_time(facts, check);
     check.summary =
@@ -91,10 +90,10 @@ void check_disks(const Facts& facts, Check& check) {
                 {code, severity, place_of(process), std::move(problem), std::move(remedy)});
         };
         double free = INFINITY, reserve = 0; // a tie-breaker may have two groups on one disk
-        for_each(process, "bookstored_disk_free_bytes",
-                 [&](const Sample& sample) { free = std::min(free, sample.value); });
-        for_each(process, "bookstored_disk_reserve_bytes",
-                 [&](const Sample& sample) { reserve = std::max(reserve, sample.value); });
+        for (const Sample& sample : samples_of(process, "bookstored_disk_free_bytes"))
+            free = std::min(free, sample.value);
+        for (const Sample& sample : samples_of(process, "bookstored_disk_reserve_bytes"))
+            reserve = std::max(reserve, sample.value);
         least = std::min(least, free);
         if (free < 2 * reserve)
             add(free < reserve ? "disk-full" : "disk-low",
@@ -126,11 +125,10 @@ void check_files(const Facts& facts, Check& check) {
         most = std::max(most, total(process, "bookstored_http_connections"));
         const double wanted = std::strtod(key_in_force(process, "http.connections").c_str(), nullptr);
         if (served >= wanted) continue;
-        check.findings.push_back({"few-open-files", Severity::warning, place_of(process),
-                                  "serves " + whole(served) + " connections instead of " + whole(wanted) +
-                                      ", because it may open only " +
-                                      whole(total(process, "process_max_fds")) + " files",
-                                  "raise LimitNOFILE= of its unit to " + whole(2 * wanted + 1'024)});
+        check.warning("few-open-files", place_of(process),
+                      "serves " + whole(served) + " connections instead of " + whole(wanted) +
+                          ", because it may open only " + whole(total(process, "process_max_fds")) + " files",
+                      "raise LimitNOFILE= of its unit to " + whole(2 * wanted + 1'024));
     }
     check.summary = "enough for all connections; the busiest process has " + whole(most);
 }
@@ -138,10 +136,10 @@ void check_files(const Facts& facts, Check& check) {
 void check_certificates(const Facts& facts, Check& check) {
     double first = INFINITY;
     for (const Process& process : facts.processes)
-        for_each(process, "bookstored_certificate_expires_timestamp_seconds", [&](const Sample& sample) {
+        for (const Sample& sample : samples_of(process, "bookstored_certificate_expires_timestamp_seconds")) {
             first = std::min(first, sample.value);
             const double left = sample.value - facts.now;
-            if (left > certificate_left_min) return;
+            if (left > certificate_left_min) continue;
             const std::string file = label(sample, "file");
             std::string subject = "its certificate";
             std::string remedy = "bookstorectl host tls --run, or init --renew HOST... and copy the files";
@@ -156,13 +154,11 @@ void check_certificates(const Facts& facts, Check& check) {
                 {left > 0 ? "certificate-expires" : "certificate-expired",
                  left > 0 ? Severity::warning : Severity::error, place_of(process),
                  subject + (left > 0 ? " expires on " : " has expired on ") + date(sample.value), remedy});
-        });
-    for_each_text(facts, "bookstored_certificate_refused_info", "reason",
-                  [&](const std::string& reason, const std::string& where) {
-                      check.findings.push_back({"certificate-refused", Severity::warning, where,
-                                                "the old certificate stays in use: " + reason,
-                                                "replace the files before the next restart"});
-                  });
+        }
+    for (const auto& [reason, where] :
+         places_by_label(facts, "bookstored_certificate_refused_info", "reason"))
+        check.warning("certificate-refused", where, "the old certificate stays in use: " + reason,
+                      "replace the files before the next restart");
     check.summary = first == INFINITY ? "TLS is off" : "valid until " + date(first);
 }
 
@@ -178,12 +174,12 @@ void check_proxies(const Facts& facts, Check& check) {
     for (const Process& process : facts.processes) {
         const double closed = total(process, "bookstored_http_closed_idle_total");
         if (closed == 0 || !process.name.starts_with("frontend")) continue;
-        check.findings.push_back({"proxy-idle-time", Severity::warning, place_of(process),
-                                  "has closed " + whole(closed) +
-                                      " idle connections since its start; if they came from " +
-                                      *proxies.begin() + ", requests may fail with 502",
-                                  "reduce the proxy's idle time-out for servers below http.idle-ms = " +
-                                      key_in_force(process, "http.idle-ms")});
+        check.warning("proxy-idle-time", place_of(process),
+                      "has closed " + whole(closed) +
+                          " idle connections since its start; if they came from " + *proxies.begin() +
+                          ", requests may fail with 502",
+                      "reduce the proxy's idle time-out for servers below http.idle-ms = " +
+                          key_in_force(process, "http.idle-ms"));
     }
 }
 

@@ -64,15 +64,12 @@ void check_limits(const Facts& facts, Check& check) {
                                   rule.what + state + "; at the limit, requests are refused", rule.remedy});
     }
     if (const double book = highest(facts, "bookstored_book_without_tax_rate"); book > 0)
-        check.findings.push_back(
-            {"unknown-tax-class", Severity::warning, "shop",
-             "the tax class of book " + whole(book) + " has no rate, so the first class counts",
-             "add the class to the setting taxes, or correct the book"});
+        check.warning("unknown-tax-class", "shop",
+                      "the tax class of book " + whole(book) + " has no rate, so the first class counts",
+                      "add the class to the setting taxes, or correct the book");
     if (highest(facts, "bookstored_invoices_lack_seller") > 0)
-        check.findings.push_back(
-            {"invoices-lack-seller", Severity::warning, "shop",
-             "invoices lack the shop's address or its tax number",
-             "fill in the settings seller and tax_number, and replace the invoices that lack them"});
+        check.warning("invoices-lack-seller", "shop", "invoices lack the shop's address or its tax number",
+                      "fill in the settings seller and tax_number, and replace the invoices that lack them");
 }
 
 } // namespace bookstore::findings

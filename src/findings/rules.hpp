@@ -1,6 +1,8 @@
 #pragma once
 /// \file
 /// The checks of examine(), and what they share.
+#include <ranges>
+
 #include <bookstore/findings/findings.hpp>
 
 namespace bookstore::findings {
@@ -19,29 +21,18 @@ Effect effect_of(const Finding& finding);
 inline constexpr double hour = 3'600, day = 24 * hour;
 inline constexpr std::string_view groups[] = {"catalog", "order"};
 
-/// Calls `use` for each sample of that name.
-template <typename Use>
-void for_each(const Process& process, std::string_view name, Use use) {
-    for (const Sample& sample : process.samples)
-        if (sample.name == name) use(sample);
+/// A view; both arguments outlive it.
+inline auto samples_of(const Process& process, std::string_view name) {
+    return process.samples | std::views::filter([name](const Sample& sample) { return sample.name == name; });
 }
 
 /// Among all processes and labels, or only of `group`; 0 when there is none.
 double highest(const Facts& facts, std::string_view name, std::string_view group = {});
 std::string label(const Sample& sample, std::string_view name);
 
-/// Calls `use(text, where)` once for each value of the label, with all processes that report it.
-template <typename Use>
-void for_each_text(const Facts& facts, std::string_view metric, std::string_view name, Use use) {
-    std::map<std::string, std::string> places; // by text
-    for (const Process& process : facts.processes)
-        for_each(process, metric, [&](const Sample& sample) {
-            std::string& where = places[label(sample, name)];
-            where += (where.empty() ? "" : ", ") + process.name;
-        });
-    for (const auto& [said, where] : places)
-        use(said, where);
-}
+/// For each value of the label `name`, the names of the processes that report it.
+std::map<std::string, std::string> places_by_label(const Facts& facts, std::string_view metric,
+                                                   std::string_view name);
 
 // Members of a status. One that is missing is empty.
 std::string text(const boost::json::value& object, std::string_view member);

@@ -109,6 +109,15 @@ struct Check {
     std::string name;
     std::string summary; ///< when there are no findings
     std::vector<Finding> findings{};
+
+    void warning(const std::string& code, const std::string& where, const std::string& problem,
+                 const std::string& remedy) {
+        findings.push_back({code, Severity::warning, where, problem, remedy});
+    }
+    void error(const std::string& code, const std::string& where, const std::string& problem,
+               const std::string& remedy) {
+        findings.push_back({code, Severity::error, where, problem, remedy});
+    }
 };
 /// When no process answers, only the first check. A check with neither a summary nor a finding is left out.
 std::vector<Check> examine(const Facts& facts);
