@@ -1,4 +1,4 @@
-#include "server/entrance_watch.hpp"
+#include "server/watches.hpp"
 
 #include <condition_variable>
 #include <fstream>

@@ -1,4 +1,4 @@
-#include "server/frontend_watch.hpp"
+#include "server/watches.hpp"
 
 #include <bookstore/net/loop.hpp>
 

@@ -14,8 +14,8 @@
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group/clock_exchange.hpp"
 #include "roles/group/group_member.hpp"
-#include "server/frontend_watch.hpp"
 #include "server/process_metrics.hpp"
+#include "server/watches.hpp"
 
 namespace bookstore::server {
 

@@ -2,13 +2,10 @@
 
 #include <algorithm>
 #include <csignal>
-#include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 #include <system_error>
 #include <utility>
-#include <vector>
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
@@ -38,11 +35,10 @@
 #include <bookstore/storage/file.hpp>
 
 #include "server/certificates.hpp"
-#include "server/entrance_watch.hpp"
-#include "server/notice_sender.hpp"
 #include "server/process_metrics.hpp"
 #include "server/reload_socket.hpp"
 #include "server/systemd.hpp"
+#include "server/watches.hpp"
 
 namespace bookstore::server {
 namespace {
@@ -229,6 +225,7 @@ private:
         return process_metrics(config_, certificates_, reload_refused_, scheduler_->wall_now());
     }
     void listen();
+    void send_notices();
     void wait_for_signal();
     void on_stop_signal();
     /// Applies the configuration as it is now: all of it or nothing. Returns why nothing, or an empty text.
@@ -260,7 +257,8 @@ private:
     net::ConnectOptions connect_;
     rpc::TcpTransport transport_;
     http::Client client_;
-    NoticeSender notices_{loop_, *scheduler_, connect_, config_, *directory_};
+    http::Client notice_client_{loop_, *scheduler_, {.body_bytes_max = 4'096}, connect_};
+    std::unique_ptr<base::Timer> notice_timer_;
     std::unique_ptr<outside::Network> outside_;       ///< null in a rehearsal
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last is the role's own
     http::Router router_, public_router_;
@@ -393,7 +391,7 @@ int Process::run() {
     for (const auto& node : nodes_)
         node->start();
     listen();
-    notices_.start();
+    if (config_.role != cluster::Role::frontend) send_notices();
     const bool checks_entrance = has_public_listener(config_) && outside_;
     const std::jthread entrance = checks_entrance ? watch_entrance(config_.file, metrics_) : std::jthread();
     systemd_.ready();
@@ -420,6 +418,21 @@ void Process::listen() {
             .gauge("bookstored_ignored_address_info", "1 for each address that is not served.",
                    {{"warning", warning}})
             .Set(1);
+    }
+}
+
+/// Tells the first host of a shop every second that the shop exists, so that it opens no second one with an
+/// outdated file. See "No second shop" in docs/design/membership.md.
+void Process::send_notices() {
+    static constexpr base::Duration interval = base::seconds(1);
+    notice_timer_ = scheduler_->after(interval, [this] { send_notices(); });
+    for (const net::Endpoint& address : directory_->origins(config_.role)) {
+        if (address == config_.self() || net::is_loopback(address)) continue;
+        // No credential: the address may belong to a stranger by now.
+        net::spawn(loop_.get_executor(), "notice", [this, address]() -> boost::asio::awaitable<void> {
+            http::ClientRequest request{http::Verb::post, "/v1/notice", {}, ""};
+            co_await notice_client_.send(address, std::move(request), scheduler_->now() + interval);
+        });
     }
 }
 
