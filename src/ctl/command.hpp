@@ -53,9 +53,6 @@ private:
     std::optional<net::Promise<bool>> sleeper_;
 };
 
-/// The loop that run() has made.
-boost::asio::awaitable<boost::asio::io_context*> running_loop();
-
 /// Coroutines that run at the same time. Loop thread only. Everything they refer to outlives wait(), which
 /// must be called once.
 class TaskGroup {
@@ -78,11 +75,16 @@ private:
     std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
+inline http::ClientRequest request_to(http::Verb verb, std::string target, std::string body = "") {
+    return {verb, std::move(target), {}, std::move(body)};
+}
+
 /// Outlives the command.
 struct Context {
     const Options& options;
     ShopClient& shop;
     http::Client& http; ///< for calls to one particular process
+    boost::asio::io_context& loop;
     base::Scheduler& scheduler;
     base::Random& random;
     Interruption& interruption;
@@ -96,13 +98,20 @@ struct Context {
     bool live() const { return interactive && !json(); }
     /// Waits for `time`, also after Ctrl-C.
     auto pause(base::Duration time) const { return net::sleep_until(scheduler, scheduler.now() + time); }
+    /// One attempt at one process, without a credential, which may take `time`.
+    auto send(const net::Endpoint& to, http::ClientRequest request, base::Duration time) const {
+        return http.send(to, std::move(request), scheduler.now() + time);
+    }
+    auto get(const net::Endpoint& to, std::string target, base::Duration time) const {
+        return send(to, request_to(http::Verb::get, std::move(target)), time);
+    }
+    /// A copy with these two replaced.
+    Context with(const Options& other, http::Client& client) const {
+        return {other, shop, client, loop, scheduler, random, interruption, out, err, style, interactive};
+    }
     void print_json(const boost::json::object& result) const { out << serialize(result) << "\n"; }
     void warn(std::string_view text) const { err << "bookstorectl: warning: " << printable(text) << "\n"; }
 };
-
-inline http::ClientRequest request_to(http::Verb verb, std::string target, std::string body = "") {
-    return {verb, std::move(target), {}, std::move(body)};
-}
 
 /// The reader of the standard output has gone, as `head` does. The command ends quietly, with status 0.
 class PipeClosed : public std::exception {};

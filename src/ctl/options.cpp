@@ -14,7 +14,6 @@
 
 #include <unistd.h>
 
-#include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/secret_file.hpp>
 
 #include "ctl/command.hpp"

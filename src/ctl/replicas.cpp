@@ -1,7 +1,5 @@
 #include "ctl/replicas.hpp"
 
-#include <boost/asio/this_coro.hpp>
-
 #include <bookstore/protocol/heartbeat.hpp>
 
 #include "ctl/shop_api.hpp"
@@ -66,8 +64,7 @@ awaitable<base::result<http::Response>> send_to(Context& context, const net::End
                                                 http::Verb verb, std::string target) {
     auto request = request_to(verb, std::move(target));
     if (!secret.empty()) request.headers.emplace_back("Authorization", "Bearer " + secret);
-    const auto deadline = context.scheduler.now() + context.options.timeout;
-    co_return co_await context.http.send(to, std::move(request), deadline);
+    co_return co_await context.send(to, std::move(request), context.options.timeout);
 }
 
 awaitable<std::optional<int>> ReplicaSnapshot::rank() {
@@ -135,9 +132,8 @@ http::ClientRequest with_token(const Context& context, http::ClientRequest reque
 
 awaitable<std::uint64_t> ask_shop_id(Context& context, std::string except) {
     const auto processes = co_await find_processes(context);
-    const auto executor = co_await boost::asio::this_coro::executor;
     std::vector<findings::Process> serving;
-    TaskGroup calls(executor);
+    TaskGroup calls(context.loop.get_executor());
     for (const ReplicaAddress& process : processes) {
         if (process.role == "frontend" || process.role == except) continue;
         auto call = [&, to = &process]() -> awaitable<void> {

@@ -73,7 +73,7 @@ int execute(const Options& options, const Terminal& terminal, bool colours) {
     ShopClient shop(http, *scheduler, options.endpoints, options.timeout, options.admin_secret);
     base::Random random = base::Random::from_kernel();
     Interruption interruption(loop, *scheduler);
-    Context context{options,      shop,         http,         *scheduler,     random,
+    Context context{options,      shop,         http,         loop,           *scheduler,          random,
                     interruption, terminal.out, terminal.err, Style(colours), terminal.interactive};
     for (const std::string& warning : options.warnings)
         context.warn(warning);
@@ -120,12 +120,6 @@ int run(const Commands& commands, int argc, const char* const* argv,
     } catch (const std::exception& e) {
         return fail(std::runtime_error(std::string(e.what()) + note), 1);
     }
-}
-
-boost::asio::awaitable<boost::asio::io_context*> running_loop() {
-    const auto executor = co_await boost::asio::this_coro::executor;
-    co_return &static_cast<boost::asio::io_context&>(
-        boost::asio::query(executor, boost::asio::execution::context));
 }
 
 Interruption::Interruption(boost::asio::io_context& loop, base::Scheduler& scheduler)

@@ -9,7 +9,6 @@
 #include <system_error>
 #include <utility>
 
-#include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <sys/ioctl.h>
@@ -22,8 +21,6 @@
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/storage/file.hpp>
-
-#include "ctl/replicas.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -243,8 +240,7 @@ awaitable<bool> is_rehearsal(Context& context, const std::vector<ReplicaAddress>
 awaitable<bool> report_backup(Context& context, const std::vector<ReplicaAddress>& replicas,
                               const std::string& secret, std::string target) {
     bool catalog_knows = false, order_knows = false;
-    const auto executor = co_await boost::asio::this_coro::executor;
-    TaskGroup calls(executor);
+    TaskGroup calls(context.loop.get_executor());
     for (const ReplicaAddress& replica : replicas) {
         auto call = [&, to = &replica]() -> awaitable<void> {
             const auto answer = co_await send_to(context, to->endpoint, secret, http::Verb::post, target);

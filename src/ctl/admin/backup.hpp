@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The code that `backup FILE`, `backup --daily DIR` and `backup --follow DIR` share.
+/// The code that the forms of `backup` and `restore` share.
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -42,5 +42,17 @@ std::string local_day(double unix_seconds);
 boost::asio::awaitable<int> following_backup(Context& context);
 /// `backup --daily DIR`. Returns the exit status.
 boost::asio::awaitable<int> daily_backup(Context& context);
+
+// A restore on hosts that have no configuration takes it from the shop's description in the backup.
+
+/// The value of --until. Throws UsageError.
+std::optional<base::WallTime> restored_until(const Options& options);
+
+/// Prints the steps from the backup in the first argument to a shop on `hosts`, or takes them.
+boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts);
+
+/// Writes the configuration and the secrets of a shop on `host` alone to `folder`, unless it has them.
+void configure_from_backup(Context& context, const std::filesystem::path& backup, const std::string& host,
+                           const std::filesystem::path& folder);
 
 } // namespace bookstore::ctl

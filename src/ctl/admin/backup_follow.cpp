@@ -6,7 +6,6 @@
 #include <memory>
 
 #include <boost/asio/ip/host_name.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
 
 #include <bookstore/cluster/description.hpp>
@@ -46,9 +45,8 @@ std::vector<ReplicaAddress> order_servers(std::vector<ReplicaAddress> replicas) 
 /// Loop thread only.
 class BackupFollower {
 public:
-    BackupFollower(Context& context, boost::asio::io_context& loop, std::vector<ReplicaAddress> replicas)
+    BackupFollower(Context& context, std::vector<ReplicaAddress> replicas)
         : context_(context),
-          loop_(loop),
           kept_days_(kept_days(context.options)),
           secret_(read_cluster_secret(context.options)),
           configured_(std::move(replicas)),
@@ -100,7 +98,6 @@ private:
     std::string today() const { return local_day(base::unix_seconds(context_.scheduler.wall_now())); }
 
     Context& context_;
-    boost::asio::io_context& loop_;
     const std::size_t kept_days_;
     const std::string secret_;
     const std::vector<ReplicaAddress> configured_;
@@ -113,11 +110,10 @@ private:
 
     /// For a shop that has switched TLS on since this machine got its configuration.
     struct WithTls {
-        WithTls(const Context& plain, boost::asio::io_context& loop, net::Tls authority)
+        WithTls(const Context& plain, net::Tls authority)
             : tls(std::move(authority)),
-              http(loop, plain.scheduler, {}, connect),
-              context{plain.options,      plain.shop, http,      plain.scheduler, plain.random,
-                      plain.interruption, plain.out,  plain.err, plain.style,     plain.interactive} {}
+              http(plain.loop, plain.scheduler, {}, connect),
+              context(plain.with(plain.options, http)) {}
         net::Tls tls;
         net::ConnectOptions connect{&tls};
         http::Client http;
@@ -144,8 +140,7 @@ private:
 
 awaitable<void> BackupFollower::run() {
     resume();
-    const auto executor = co_await boost::asio::this_coro::executor;
-    TaskGroup tasks(executor);
+    TaskGroup tasks(context_.loop.get_executor());
     for (const auto step : {&BackupFollower::follow, &BackupFollower::renew, &BackupFollower::report,
                             &BackupFollower::learn, &BackupFollower::watch})
         tasks.start([this, step] { return repeat(step); });
@@ -256,7 +251,7 @@ void BackupFollower::adopt(const std::string& description) {
     if (with_tls_)
         with_tls_->tls = net::Tls(files);
     else
-        with_tls_ = std::make_unique<WithTls>(context_, loop_, net::Tls(files));
+        with_tls_ = std::make_unique<WithTls>(context_, net::Tls(files));
     if (!shop_.one("tls.cert-file").empty()) calls_ = &with_tls_->context;
 }
 
@@ -312,7 +307,7 @@ awaitable<void> BackupFollower::probe_mail_server(std::string url) {
     const auto server =
         net::parse_endpoint(address.substr(0, address.find('/')), url.starts_with("smtps") ? 465 : 25);
     if (!server) throw CommandFailed("cannot mail the owner: " + url + " names no server");
-    const auto stream = co_await net::connect(loop_, context_.scheduler, net::plain_tcp, *server,
+    const auto stream = co_await net::connect(context_.loop, context_.scheduler, net::plain_tcp, *server,
                                               context_.scheduler.now() + context_.options.timeout);
     if (!stream) throw CommandFailed("cannot mail the owner: this machine does not reach " + url);
     next_probe_ = context_.scheduler.now() + std::chrono::hours(1);
@@ -479,8 +474,7 @@ void BackupFollower::say(const offline::BackupSet& set, std::string_view event) 
 awaitable<int> following_backup(Context& context) {
     if (context.options.arguments.front() == "-") throw UsageError("-: allowed with --follow is a folder");
     auto replicas = co_await find_replicas(context);
-    auto* loop = co_await running_loop();
-    BackupFollower follower(context, *loop, std::move(replicas));
+    BackupFollower follower(context, std::move(replicas));
     co_await follower.run();
     co_return 0;
 }

@@ -3,13 +3,13 @@
 /// stored, so the first host takes it and the others see that. Nothing locks: at worst, a day has two
 /// backups.
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <ctime>
 #include <exception>
 #include <filesystem>
 #include <map>
 
+#include <boost/asio/ip/host_name.hpp>
 #include <boost/json/object.hpp>
 #include <fnmatch.h>
 #include <unistd.h>
@@ -147,10 +147,8 @@ void remove_old_backups(Context& context, const DailyRun& run) {
 }
 
 awaitable<void> mail_backup_failure(Context& context, const DailyRun& run, std::string reason) {
-    std::array<char, 256> host{};
-    ::gethostname(host.data(), host.size() - 1);
     const outside::Letter letter{
-        "The daily backup has failed on " + std::string(host.data()),
+        "The daily backup has failed on " + boost::asio::ip::host_name(),
         printable(reason) + "\n\nOlder backups are kept. Remove the cause, and run on that host:\n\n" +
             "    systemctl start bookstored-backup\n"};
     shop::Entry dated; // gives the mail its Date and Message-ID

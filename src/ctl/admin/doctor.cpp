@@ -1,7 +1,6 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 
 #include "ctl/admin/entrance_check.hpp"
 #include "ctl/replicas.hpp"
@@ -101,11 +100,10 @@ void print_json(const std::vector<findings::Check>& checks, const findings::Fact
                                          {"clock_ahead_s", process.ahead},
                                          {"status", process.status},
                                          {"metrics", metrics.at(process.name)}});
-    const json::object out{{"at", base::to_iso8601(context.scheduler.wall_now())},
-                           {"checks", std::move(checked)},
-                           {"endpoints", std::move(endpoints)},
-                           {"processes", std::move(processes)}};
-    context.out << json::serialize(out) << "\n";
+    context.print_json({{"at", base::to_iso8601(context.scheduler.wall_now())},
+                        {"checks", std::move(checked)},
+                        {"endpoints", std::move(endpoints)},
+                        {"processes", std::move(processes)}});
 }
 
 awaitable<int> examine_shop(Context& context) {
@@ -158,8 +156,6 @@ const Command doctor_command{
         "\nExit status: 0 nothing to do; 1 something was found; 3 a process answers others, but not this "
         "host.\n",
     .options = doctor_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &examine_shop,
 };
 

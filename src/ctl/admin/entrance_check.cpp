@@ -39,10 +39,9 @@ HostAddresses addresses_of_this_machine() {
 /// Connects to `host` as a browser would if `site` led there. Empty: the handshake succeeds.
 awaitable<std::string> handshake_failure(Context& context, const net::Tls& tls, net::Endpoint site,
                                          std::string host) {
-    auto* loop = co_await running_loop();
     const net::Endpoint to{std::move(host), site.port};
     const base::TimePoint deadline = context.scheduler.now() + probe_time;
-    auto stream = co_await net::connect(*loop, context.scheduler, net::plain_tcp, to, deadline);
+    auto stream = co_await net::connect(context.loop, context.scheduler, net::plain_tcp, to, deadline);
     if (!stream) co_return "nothing answers at port " + std::to_string(site.port);
     const net::StreamDeadline limit(context.scheduler, *stream, deadline);
     const auto refused = co_await stream->connect_tls(tls, site.host);
@@ -52,8 +51,7 @@ awaitable<std::string> handshake_failure(Context& context, const net::Tls& tls, 
 } // namespace
 
 awaitable<HostAddresses> addresses_of_host(Context& context, std::string host) {
-    auto* loop = co_await running_loop();
-    auto& resolver = boost::asio::use_service<net::Resolver>(*loop);
+    auto& resolver = boost::asio::use_service<net::Resolver>(context.loop);
     const auto found =
         co_await resolver.resolve(context.scheduler, host, context.scheduler.now() + probe_time);
     HostAddresses addresses;
@@ -127,32 +125,29 @@ Check judge_entrance(const EntranceFacts& facts) {
     names.reserve(facts.hosts.size());
     for (const EntranceHost& host : facts.hosts)
         names.push_back(host.name);
-    const auto warn = [&](const char* code, const std::string& where, const std::string& problem,
-                          const std::string& remedy) {
-        check.findings.push_back({code, Severity::warning, where, problem, remedy});
-    };
     const std::string repair =
         facts.is_recorded ? "open its ports 80 and 443, and run " + std::string(entrance_script) + " on there"
                           : set_up;
 
     if (facts.domain_addresses.empty())
-        warn("entrance-dns", domain, "this host finds no address for the domain",
-             "check the domain's DNS records");
+        check.warning("entrance-dns", domain, "this host finds no address for the domain",
+                      "check the domain's DNS records");
     else if (!facts.domain_failure.empty())
-        warn("entrance-unreachable", domain,
-             "this host does not reach the shop there: " + facts.domain_failure,
-             "check the domain's DNS records, and that ports 80 and 443 are open");
+        check.warning("entrance-unreachable", domain,
+                      "this host does not reach the shop there: " + facts.domain_failure,
+                      "check the domain's DNS records, and that ports 80 and 443 are open");
     if (const std::string reason = facts.survives_a_host ? single_entrance(facts) : ""; !reason.empty())
-        warn("entrance-single", domain, "the shop has one entrance: " + reason,
-             names.size() == 1   ? "give the other hosts a frontend"
-             : facts.is_recorded ? dns_advice(facts.entrance, names)
-                                 : set_up);
+        check.warning("entrance-single", domain, "the shop has one entrance: " + reason,
+                      names.size() == 1   ? "give the other hosts a frontend"
+                      : facts.is_recorded ? dns_advice(facts.entrance, names)
+                                          : set_up);
     if (!facts.has_local_proxy || facts.hosts.empty()) return check;
     check.summary += "; " + std::to_string(std::ranges::count(facts.hosts, "", &EntranceHost::failure)) +
                      " hosts have a valid certificate";
     for (const EntranceHost& host : facts.hosts)
         if (!host.failure.empty() && !host.knows_fault)
-            warn("entrance-unreachable", host.name, "cannot take customers: " + host.failure, repair);
+            check.warning("entrance-unreachable", host.name, "cannot take customers: " + host.failure,
+                          repair);
     return check;
 }
 

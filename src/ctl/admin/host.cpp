@@ -16,7 +16,6 @@
 #include <boost/json/object.hpp>
 
 #include <bookstore/net/certificates.hpp>
-#include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 
 #include "ctl/admin/backup.hpp"
@@ -348,11 +347,7 @@ awaitable<void> require_distinct_hosts(Context& context, std::vector<std::string
 // The entrance
 
 std::vector<std::string> frontend_hosts(cluster::Replicas replicas) {
-    std::vector<std::string> hosts;
-    for (const net::Endpoint& line : lines_in(replicas, Role::frontend))
-        if (!cluster::is_retired(line) && std::ranges::count(hosts, line.host) == 0)
-            hosts.push_back(line.host);
-    return hosts;
+    return hosts_in({lines_in(replicas, Role::frontend)});
 }
 
 /// The public listener for Caddy. These keys need a restart, so the command does not add them.

@@ -11,13 +11,6 @@ namespace {
 using boost::asio::awaitable;
 namespace json = boost::json;
 
-struct MemberCommand {
-    enum class Kind { list, add, remove } kind = Kind::list;
-    std::vector<std::string> groups; ///< one, unless it lists
-    std::int64_t slot = 0;           ///< to add
-    std::string node{};              ///< to remove
-};
-
 std::string parse_group(const std::string& text) {
     parse_group_role("group ", text);
     return text;
@@ -28,20 +21,6 @@ std::string parse_node(const std::string& text) {
         throw UsageError("node '" + text +
                          "': allowed are 16 hexadecimal digits, as `member list` shows them");
     return text;
-}
-
-MemberCommand parse_command(const std::vector<std::string>& arguments) {
-    using enum MemberCommand::Kind;
-    const std::string& verb = arguments.front();
-    if (verb == "list" && arguments.size() == 1) return {list, {"catalog", "order"}};
-    if (verb == "list" && arguments.size() == 2) return {list, {parse_group(arguments[1])}};
-    if (verb == "add" && arguments.size() == 3)
-        return {add, {parse_group(arguments[1])}, parse_integer("slot", arguments[2], 0, 255)};
-    if (verb == "remove" && arguments.size() == 3)
-        return {remove, {parse_group(arguments[1])}, 0, parse_node(arguments[2])};
-    throw UsageError("member " + verb +
-                     ": allowed are member list [GROUP], member add GROUP SLOT and member "
-                     "remove GROUP NODE");
 }
 
 /// Tries the group's replicas in turn; each forwards to the leader. A repeated change is made only once.
@@ -74,8 +53,9 @@ void add_rows(TextTable& table, const json::value& answer, const Style& style) {
     }
 }
 
-awaitable<void> list_members(Context& context, MemberCommand command, std::vector<ReplicaAddress> replicas,
-                             std::string secret) {
+awaitable<int> list_members(Context& context, std::vector<std::string> groups) {
+    const std::string secret = read_cluster_secret(context.options);
+    const auto replicas = co_await find_replicas(context);
     TextTable table({{"group", Align::left},
                      {"slot", Align::right},
                      {"node", Align::left},
@@ -83,7 +63,7 @@ awaitable<void> list_members(Context& context, MemberCommand command, std::vecto
                      {"standing", Align::left},
                      {"answers", Align::left},
                      {"durable", Align::right}});
-    for (const std::string& name : command.groups) {
+    for (const std::string& name : groups) {
         const auto request = request_to(http::Verb::get, "/v1/members");
         const http::Response response = co_await ask_group(context, replicas, name, secret, request);
         require_success(response);
@@ -93,35 +73,42 @@ awaitable<void> list_members(Context& context, MemberCommand command, std::vecto
             with_json(response, [&](const json::value& answer) { add_rows(table, answer, context.style); });
     }
     if (!context.json()) context.out << table.text(context.style);
+    co_return 0;
 }
 
-awaitable<void> change_members(Context& context, MemberCommand command, std::vector<ReplicaAddress> replicas,
-                               std::string secret) {
-    const bool adds = command.kind == MemberCommand::Kind::add;
-    const auto request = adds ? request_to(http::Verb::post, "/v1/members",
-                                           record::to_json(roles::json::NewMember{command.slot}))
-                              : request_to(http::Verb::delete_, "/v1/members/" + command.node);
-    const http::Response response = co_await ask_group(context, replicas, command.groups[0], secret, request);
+awaitable<int> change_members(Context& context, std::string group, http::ClientRequest request) {
+    const bool adds = request.verb == http::Verb::post;
+    const std::string secret = read_cluster_secret(context.options);
+    const auto replicas = co_await find_replicas(context);
+    const http::Response response = co_await ask_group(context, replicas, group, secret, request);
     if (response.status == 409) throw CommandFailed("refused: " + problem_text(response));
     require_success(response);
     if (context.json()) {
         context.out << response.body << "\n";
-        co_return;
+        co_return 0;
     }
     const std::string node = with_json(
         response, [](const json::value& answer) { return string_member(answer.as_object(), "node"); });
     context.out << (adds ? "added; becomes a voter when it has caught up: " : "removed: ") << node << "\n";
+    co_return 0;
 }
 
 awaitable<int> member(Context& context) {
-    MemberCommand command = parse_command(context.options.arguments);
-    std::string secret = read_cluster_secret(context.options);
-    auto replicas = co_await find_replicas(context);
-    if (command.kind == MemberCommand::Kind::list)
-        co_await list_members(context, std::move(command), std::move(replicas), std::move(secret));
-    else
-        co_await change_members(context, std::move(command), std::move(replicas), std::move(secret));
-    co_return 0;
+    const std::vector<std::string>& arguments = context.options.arguments;
+    const std::string& verb = arguments.front();
+    if (verb == "list" && arguments.size() == 1) return list_members(context, {"catalog", "order"});
+    if (verb == "list" && arguments.size() == 2) return list_members(context, {parse_group(arguments[1])});
+    if ((verb != "add" && verb != "remove") || arguments.size() != 3)
+        throw UsageError(
+            "member " + verb +
+            ": allowed are member list [GROUP], member add GROUP SLOT and member remove GROUP NODE");
+    const std::string group = parse_group(arguments[1]);
+    if (verb == "remove")
+        return change_members(context, group,
+                              request_to(http::Verb::delete_, "/v1/members/" + parse_node(arguments[2])));
+    const roles::json::NewMember added{parse_integer("slot", arguments[2], 0, 255)};
+    return change_members(context, group,
+                          request_to(http::Verb::post, "/v1/members", record::to_json(added)));
 }
 
 } // namespace

@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "ctl/admin/init.hpp"
-#include "ctl/replicas.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -71,10 +71,8 @@ awaitable<std::vector<Other>> probe_others(Context& context, const ReplicaInfo& 
     std::vector<Other> others = members_of(read_cluster_config(context.options), replica);
     std::erase_if(others, [&](const Other& member) { return member.slot == replica.slot; });
     for (Other& other : others) {
-        http::ClientRequest request;
-        request.target = "/healthz"; // answered by every process that runs, ready or not
-        const auto answer = co_await context.http.send(other.endpoint, std::move(request),
-                                                       context.scheduler.now() + probe_timeout);
+        // Every process that runs answers this, ready or not.
+        const auto answer = co_await context.get(other.endpoint, "/healthz", probe_timeout);
         other.answers = answer.has_value();
     }
     co_return others;

@@ -1,5 +1,3 @@
-#include "ctl/admin/restore.hpp"
-
 #include <algorithm>
 #include <charconv>
 #include <cstring>
@@ -23,6 +21,7 @@
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/storage/file.hpp>
 
+#include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
 #include "ctl/admin/plan.hpp"
 #include "ctl/replicas.hpp"
@@ -225,9 +224,7 @@ boost::asio::awaitable<int> restore_into_bare_folder(Context& context, std::stri
     options.config = fs::absolute(options.arguments[1]) / "bookstored.conf";
     configure_from_backup(context, input.file(), host, options.config.parent_path());
     options.shop = cluster::read_for_client(options.config);
-    Context configured{options,        context.shop,         context.http, context.scheduler,
-                       context.random, context.interruption, context.out,  context.err,
-                       context.style,  context.interactive};
+    Context configured = context.with(options, context.http);
     co_return co_await restore_host(configured, host);
 }
 

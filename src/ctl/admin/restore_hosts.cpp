@@ -10,10 +10,10 @@
 #include <bookstore/offline/following.hpp>
 
 #include "cluster/config_text.hpp"
+#include "ctl/admin/backup.hpp"
 #include "ctl/admin/entrance.hpp"
 #include "ctl/admin/host_plans.hpp"
 #include "ctl/admin/init.hpp"
-#include "ctl/admin/restore.hpp"
 #include "net/connect.hpp"
 
 namespace bookstore::ctl {
@@ -180,20 +180,17 @@ void RestoredFiles::write() const {
 boost::asio::awaitable<void> require_shop_gone(Context& context, const cluster::Description& shop,
                                                const std::vector<std::string>& hosts) {
     const std::vector<net::Endpoint> lines = shop.lines(Role::order);
-    auto* loop = co_await running_loop();
     for (const net::Endpoint& line : lines) {
         if (cluster::is_retired(line) || net::is_loopback(line) || std::ranges::count(hosts, line.host) > 0)
             continue;
         if (shop.values.contains("tls.cert-file")) { // this machine may lack its authority
-            const auto stream = co_await net::connect(*loop, context.scheduler, net::plain_tcp, line,
+            const auto stream = co_await net::connect(context.loop, context.scheduler, net::plain_tcp, line,
                                                       context.scheduler.now() + base::seconds(2));
             if (stream)
                 throw CommandFailed("a shop still listens at " + to_string(line) +
                                     "; stop it, or add --rehearsal");
         }
-        auto request = request_to(http::Verb::get, "/readyz");
-        const auto answer =
-            co_await context.http.send(line, std::move(request), context.scheduler.now() + base::seconds(2));
+        const auto answer = co_await context.get(line, "/readyz", base::seconds(2));
         if (answer && answer->status == 200)
             throw CommandFailed("a shop still serves at " + to_string(line) +
                                 "; stop it, or add --rehearsal");

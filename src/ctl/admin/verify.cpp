@@ -117,15 +117,7 @@ bool names_directory(const std::string& argument) {
 // Output
 
 std::string_view name_of(Finding::Result result) {
-    switch (result) {
-    case Finding::Result::sound:
-        return "sound";
-    case Finding::Result::noted:
-        return "noted";
-    case Finding::Result::damaged:
-        break;
-    }
-    return "damaged";
+    return std::array{"sound", "noted", "damaged"}.at(static_cast<std::size_t>(result));
 }
 
 void print_text(const Verification& verification, Context& context) {

@@ -128,12 +128,12 @@ struct Results {
 struct Load {
     Context& context;
     const BenchPlan& plan;
-    std::string run;                 ///< unique prefix of the purchases' keys
-    std::vector<ItemId> items;       ///< never empty
-    std::vector<std::string> topics; ///< never empty
-    RateSchedule schedule;
-    base::TimePoint measured_from; ///< requests that are due before are the warm-up
-    base::TimePoint until;   ///< no request that is due later is sent, nor one that is late by a --timeout
+    std::string run;                   ///< unique prefix of the purchases' keys
+    std::vector<ItemId> items;         ///< never empty
+    std::vector<std::string> topics{}; ///< never empty
+    RateSchedule schedule{{}, {}};
+    base::TimePoint measured_from{}; ///< requests that are due before are the warm-up
+    base::TimePoint until{}; ///< no request that is due later is sent, nor one that is late by a --timeout
     std::uint64_t begun = 0; ///< requests after the warm-up
     base::TimePoint last_answer{};
     bool stopped = false;
@@ -152,21 +152,19 @@ public:
 
     awaitable<void> run() {
         constexpr base::Duration pause_after_failure = base::milliseconds(10); // in a closed loop
-        auto& scheduler = load_.context.scheduler;
+        const Context& context = load_.context;
         while (const auto due = next_due()) {
             co_await sleep_until(*due);
             if (load_.stopped) co_return;
             const Operation operation = load_.plan.mix.draw(rng_);
             http::ClientRequest request = make_request(operation);
-            const auto deadline = scheduler.now() + load_.context.options.timeout;
-            const auto answer = co_await load_.context.http.send(frontend_, std::move(request), deadline);
+            const auto answer = co_await context.send(frontend_, std::move(request), context.options.timeout);
             if (answer && (answer->status == 401 || answer->status == 403)) {
                 load_.denied = *answer;
                 load_.stopped = true;
             }
             record(operation, *due, answer);
-            if (!answer && !load_.plan.rate)
-                co_await net::sleep_until(scheduler, scheduler.now() + pause_after_failure);
+            if (!answer && !load_.plan.rate) co_await context.pause(pause_after_failure);
         }
     }
 
@@ -209,12 +207,9 @@ private:
             // A shop with a checkout takes plain purchases only from its staff.
             return with_token(load_.context, purchase_request({Line{item}}, key));
         }
-        http::ClientRequest request;
-        request.target =
-            operation == Operation::lookup
-                ? "/v1/books/" + decimal(item)
-                : "/v1/books?topic=" + http::percent_encode(load_.topics[rng_.below(load_.topics.size())]);
-        return request;
+        if (operation == Operation::lookup) return request_to(http::Verb::get, "/v1/books/" + decimal(item));
+        const std::string& topic = load_.topics[rng_.below(load_.topics.size())];
+        return request_to(http::Verb::get, "/v1/books?topic=" + http::percent_encode(topic));
     }
 
     void record(Operation operation, base::TimePoint due, const base::result<http::Response>& answer) {
@@ -363,15 +358,7 @@ awaitable<void> watch(Context& context, Load& load, const TaskGroup& clients) {
 
 awaitable<int> bench(Context& context) {
     const BenchPlan plan = parse_plan(context.options, context.random.next());
-    const auto run = "bench-" + context.random.uuid().substr(0, 8);
-    Load load{.context = context,
-              .plan = plan,
-              .run = run,
-              .items = plan.items,
-              .topics = {},
-              .schedule = RateSchedule({}, {}),
-              .measured_from = {},
-              .until = {}};
+    Load load{context, plan, "bench-" + context.random.uuid().substr(0, 8), plan.items};
     co_await choose_books(context, load);
 
     const auto start = context.scheduler.now();

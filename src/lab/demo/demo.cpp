@@ -27,7 +27,6 @@
 #include "lab/demo/demo_commands.hpp"
 #include "lab/demo/demo_customers.hpp"
 #include "lab/demo/demo_timeline.hpp"
-#include "lab/demo/demo_window.hpp"
 #include "net/asio.hpp"
 
 namespace bookstore::ctl {
@@ -65,13 +64,13 @@ class PageServer {
 public:
     /// `execute`: what people type or click, and its result; none in a replay. All arguments outlive the
     /// server. Throws std::system_error when the port is in use.
-    PageServer(asio::io_context& loop, base::Scheduler& scheduler, const Timeline& timeline,
-               std::uint16_t port, std::function<json::object(const std::string& command)> execute)
+    PageServer(const Context& context, const Timeline& timeline,
+               std::function<json::object(const std::string& command)> execute)
         : timeline_(timeline),
           execute_(std::move(execute)),
           router_(routes(), {}),
-          server_(loop, scheduler, router_, {}, metrics_),
-          address_(server_.listen({"127.0.0.1", port})) {}
+          server_(context.loop, context.scheduler, router_, {}, metrics_),
+          address_(server_.listen({"127.0.0.1", port_of(context.options)})) {}
 
     std::string url() const { return "http://" + net::to_string(address_) + "/"; }
 
@@ -151,16 +150,15 @@ void open_in_browser(std::string url) {
 
 class Demo {
 public:
-    Demo(Context& context, asio::any_io_executor executor)
+    explicit Demo(Context& context)
         : context_(context),
-          loop_(static_cast<asio::io_context&>(executor.context())),
           layout_(parse_layout(context.options.setting("layout").value_or("3+3+2"))),
           port_(port_of(context.options)),
           began_(context.scheduler.now()),
           timeline_(describe_cluster(), context.options.setting("record").value_or("")),
-          page_(loop_, context.scheduler, timeline_, port_,
+          page_(context, timeline_,
                 [this](const std::string& command) { return execute(split_words(command)); }),
-          cluster_(context, loop_, layout_, parse_catalog(context.options.setting("catalog").value_or("lab")),
+          cluster_(context, layout_, parse_catalog(context.options.setting("catalog").value_or("lab")),
                    static_cast<std::uint16_t>(port_ + 1),
                    {.on_event = [this](std::size_t process, std::string_view level,
                                        std::string_view text) { add_event(process, level, text); },
@@ -170,13 +168,13 @@ public:
                     .origin = began_}),
           customers_(context, cluster_.frontends(), cluster_.frontends(true),
                      [this](cluster::Role role) { return servers(role); }),
-          tasks_(executor),
-          customer_tasks_(executor),
+          tasks_(context.loop.get_executor()),
+          customer_tasks_(context.loop.get_executor()),
           requests_(context, customers_, cluster_.network(), customer_tasks_),
           commands_(cluster_, customers_, requests_,
                     [this](std::optional<std::size_t> process, std::string_view level,
                            std::string_view text) { add_event(process, level, text); }),
-          input_(loop_) {}
+          input_(context.loop) {}
 
     awaitable<int> run() {
         const std::int64_t customers = context_.options.number("customers", 3, 1, 100);
@@ -193,7 +191,7 @@ public:
         try {
             co_await cluster_.wait_until_open();
             if (context_.options.setting("catalog") == "classics" && !context_.interruption.happened())
-                co_await set_up_classics(context_, cluster_.frontends(true));
+                co_await cluster_.set_up_classics();
             co_await cluster_.back_up();
             if (!context_.interruption.happened()) {
                 co_await customers_.enter();
@@ -451,7 +449,6 @@ private:
     static constexpr std::size_t shown_max = 2'000; ///< messages of one moment, and changes
 
     Context& context_;
-    asio::io_context& loop_;
     const Layout layout_;
     const std::uint16_t port_;
     const base::TimePoint began_;
@@ -468,9 +465,9 @@ private:
     bool stopped_ = false;
 };
 
-awaitable<int> replay(Context& context, asio::io_context& loop, std::string file) {
+awaitable<int> replay(Context& context, std::string file) {
     const Timeline timeline{std::filesystem::path(file)};
-    const PageServer page(loop, context.scheduler, timeline, port_of(context.options), nullptr);
+    const PageServer page(context, timeline, nullptr);
     context.out << "The recording: " << page.url() << std::endl;
     open_in_browser(page.url());
     while (!context.interruption.happened())
@@ -483,8 +480,7 @@ awaitable<int> command(Context& context) {
     const net::Endpoint page{"127.0.0.1", port_of(context.options)};
     const json::object body{{"command", boost::join(context.options.arguments, " ")}};
     auto request = request_to(http::Verb::post, "/command", json::serialize(body));
-    const base::TimePoint deadline = context.scheduler.now() + context.options.timeout;
-    const auto response = co_await context.http.send(page, std::move(request), deadline);
+    const auto response = co_await context.send(page, std::move(request), context.options.timeout);
     if (!response)
         throw CommandFailed("no demo answers at " + net::to_string(page) + " (" + response.error().message() +
                             "); start one: bookstorectl demo");
@@ -497,10 +493,8 @@ awaitable<int> command(Context& context) {
 
 awaitable<int> run_demo(Context& context) {
     if (!context.options.arguments.empty()) co_return co_await command(context);
-    const auto executor = co_await boost::asio::this_coro::executor;
-    if (const auto file = context.options.setting("replay"))
-        co_return co_await replay(context, static_cast<asio::io_context&>(executor.context()), *file);
-    Demo demo(context, executor);
+    if (const auto file = context.options.setting("replay")) co_return co_await replay(context, *file);
+    Demo demo(context);
     co_return co_await demo.run();
 }
 

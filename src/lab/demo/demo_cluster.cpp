@@ -10,17 +10,20 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/read_until.hpp>
-#include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/server.hpp>
+#include <bookstore/http/static_files.hpp>
 #include <bookstore/net/loop.hpp>
 
+#include "ctl/shop/books.hpp"
 #include "ctl/shop_api.hpp"
 #include "net/asio.hpp"
 
@@ -30,6 +33,7 @@ using boost::asio::awaitable;
 using cluster::Role;
 
 extern const std::string_view classics_csv; ///< etc/classics.csv; see CMakeLists.txt
+extern const std::span<const http::StaticFile> classics_files;
 
 DemoCatalog parse_catalog(const std::string& text) {
     if (text == "lab") return DemoCatalog::lab;
@@ -38,20 +42,12 @@ DemoCatalog parse_catalog(const std::string& text) {
 }
 
 Layout parse_layout(const std::string& text) {
-    std::array<unsigned, 3> counts{};
-    std::string_view rest = text;
-    for (unsigned& count : counts) {
-        if (!rest.empty() && rest.front() >= '1' &&
-            rest.front() <= '0' + static_cast<int>(Layout::processes_max))
-            count = static_cast<unsigned>(rest.front() - '0');
-        rest.remove_prefix(std::min<std::size_t>(rest.size(), 1));
-        const bool last = &count == &counts.back();
-        if (count == 0 || (last ? !rest.empty() : !rest.starts_with('+')))
-            throw UsageError("--layout=" + text + ": allowed is CATALOGS+ORDERS+FRONTENDS, each from 1 to " +
-                             std::to_string(Layout::processes_max) + ", e.g. 3+3+2");
-        if (!last) rest.remove_prefix(1);
-    }
-    return {counts[0], counts[1], counts[2]};
+    const std::string most = std::to_string(Layout::processes_max), digit = "[1-" + most + "]";
+    if (::fnmatch((digit + "+" + digit + "+" + digit).c_str(), text.c_str(), 0) != 0)
+        throw UsageError("--layout=" + text + ": allowed is CATALOGS+ORDERS+FRONTENDS, each from 1 to " +
+                         most + ", e.g. 3+3+2");
+    const auto count = [&](std::size_t at) { return static_cast<unsigned>(text[at] - '0'); };
+    return {count(0), count(2), count(4)};
 }
 
 std::vector<std::pair<Role, unsigned>> Layout::processes() const {
@@ -133,12 +129,11 @@ private:
 
 // The cluster
 
-Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, DemoCatalog catalog,
-                 std::uint16_t first_port, Watchers watchers)
+Cluster::Cluster(Context& context, Layout layout, DemoCatalog catalog, std::uint16_t first_port,
+                 Watchers watchers)
     : context_(context),
-      loop_(loop),
       watchers_(std::move(watchers)),
-      network_(loop, context.scheduler, layout.size(), first_port, watchers_.on_message),
+      network_(context.loop, context.scheduler, layout.size(), first_port, watchers_.on_message),
       program_(std::filesystem::read_symlink("/proc/self/exe").parent_path() / "bookstored"),
       children_(layout.size()) {
     if (!std::filesystem::exists(program_))
@@ -152,7 +147,7 @@ Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, DemoCa
         std::vector<StandInServer::Receiver> receivers;
         for (const net::Endpoint& frontend : frontends())
             receivers.push_back({frontend});
-        stripe_ = std::make_unique<StandInServer>(context, loop, net::Endpoint{"127.0.0.1", 0},
+        stripe_ = std::make_unique<StandInServer>(context, net::Endpoint{"127.0.0.1", 0},
                                                   std::move(receivers), stripe_requests_per_second);
     }
     std::string folder = std::filesystem::temp_directory_path() / "bookstored-demo.XXXXXX";
@@ -242,10 +237,10 @@ void Cluster::start(std::size_t process) {
     view.running = true;
     const auto task = [this, process, child = children_[process]] {
         return Child::watch(
-            child, loop_, [this, process](const std::string& line) { on_line(process, line); },
+            child, context_.loop, [this, process](const std::string& line) { on_line(process, line); },
             [this, process](const std::string& how) { on_end(process, how); });
     };
-    net::spawn(loop_.get_executor(), name, task);
+    net::spawn(context_.loop.get_executor(), name, task);
 }
 
 void Cluster::on_line(std::size_t process, const std::string& line) {
@@ -308,9 +303,9 @@ awaitable<void> Cluster::watch(std::size_t process) {
 awaitable<void> Cluster::read_status(std::size_t process) {
     ProcessView& view = views_[process];
     const bool frontend = view.role == Role::frontend;
-    auto request = request_to(http::Verb::get, frontend ? "/v1/status" : "/heartbeat");
-    const base::TimePoint asked = context_.scheduler.now(), deadline = asked + base::seconds(1);
-    const auto response = co_await context_.http.send(address(process), std::move(request), deadline);
+    const char* target = frontend ? "/v1/status" : "/heartbeat";
+    const base::TimePoint asked = context_.scheduler.now();
+    const auto response = co_await context_.get(address(process), target, base::seconds(1));
     if (!response || response->status != 200 || !view.running) {
         view.ready = false;
         co_return;
@@ -331,9 +326,8 @@ awaitable<void> Cluster::read_status(std::size_t process) {
 
 /// /resync answers from the server's own data, current or not.
 awaitable<void> Cluster::read_stock(std::size_t process) {
-    auto request = request_to(http::Verb::get, "/resync?limit=1&after=" + std::to_string(followed_book - 1));
-    const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
-    const auto response = co_await context_.http.send(address(process), std::move(request), deadline);
+    const std::string target = "/resync?limit=1&after=" + std::to_string(followed_book - 1);
+    const auto response = co_await context_.get(address(process), target, base::seconds(1));
     ProcessView& view = views_[process];
     if (!response || response->status != 200 || !watches_stock_ || !view.running) co_return;
     const auto books = boost::json::parse(response->body);
@@ -368,6 +362,28 @@ awaitable<void> Cluster::wait_until_open() {
     }
 }
 
+awaitable<void> Cluster::set_up_classics() {
+    ShopClient client(context_.http, context_.scheduler, frontends(true), base::seconds(60));
+    // Maps "METHOD TARGET" to a body, in which the name of a file stands for its URL.
+    std::string text(http::content_of(classics_files, "requests.json"));
+    for (const http::StaticFile& file : classics_files) {
+        if (shop::image_type(file.bytes).empty()) continue;
+        const std::string url = co_await upload_image(client, std::string(file.bytes));
+        boost::replace_all(text, file.name, url);
+    }
+    const base::WallTime later = shop::later_by(context_.scheduler.wall_now(), std::int64_t{100} * 86'400);
+    boost::replace_all(text, "IN_100_DAYS", base::local_day(later, "UTC"));
+    const boost::json::value requests = boost::json::parse(text);
+    for (const auto& one : requests.as_object()) {
+        const std::string line(one.key());
+        auto request = request_to(http::Verb::post, line.substr(line.find(' ') + 1), serialize(one.value()));
+        if (line.starts_with("PUT ")) request.verb = http::Verb::put;
+        if (line.starts_with("PATCH ")) request.verb = http::Verb::patch;
+        request.headers.emplace_back("Idempotency-Key", context_.random.uuid());
+        require_success(co_await client.send(std::move(request), Repeat::always));
+    }
+}
+
 awaitable<void> Cluster::back_up() {
     struct Outcome {
         std::string last_line, end;
@@ -379,10 +395,10 @@ awaitable<void> Cluster::back_up() {
     const auto child = std::make_shared<Child>(command);
     const auto task = [this, child, outcome] {
         return Child::watch(
-            child, loop_, [outcome](const std::string& line) { outcome->last_line = line; },
+            child, context_.loop, [outcome](const std::string& line) { outcome->last_line = line; },
             [outcome](const std::string& how) { outcome->end = how; });
     };
-    net::spawn(loop_.get_executor(), "backup", task);
+    net::spawn(context_.loop.get_executor(), "backup", task);
     while (outcome->end.empty()) {
         if (context_.interruption.happened()) child->signal(SIGKILL);
         co_await context_.pause(base::milliseconds(20));

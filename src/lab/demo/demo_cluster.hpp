@@ -91,10 +91,10 @@ public:
         base::TimePoint origin; ///< of the times in states and their changes
     };
 
-    /// Process N listens on port `first_port` + N. `context` and `loop` outlive the cluster. Throws
+    /// Process N listens on port `first_port` + N. `context` outlives the cluster. Throws
     /// CommandFailed when a port is in use.
-    Cluster(Context& context, boost::asio::io_context& loop, Layout layout, DemoCatalog catalog,
-            std::uint16_t first_port, Watchers watchers);
+    Cluster(Context& context, Layout layout, DemoCatalog catalog, std::uint16_t first_port,
+            Watchers watchers);
     ~Cluster();
 
     /// Starts every process. `tasks` then watch them until stop(), also those that are added.
@@ -102,6 +102,9 @@ public:
     /// Until a process of each role can serve, or somebody interrupts it. Throws CommandFailed when that
     /// takes too long.
     boost::asio::awaitable<void> wait_until_open();
+    /// Gives the shop of the classics its logo, texts, pages and covers from etc/classics, through the routes
+    /// that its owner would use. Throws CommandFailed.
+    boost::asio::awaitable<void> set_up_classics();
     /// Writes a backup into the temporary folder, so that the shop is one that `doctor` calls healthy. A
     /// failure is an event.
     boost::asio::awaitable<void> back_up();
@@ -160,7 +163,6 @@ private:
     void remove_data(std::size_t process);
 
     Context& context_;
-    boost::asio::io_context& loop_;
     Watchers watchers_;
     Network network_;
     std::filesystem::path program_, folder_;

@@ -8,13 +8,6 @@ namespace bookstore::ctl::demo {
 
 using boost::asio::awaitable;
 
-namespace {
-
-constexpr base::Duration attempt_time = base::seconds(1); // then a customer asks another frontend
-constexpr base::Duration check_time = base::seconds(2);
-
-} // namespace
-
 Customers::Customers(Context& context, std::vector<net::Endpoint> frontends,
                      std::vector<net::Endpoint> direct,
                      std::function<std::vector<net::Endpoint>(cluster::Role)> servers)
@@ -82,8 +75,7 @@ awaitable<void> Customers::buy(ItemId item, std::string key) {
         if (stopped_ && !leaves) leaves = now + timeout;
         if (leaves && now > *leaves) co_return; // and it stays under way
         http::ClientRequest request = purchase_request({Line{item}}, key);
-        const auto answer =
-            co_await context_.http.send(choose_frontend(), std::move(request), now + attempt_time);
+        const auto answer = co_await context_.send(choose_frontend(), std::move(request), attempt_time);
         if (classify(answer, Repeat::always) == AttemptOutcome::answered) {
             confirmed(*answer, key);
             sold_out = answer->status == 409;
@@ -101,8 +93,7 @@ awaitable<void> Customers::deliver(ItemId item) {
     auto request =
         request_to(http::Verb::post, "/v1/stock-changes",
                    R"({"reason": "delivery", "changes": [{"item": )" + decimal(item) + R"(, "delta": 20}]})");
-    const base::TimePoint deadline = context_.scheduler.now() + attempt_time;
-    static_cast<void>(co_await context_.http.send(choose_frontend(), std::move(request), deadline));
+    static_cast<void>(co_await context_.send(choose_frontend(), std::move(request), attempt_time));
 }
 
 void Customers::count_purchase(const std::string& key) {
@@ -230,12 +221,6 @@ awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
             if (is_watched(line.item)) others_ += static_cast<std::uint64_t>(line.quantity);
     }
     if (!are_new) after = page.next ? number(*page.next) : 0;
-}
-
-awaitable<base::result<http::Response>> Customers::get(net::Endpoint server, std::string target) {
-    auto request = request_to(http::Verb::get, std::move(target));
-    const base::TimePoint deadline = context_.scheduler.now() + attempt_time;
-    co_return co_await context_.http.send(std::move(server), std::move(request), deadline);
 }
 
 } // namespace bookstore::ctl::demo

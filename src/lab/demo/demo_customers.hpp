@@ -69,6 +69,10 @@ public:
     base::Duration take_slowest() { return std::exchange(slowest_, {}); }
 
 private:
+    static constexpr base::Duration attempt_time =
+        base::seconds(1); ///< then a customer asks another frontend
+    static constexpr base::Duration check_time = base::seconds(2);
+
     boost::asio::awaitable<void> visit(base::Random rng);
     boost::asio::awaitable<void> buy(shop::ItemId item, std::string key);
     boost::asio::awaitable<void> deliver(shop::ItemId item);
@@ -79,7 +83,9 @@ private:
     boost::asio::awaitable<std::uint64_t> read_sold();
     boost::asio::awaitable<bool> count_put_back();
     boost::asio::awaitable<void> compare_orders(std::uint64_t& after, bool are_new);
-    boost::asio::awaitable<base::result<http::Response>> get(net::Endpoint server, std::string target);
+    auto get(const net::Endpoint& to, const std::string& target) const {
+        return context_.get(to, target, attempt_time);
+    }
 
     Context& context_;
     std::vector<net::Endpoint> frontends_;

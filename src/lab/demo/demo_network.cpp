@@ -4,7 +4,6 @@
 #include <list>
 #include <map>
 #include <string>
-#include <utility>
 
 #include <boost/asio/write.hpp>
 

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include <bookstore/net/loop.hpp>
-
 #include "ctl/shop_api.hpp"
 #include "lab/demo/demo_cluster.hpp"
 
@@ -45,7 +43,7 @@ boost::asio::awaitable<void> SingleRequests::run(SingleRequest request) {
     base::Scheduler& scheduler = context_.scheduler;
     const base::TimePoint quiet_by = scheduler.now() + quiet_wait_max;
     while (customers_.active() && scheduler.now() < quiet_by)
-        co_await net::sleep_until(scheduler, scheduler.now() + base::milliseconds(5));
+        co_await context_.pause(base::milliseconds(5));
     if (!is_current(request)) co_return;
 
     const bool buys = request.kind == SingleRequest::Kind::buy;
@@ -55,14 +53,13 @@ boost::asio::awaitable<void> SingleRequests::run(SingleRequest request) {
     int status = 0;
     while (is_current(request)) {
         http::ClientRequest message = to_http(request);
-        const auto answer =
-            co_await context_.http.send(request.frontend, std::move(message), scheduler.now() + attempt_max);
+        const auto answer = co_await context_.send(request.frontend, std::move(message), attempt_max);
         status = answer ? answer->status : 0;
         const bool answered = classify(answer, Repeat::always) == AttemptOutcome::answered;
         if (answered && buys && answered_.insert(request.key).second)
             customers_.confirmed(*answer, request.key);
         if (answered || request.once) break;
-        co_await net::sleep_until(scheduler, scheduler.now() + between_attempts);
+        co_await context_.pause(between_attempts);
     }
     if (request.number != latest_.number) co_return;
     network_.set_trap({});

@@ -87,12 +87,12 @@ http::Response unknown_session() {
 
 // The server
 
-StandInServer::StandInServer(Context& context, boost::asio::io_context& loop, const net::Endpoint& address,
-                             std::vector<Receiver> receivers, std::int64_t requests_per_second)
+StandInServer::StandInServer(Context& context, const net::Endpoint& address, std::vector<Receiver> receivers,
+                             std::int64_t requests_per_second)
     : context_(context),
       receivers_(std::move(receivers)),
       router_(routes(), {}),
-      server_(loop, context.scheduler, router_, {.body_bytes_max = 1u << 20}, metrics_),
+      server_(context.loop, context.scheduler, router_, {.body_bytes_max = 1u << 20}, metrics_),
       options_{.url = "http://" + net::to_string(server_.listen(address)),
                .requests_per_second = requests_per_second,
                .id_prefix = base::hex(context.random.next()) + "_"},
@@ -227,8 +227,7 @@ awaitable<void> StandInServer::deliver(Delivery delivery) {
     http::ClientRequest request{http::Verb::post, receiver.target, {}, delivery.event};
     request.headers.emplace_back("Stripe-Signature",
                                  stripe_.signature(delivery.event, context_.scheduler.wall_now()));
-    const base::TimePoint deadline = context_.scheduler.now() + base::seconds(5);
-    const auto response = co_await context_.http.send(receiver.endpoint, std::move(request), deadline);
+    const auto response = co_await context_.send(receiver.endpoint, std::move(request), base::seconds(5));
     --sending_;
     if ((response && response->status / 100 == 2) || ++delivery.attempts == attempts_max) co_return;
     delivery.due = context_.scheduler.now() + delivery.attempts * base::milliseconds(200);
@@ -270,12 +269,10 @@ awaitable<int> serve_stand_in(Context& context) {
         loopback_address("listen", options.setting("listen").value_or("127.0.0.1:3290"));
     auto receivers = parse_receivers(options.setting("events").value_or(""));
     const std::int64_t rate = options.number("rate", 25, 0, 1'000'000);
-    const auto executor = co_await boost::asio::this_coro::executor;
-    StandInServer server(context, static_cast<boost::asio::io_context&>(executor.context()), address,
-                         std::move(receivers), rate);
+    StandInServer server(context, address, std::move(receivers), rate);
     context.out << "A stand-in for Stripe, which moves no money: " << server.options().url << '\n'
                 << std::flush;
-    TaskGroup tasks(executor);
+    TaskGroup tasks(context.loop.get_executor());
     server.start(tasks);
     while (!context.interruption.happened())
         static_cast<void>(co_await context.interruption.sleep(base::seconds(3'600)));

@@ -12,7 +12,7 @@
 
 namespace bookstore::ctl::demo {
 
-/// Loop thread only. `context` and `loop` outlive it.
+/// Loop thread only. `context` outlives it.
 class StandInServer {
 public:
     struct Receiver {
@@ -22,8 +22,8 @@ public:
 
     /// Events go to the `receivers` in turn, until one takes them. Throws std::system_error when the port is
     /// in use.
-    StandInServer(Context& context, boost::asio::io_context& loop, const net::Endpoint& address,
-                  std::vector<Receiver> receivers, std::int64_t requests_per_second);
+    StandInServer(Context& context, const net::Endpoint& address, std::vector<Receiver> receivers,
+                  std::int64_t requests_per_second);
 
     const outside::StripeStandIn::Options& options() const { return options_; }
 

@@ -7,7 +7,6 @@
 #include <limits>
 #include <memory>
 
-#include <boost/asio/this_coro.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
@@ -283,16 +282,16 @@ std::ofstream open_output(const Options& options, const std::string& option) {
 
 class Torture {
 public:
-    Torture(Context& context, boost::asio::any_io_executor executor)
+    explicit Torture(Context& context)
         : context_(context),
           plan_(parse_plan(context.options, context.random.next())),
           history_out_(open_output(context.options, "history")),
           report_out_(open_output(context.options, "report")),
           recorder_(context.scheduler),
           load_{context, recorder_, "torture-" + context.random.uuid().substr(0, 8), {}},
-          checkouts_(load_, static_cast<boost::asio::io_context&>(executor.context())),
-          client_tasks_(executor),
-          fault_tasks_(executor) {}
+          checkouts_(load_),
+          client_tasks_(context.loop.get_executor()),
+          fault_tasks_(context.loop.get_executor()) {}
 
     awaitable<int> run() {
         std::vector<Target> targets;
@@ -450,7 +449,7 @@ private:
 };
 
 awaitable<int> torture_shop(Context& context) {
-    Torture torture(context, co_await boost::asio::this_coro::executor);
+    Torture torture(context);
     co_return co_await torture.run();
 }
 

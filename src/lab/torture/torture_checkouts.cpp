@@ -104,7 +104,7 @@ struct ExpectedOrder {
 } // namespace
 
 struct Checkouts::Shared {
-    Shared(Load& of, boost::asio::io_context& loop) : load(of), plain_http(loop, of.context.scheduler) {}
+    explicit Shared(Load& of) : load(of), plain_http(of.context.loop, of.context.scheduler) {}
 
     /// Records why `work` has failed.
     awaitable<void> record_failure(awaitable<void> work) {
@@ -480,8 +480,7 @@ private:
     bool expired_ = false, correction_may_repeat_ = false;
 };
 
-Checkouts::Checkouts(Load& load, boost::asio::io_context& loop)
-    : shared_(std::make_unique<Shared>(load, loop)) {}
+Checkouts::Checkouts(Load& load) : shared_(std::make_unique<Shared>(load)) {}
 Checkouts::~Checkouts() = default;
 
 awaitable<void> Checkouts::prepare(std::optional<std::size_t> wanted, std::uint64_t seed) {

@@ -18,7 +18,7 @@ public:
     /// Each customer has one unpaid order at most, and a shop allows a client 20 by default.
     static constexpr std::int64_t customers_max = 16;
 
-    Checkouts(Load& load, boost::asio::io_context& loop);
+    explicit Checkouts(Load& load);
     ~Checkouts();
 
     /// Reads what the shop offers, and adds books. Checkouts cause mail, so without `wanted` there are

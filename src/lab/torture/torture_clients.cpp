@@ -43,12 +43,7 @@ void Recorder::finish() {
 
 void Recorder::add(std::uint64_t client, Instant call, decltype(verify::Operation::what) what,
                    bool returned) {
-    verify::Operation operation;
-    operation.client = client;
-    operation.call = call;
-    if (returned) operation.returned = now();
-    operation.what = std::move(what);
-    history_.push_back(std::move(operation));
+    history_.push_back({client, call, returned ? std::optional(now()) : std::nullopt, std::move(what)});
 }
 
 void Recorder::add_wrong(std::string what) {

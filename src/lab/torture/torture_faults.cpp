@@ -467,9 +467,7 @@ awaitable<void> FaultInjector::start_again(Target target) {
 }
 
 awaitable<bool> FaultInjector::is_ready(Target target) {
-    auto request = request_to(http::Verb::get, "/readyz");
-    const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
-    const auto answer = co_await context_.http.send(target.endpoint, std::move(request), deadline);
+    const auto answer = co_await context_.get(target.endpoint, "/readyz", base::seconds(1));
     co_return answer && answer->status == 200;
 }
 
