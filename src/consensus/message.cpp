@@ -1,6 +1,5 @@
 #include <bookstore/consensus/message.hpp>
 
-#include <bookstore/base/bytes.hpp>
 #include <bookstore/base/hash.hpp>
 
 namespace bookstore::consensus {

@@ -1,8 +1,6 @@
 #include <bookstore/offline/backup.hpp>
 
 #include <array>
-#include <cerrno>
-#include <cstdint>
 #include <cstdio>
 #include <stdexcept>
 #include <system_error>

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <system_error>
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <bookstore/base/error.hpp>

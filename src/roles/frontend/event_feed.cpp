@@ -6,16 +6,14 @@
 
 #include <boost/json/serialize.hpp>
 
+#include <bookstore/protocol/directory.hpp>
+
 namespace bookstore::roles::frontend {
 namespace {
 
 namespace bj = boost::json;
 
 constexpr std::size_t failures_max = 1'000;
-
-std::string name_of(cluster::Role role, unsigned id) {
-    return std::string(to_string(role)) + "-" + std::to_string(id);
-}
 
 std::int64_t to_ms(base::Duration time) {
     return std::chrono::duration_cast<base::milliseconds>(time).count();
@@ -37,7 +35,7 @@ std::uint64_t EventFeed::record(std::string_view type, bj::object event) {
 
 void EventFeed::replica_changed(const cluster::ReplicaView& replica) {
     Group& group = groups_.at(static_cast<std::size_t>(replica.role));
-    const std::string name = name_of(replica.role, replica.id);
+    const std::string name = process_name(replica.role, replica.id);
     if (replica.id >= group.states.size()) group.states.resize(replica.id + 1);
     if (std::exchange(group.states.at(replica.id), replica.state) != replica.state)
         record("replica-" + std::string(to_string(replica.state)), {{"replica", name}});
@@ -52,13 +50,13 @@ void EventFeed::replica_changed(const cluster::ReplicaView& replica) {
 /// Purchases that fail because of the change do so after the time for a request. They are counted then.
 void EventFeed::leader_elected(Group& group, const cluster::ReplicaView& replica) {
     bj::object event{{"group", to_string(replica.role)},
-                     {"replica", name_of(replica.role, replica.id)},
+                     {"replica", process_name(replica.role, replica.id)},
                      {"previous", nullptr},
                      {"term", replica.last.term},
                      {"takeover_ms", nullptr}};
     const auto& takeover = replica.last.takeover;
     if (takeover) event["takeover_ms"] = to_ms(*takeover);
-    if (group.last_leader) event["previous"] = name_of(replica.role, *group.last_leader);
+    if (group.last_leader) event["previous"] = process_name(replica.role, *group.last_leader);
     group.leader = group.last_leader = replica.id;
     const auto id = record("leader-elected", std::move(event));
     const auto since = scheduler_.now() - takeover.value_or(base::Duration{}) - config_.health.interval;

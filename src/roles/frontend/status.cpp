@@ -4,7 +4,6 @@
 #include <cmath>
 #include <string_view>
 
-#include <boost/json/object.hpp>
 #include <boost/json/value_from.hpp>
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
@@ -12,7 +11,6 @@
 
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/endpoint.hpp>
-#include <bookstore/protocol/cache.hpp>
 #include <bookstore/protocol/json.hpp>
 
 #include "roles/frontend/books/leased_cache.hpp"
@@ -21,6 +19,13 @@
 
 namespace bookstore::roles::frontend {
 namespace {
+
+namespace bj = boost::json;
+using std::chrono::microseconds;
+
+std::uint64_t count_of(const prometheus::Counter& counter) {
+    return static_cast<std::uint64_t>(counter.Value());
+}
 
 /// A metric bookstored_cache_NAME_total, and NAME in /v1/status.
 struct CacheCounter {
@@ -102,17 +107,6 @@ SalesCount FrontendMetrics::purchase_count() const {
         count.all += counter->Value();
     return count;
 }
-
-namespace {
-
-namespace bj = boost::json;
-using std::chrono::microseconds;
-
-std::uint64_t count_of(const prometheus::Counter& counter) {
-    return static_cast<std::uint64_t>(counter.Value());
-}
-
-} // namespace
 
 bj::object FrontendMetrics::purchases() const {
     bj::object out;

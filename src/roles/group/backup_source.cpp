@@ -19,7 +19,6 @@
 #include <bookstore/net/promise.hpp>
 #include <bookstore/shop/commands.hpp>
 #include <bookstore/storage/file.hpp>
-#include <bookstore/storage/snapshot_store.hpp>
 
 #include "roles/group/group_member.hpp"
 

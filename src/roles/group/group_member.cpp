@@ -119,9 +119,8 @@ boost::asio::awaitable<base::result<std::vector<base::Row>>> add_stored(replicat
                                                                         std::vector<base::Row> rows,
                                                                         base::Selection selection,
                                                                         base::TimePoint deadline) {
-    auto stored = co_await replica.read_stored(selection, deadline);
-    if (!stored) co_return stored.error();
-    std::ranges::move(*stored, std::back_inserter(rows));
+    CO_TRY(stored, co_await replica.read_stored(selection, deadline));
+    std::ranges::move(stored, std::back_inserter(rows));
     selection.sort_and_cut(rows);
     co_return rows;
 }

@@ -18,15 +18,7 @@ using consensus::NodeId;
 using replication::MemberStatus;
 
 std::string_view to_string(MemberStatus::Standing standing) {
-    switch (standing) {
-    case MemberStatus::Standing::voter:
-        return "voter";
-    case MemberStatus::Standing::learner:
-        return "learner";
-    case MemberStatus::Standing::joining:
-        break;
-    }
-    return "joining";
+    return std::array{"voter", "learner", "joining"}.at(static_cast<std::size_t>(standing));
 }
 
 bj::object to_json(const MemberStatus& member, const std::vector<replication::Member>& slots) {
