@@ -15,7 +15,10 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(zip REQUIRED IMPORTED_TARGET libzip)
-pkg_check_modules(cmark REQUIRED IMPORTED_TARGET libcmark)
+pkg_check_modules(cmark REQUIRED IMPORTED_TARGET libcmark-gfm)
+# The tables and bare links are in a library and a package of their own.
+find_library(CMARK_EXTENSIONS cmark-gfm-extensions HINTS ${cmark_LIBRARY_DIRS} REQUIRED)
+target_link_libraries(PkgConfig::cmark INTERFACE ${CMARK_EXTENSIONS})
 
 # Asio and Beast are compiled once, in src/net/asio_impl.cpp, not into every file that includes them.
 add_library(asio_settings INTERFACE)

@@ -9,7 +9,7 @@
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/ledger.hpp>
 
-#include "papers/plain_text.hpp"
+#include "papers/markdown.hpp"
 
 namespace bookstore::papers {
 namespace {
@@ -42,6 +42,7 @@ boost::json::value shop_values(const Shop& all) {
     shop::Settings settings = static_cast<const shop::Settings&>(all);
     settings.deliveries.clear(); // these lists can be long, and no template needs them
     settings.taxes.clear();
+    settings.redirects.clear();
     if (!settings.seller.empty() && settings.seller.front() == settings.name)
         settings.seller.erase(settings.seller.begin());
     settings.name.insert(0, all.name_prefix);

@@ -35,6 +35,9 @@ TEST_CASE("a cached page shows each change at every frontend", "[api][pages]") {
              {"/", "PATCH", "/v1/books/3", R"({"authors": ["Ann Ö"]})", "?author=Ann%20%C3%96"},
              {"/?author=Ann%20%C3%96", "PATCH", "/v1/books/4", R"({"authors": ["Ann Ö"]})", "?book=4"},
              {"/?topic=ds", "PATCH", "/v1/books/4", R"({"topic": "sea"})", "?topic=sea"},
+             {"/?cart", "PATCH", "/v1/books/4", R"({"topic": "sky"})", "?topic=sky"},
+             {"/?cart", "PATCH", "/v1/settings", R"({"hours": ["Never on Sunday"]})", "Never on Sunday"},
+             {"/?book=2", "PATCH", "/v1/settings", R"({"paused": true})", "OutOfStock"},
              {"/?book=1", "PATCH", "/v1/settings", R"({"phone": "0221 555"})", "0221 555"},
              {"/?cart", "PUT", "/v1/pages/about", R"({"title": "Us", "markdown": "a"})", "?page=about"},
              {"/?page=about", "PUT", "/v1/pages/about", R"({"title": "Us", "markdown": "*b*"})",
@@ -72,14 +75,76 @@ TEST_CASE("HTML in titles and notices stays text", "[api][pages]") {
 
 TEST_CASE("addresses without contents get the page for 404", "[api][pages]") {
     Shop shop;
-    shop.staff.patch("/v1/books/2", R"({"listed": false})").expect(200);
+    shop.staff.patch("/v1/books/2", R"({"listed": false, "title": "Hidden"})").expect(200);
     for (const std::string query :
          {"book=2", "book=99", "book=x", "book=", "topic=none", "topic=%FF", "author=none", "page=none",
           "page=", "after=x", "index=2", "index=9223372036854775807"})
-        CHECK_THAT(page(shop.guest, "/?" + query, 404), Contains("<html") && !Contains("ld+json"));
+        CHECK_THAT(page(shop.guest, "/?" + query, 404),
+                   Contains("<html") && !Contains("ld+json") && !Contains("Hidden"));
     page(shop.guest, "/?q=" + std::string(500, 'a'));
     CHECK(page(shop.guest, "/?utm_source=a&q=&sort=") == page(shop.guest, "/"));
     shop.guest.get("/sitemap.xml?part=2").expect(404);
+}
+
+TEST_CASE("an unknown address shows browsers a page, and programs a problem", "[api][pages]") {
+    Shop shop;
+    shop.staff.send("PUT", "/v1/pages/about", R"({"title": "Us", "markdown": "a"})").expect(200);
+    const Client program = shop.guest.in_public(), browser = program.with("Accept", "text/html,*/*;q=0.8");
+    CHECK_THAT(page(browser, "/a/b/Moby-Dick.html", 404),
+               Contains(R"(<base href="./../../">)") && Contains(R"(value="moby dick")"));
+    for (const char* target : {"/%22%3E%3Cblink", "/%FF", "//", "/metrics"})
+        CHECK_THAT(page(browser, target, 404), Contains("<html") && !Contains("<blink"));
+    for (const Answer& answer : {program.get("/a/b/Moby-Dick.html"), program.get("/about"),
+                                 browser.get("/v1/none"), browser.post("/none")})
+        answer.expect(404, R"({"status": 404})");
+    for (const auto& [from, to] : {std::pair{"/about", "./?page=about"},
+                                   {"/pages/About/", "./../../?page=about"},
+                                   {"/office/?orders", "./../office?orders"},
+                                   {"/cart", "./?cart"},
+                                   {"/index.html", "./"}})
+        CHECK(browser.get(from).expect(301).header("Location") == to);
+    CHECK(page(browser, "/?book=2&utm_campaign=10%-off") == page(browser, "/?book=2"));
+    CHECK(page(browser, "/?q=100%") == page(browser, "/?q=100%25"));
+}
+
+TEST_CASE("the addresses of a former shop lead to the new ones", "[api][pages]") {
+    Shop shop;
+    const Client reader = shop.guest.in_public();
+    page(reader, "/?p=7");
+    shop.staff
+        .patch("/v1/settings", R"({"redirects": [
+        {"from": "/products/*", "to": "/"}, {"from": "https://old.example/products/emma", "to": "?book=2"},
+        {"from": "/?p=7", "to": "/?book=3"}, {"from": "/bücher", "to": "https://other.example/a"},
+        {"from": "/x*", "to": "/xy"}]})")
+        .expect(200);
+    page(reader, "/?p=8");
+    for (const auto& [from, to] : {std::pair{"/products/emma", "/?book=2"},
+                                   {"/Products/Emma/?variant=1", "/?book=2"},
+                                   {"/products/other", "/"},
+                                   {"/products", "/"},
+                                   {"/?p=7", "/?book=3"},
+                                   {"/?a=5%&p=7", "/?book=3"},
+                                   {"/b%C3%BCcher", "https://other.example/a"}})
+        CHECK(reader.get(from).expect(301).header("Location") == to);
+    reader.get("/xy").expect(404);
+}
+
+TEST_CASE("the home page has Open Graph, and covers from the sites that the owner allows", "[api][pages]") {
+    Shop shop({.settings = pay_later});
+    shop.staff.patch("/v1/books/1", R"({"cover": "https://covers.example/1.jpg"})").expect(200);
+    CHECK_THAT(page(shop.guest, "/"), !Contains("1.jpg"));
+    shop.staff
+        .patch("/v1/settings", R"({"name": "Tide", "welcome": "*Old* books\n\nMore",
+        "cover_origins": ["https://Covers.example/2.jpg"]})")
+        .expect(200);
+    shop.guest.get("/v1/shop").expect(200, R"({"cover_origins": ["https://covers.example"]})");
+    for (const char* part :
+         {"1.jpg", R"("og:title" content="Tide")", R"("og:description" content="Old books")",
+          R"("og:url" content="https://books.example/")"})
+        CHECK_THAT(page(shop.guest, "/"), Contains(part));
+    for (const char* target : {"/", "/office"})
+        CHECK_THAT(shop.guest.get(target).header("Content-Security-Policy"),
+                   Contains(" https://covers.example;"));
 }
 
 TEST_CASE("a page has two encodings and one ETag", "[api][pages]") {

@@ -60,7 +60,7 @@ TEST_CASE_METHOD(Massachusetts, "a postal code wins over a region, and a region 
         quote("US", state).expect(400);
         check_out(shop, cart(to(state))).expect(400);
     }
-    CHECK_THAT(shop.guest.get("/?book=1").response.body, Contains("plus tax") && !Contains("including tax"));
+    CHECK_THAT(shop.guest.get("/?book=1").response.body, Contains("plus tax") && !Contains("incl. tax"));
 }
 
 TEST_CASE_METHOD(Massachusetts, "settings with wrong places are refused", "[api][tax][settings]") {

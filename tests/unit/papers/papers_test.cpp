@@ -9,7 +9,7 @@
 #include <bookstore/protocol/settings.hpp>
 
 #include "outside/encodings.hpp"
-#include "papers/plain_text.hpp"
+#include "papers/markdown.hpp"
 
 namespace bookstore::papers::papers_test {
 namespace {

@@ -2,38 +2,11 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdlib>
-#include <memory>
-#include <vector>
-
-#include <cmark.h>
 
 #include <bookstore/base/text.hpp>
 
 namespace bookstore::roles::frontend {
 namespace {
-
-std::vector<cmark_node*> nodes_in(cmark_node* document) {
-    const std::unique_ptr<cmark_iter, void (*)(cmark_iter*)> walk(cmark_iter_new(document), &cmark_iter_free);
-    std::vector<cmark_node*> nodes;
-    while (cmark_iter_next(walk.get()) != CMARK_EVENT_DONE)
-        if (cmark_iter_get_event_type(walk.get()) == CMARK_EVENT_ENTER)
-            nodes.push_back(cmark_iter_get_node(walk.get()));
-    return nodes;
-}
-
-/// cmark's safe mode would drop the node, and with it a part of a legal text.
-void replace_by_text(cmark_node* html) {
-    cmark_node* text = cmark_node_new(CMARK_NODE_TEXT);
-    cmark_node_set_literal(text, cmark_node_get_literal(html));
-    if (cmark_node_get_type(html) == CMARK_NODE_HTML_BLOCK) {
-        cmark_node* paragraph = cmark_node_new(CMARK_NODE_PARAGRAPH);
-        cmark_node_append_child(paragraph, text);
-        text = paragraph;
-    }
-    cmark_node_replace(html, text);
-    cmark_node_free(html);
-}
 
 using Rgb = std::uint64_t; ///< 0xrrggbb
 
@@ -69,26 +42,6 @@ std::string accent_rule(Rgb colour, Rgb paper, Rgb ink) {
 }
 
 } // namespace
-
-std::string markdown_html(std::string_view markdown) {
-    const std::unique_ptr<cmark_node, void (*)(cmark_node*)> document(
-        cmark_parse_document(markdown.data(), markdown.size(), CMARK_OPT_VALIDATE_UTF8), &cmark_node_free);
-    std::vector<int> outline; // the written levels of the current heading and of those that contain it
-    for (cmark_node* node : nodes_in(document.get())) {
-        const cmark_node_type type = cmark_node_get_type(node);
-        if (type == CMARK_NODE_HEADING) {
-            const int level = cmark_node_get_heading_level(node);
-            std::erase_if(outline, [level](int earlier) { return earlier >= level; });
-            outline.push_back(level);
-            cmark_node_set_heading_level(node, std::min(static_cast<int>(outline.size()) + 1, 6));
-        } else if (type == CMARK_NODE_HTML_BLOCK || type == CMARK_NODE_HTML_INLINE) {
-            replace_by_text(node);
-        }
-    }
-    const std::unique_ptr<char, void (*)(void*)> html(cmark_render_html(document.get(), CMARK_OPT_HARDBREAKS),
-                                                      &std::free);
-    return html.get();
-}
 
 std::string theme_css(std::string_view colour) {
     if (colour.size() != 7 || colour.front() != '#') return "";

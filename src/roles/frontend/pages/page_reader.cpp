@@ -3,7 +3,7 @@
 namespace bookstore::roles::frontend {
 namespace {
 
-constexpr std::uint64_t list_page_topics = 200;
+constexpr std::uint64_t list_page_topics = 200, menu_topics = 24;
 static_assert(sitemap_addresses_max <= Query::sitemap_books_max);
 
 /// Has the checks of GET /v1/books. A catalog that cannot select an author searches for the name.
@@ -46,8 +46,8 @@ boost::asio::awaitable<std::string> PageReader::read_json(Query query, Part part
 
 boost::asio::awaitable<void> PageReader::read_book(std::uint64_t item) {
     co_await read(Query::of(Query::Shape::book, item), contents_.book, Part::main);
+    if (contents_.has_main && !contents_.book.listed) contents_ = PageContents{.status = 404};
     if (contents_.status != 200) co_return;
-    if (!contents_.book.listed) contents_.status = 404;
     co_await read(Query::of(Query::Shape::variants, item), contents_.variants);
     co_await read(Query::of(Query::Shape::related, item, related_books), contents_.related);
 }
@@ -108,6 +108,7 @@ boost::asio::awaitable<void> PageReader::read_page(const PageAddress& address,
         contents_.status = 404;
     }
     co_await read(Query::of(Query::Shape::owner_pages), contents_.pages);
+    if (is_complete_) co_await read(Query::of(Query::Shape::topics, 0, menu_topics), contents_.menu);
 }
 
 boost::asio::awaitable<void> PageReader::read_sitemap(std::uint64_t part) {

@@ -14,7 +14,9 @@
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/shop/images.hpp>
 
+#include "http/parser.hpp"
 #include "import/book_csv.hpp"
+#include "papers/markdown.hpp"
 #include "roles/frontend/pages/owners_style.hpp"
 
 namespace bookstore::roles::frontend {
@@ -68,19 +70,43 @@ const char* cover_title_size(std::string_view title) {
     return length < 16 && longest < 11 ? "short" : length < 36 && longest < 15 ? "medium" : "long";
 }
 
+std::string beginning_of(const std::string& text) {
+    const std::string start(first_characters(text, 200));
+    return start == text ? start : start + "…";
+}
+
 /// The beginning of the description; without one, the title and the authors.
 std::string preview_text(const shop::Book& book) {
-    if (const std::string start(first_characters(book.description, 200)); !start.empty())
-        return start == book.description ? start : start + "…";
+    if (!book.description.empty()) return beginning_of(book.description);
     return book.authors.empty() ? book.title : book.title + " – " + boost::join(book.authors, ", ");
+}
+
+/// Takes a percent sign that begins no sequence as itself. Newsletters add such parameters to their links.
+http::Request with_readable_query(std::string_view target) {
+    http::Request whole, part;
+    std::vector<std::string> pairs;
+    boost::algorithm::split(pairs, target.substr(target.find('?') + 1), [](char c) { return c == '&'; });
+    for (const std::string& pair : pairs) {
+        http::parse_target("/?" + pair, part);
+        if (part.query.empty()) http::parse_target("/?" + boost::replace_all_copy(pair, "%", "%25"), part);
+        whole.query.insert(whole.query.end(), part.query.begin(), part.query.end());
+    }
+    return whole;
+}
+
+std::string comparable_path(std::string_view path) {
+    return base::lower_ascii(path.substr(0, path.find_last_not_of('/') + 1));
 }
 
 struct PageViewBuilder {
     const cluster::Config& config;
     const shop::Settings& settings;
+    Selling selling;
     const PageAddress& address;
     const PageContents& contents;
     boost::json::storage_ptr memory; ///< a value in other memory is copied when it joins the view
+    std::vector<std::string> origins = cover_origins(config, settings);
+    bool is_closed = selling == Selling::closed || settings.paused;
 
     /// Stays relative without a configured address: a cached page must not depend on a request's Host.
     std::string absolute(const std::string& href) const {
@@ -91,7 +117,7 @@ struct PageViewBuilder {
     /// Empty if the content security policy would block the image.
     std::string allowed_image(const std::string& url) const {
         const auto serves = [&](const std::string& origin) { return boost::istarts_with(url, origin + "/"); };
-        return shop::is_image_url(url) || std::ranges::any_of(config.cover_origins, serves) ? url : "";
+        return shop::is_image_url(url) || std::ranges::any_of(origins, serves) ? url : "";
     }
 
     std::string absolute_image(const std::string& url) const {
@@ -99,7 +125,6 @@ struct PageViewBuilder {
     }
 
     ViewObject card(const shop::Book& book) const {
-        constexpr std::int64_t few_max = 5;
         const std::uint64_t id = number(book.id);
         const std::string edition = shop::edition_label(book);
         ViewList authors(memory);
@@ -112,17 +137,12 @@ struct PageViewBuilder {
                            {"href", "?book=" + std::to_string(id)},
                            {"title", book.title},
                            {"variant", edition},
-                           {"full_title", edition.empty() ? book.title : book.title + " (" + edition + ")"},
                            {"topic", book.topic},
-                           {"topic_href", PageAddress{.topic = book.topic}.href()},
                            {"authors", std::move(authors)},
                            {"has_byline", !book.authors.empty() || !edition.empty()},
                            {"cost", book.cost},
                            {"stock", book.stock},
-                           {"count", book.stock},
                            {"sold_out", book.stock == 0},
-                           {"few", book.stock > 0 && book.stock <= few_max},
-                           {"listed", book.listed},
                            {"cover", allowed_image(book.cover)},
                            {"scheme", std::to_string(id % 8)},
                            {"pattern", std::to_string((id % 8 + id / 8) % 6)},
@@ -156,29 +176,56 @@ struct PageViewBuilder {
         const auto is_charged = [](const shop::Tax& tax) {
             return tax.rate.find_first_of("123456789") != std::string::npos;
         };
-        ViewObject view{{"name", config.name_prefix + settings.name},
-                        {"logo", allowed_image(settings.logo)},
-                        {"seller", ViewList(settings.seller.begin(), settings.seller.end())},
-                        {"email", settings.email},
-                        {"phone", settings.phone},
-                        {"tax_number", settings.tax_number},
-                        {"terms_url", link_to_page("terms", settings.terms_url)},
-                        {"privacy_url", link_to_page("privacy", settings.privacy_url)},
-                        {"withdrawal_url", link_to_page("withdrawal")},
-                        {"shipping_url", link_to_page("shipping")},
-                        {"has_tax", std::ranges::any_of(settings.taxes, is_charged)},
-                        {"adds_tax", settings.adds_tax()},
-                        {"has_shipping", has_shipping},
-                        {"terms_are_elsewhere", !settings.terms_url.empty()},
-                        {"privacy_is_elsewhere", !settings.privacy_url.empty()},
-                        {"days_are_numbers", days.find_first_not_of("0123456789 -–") == std::string::npos},
-                        {"is_one_day", days == "1"},
-                        {"days", days}};
+        // "+49 (0)30 123" is dialled without its 0.
+        std::string dialled = settings.phone.starts_with('+')
+                                  ? boost::replace_first_copy(settings.phone, "(0)", "")
+                                  : settings.phone;
+        std::erase_if(dialled,
+                      [](char c) { return std::string_view(" -/.()").find(c) != std::string_view::npos; });
+        if (dialled.find_first_not_of("+0123456789") != std::string::npos) dialled.clear();
+        ViewObject view{
+            {"name", config.name_prefix + settings.name},
+            {"logo", allowed_image(settings.logo)},
+            {"seller", ViewList(settings.seller.begin(), settings.seller.end())},
+            {"email", settings.email},
+            {"phone", settings.phone},
+            {"dialled", dialled},
+            {"has_contact", !settings.seller.empty() || !(settings.email + settings.phone).empty()},
+            {"tax_number", settings.tax_number},
+            {"terms_url", link_to_page("terms", settings.terms_url)},
+            {"privacy_url", link_to_page("privacy", settings.privacy_url)},
+            {"withdrawal_url", link_to_page("withdrawal")},
+            {"shipping_url", link_to_page("shipping")},
+            {"has_tax", std::ranges::any_of(settings.taxes, is_charged)},
+            {"adds_tax", settings.adds_tax()},
+            {"has_shipping", has_shipping},
+            {"terms_are_elsewhere", !settings.terms_url.empty()},
+            {"privacy_is_elsewhere", !settings.privacy_url.empty()},
+            {"days_are_numbers", days.find_first_not_of("0123456789 -–") == std::string::npos},
+            {"is_one_day", days == "1"},
+            {"days", days}};
+        set_list(view, "hours", ViewList(settings.hours.begin(), settings.hours.end()));
         set_list(view, "notice", text_as_lines(settings.notice));
         return view;
     }
 
-    ViewObject frame(Selling selling) const {
+    /// Links to the list `to` with each of these topics, in the order of the alphabet.
+    ViewList topic_links(const std::vector<std::string>& topics, PageAddress to) const {
+        std::vector<std::pair<std::string, std::string>> names; // folded, and as written
+        names.reserve(topics.size());
+        for (const std::string& name : topics)
+            names.emplace_back(base::fold(name, base::Umlauts::as_base_letter), name);
+        std::ranges::sort(names);
+        ViewList links(memory);
+        for (const auto& name : names) {
+            to.topic = name.second;
+            links.push_back(ViewObject(
+                {{"name", to.topic}, {"href", to.href()}, {"current", to.topic == address.topic}}, memory));
+        }
+        return links;
+    }
+
+    ViewObject frame() const {
         static const ViewObject files = web_file_addresses();
         ViewList pages;
         for (const json::PageTitle& page : contents.pages.pages) {
@@ -194,7 +241,11 @@ struct PageViewBuilder {
                            {"decimals", std::to_string(base::decimals_of(config.currency))},
                            {"retention_hours", std::to_string(config.sale_retention / std::chrono::hours(1))},
                            {"checkout", checkout_attribute(selling)},
-                           {"closed", selling == Selling::closed || settings.paused},
+                           {"closed", is_closed},
+                           {"sends_mail", configured_services(config).mail},
+                           {"base", address.kind == PageAddress::Kind::unknown ? address.name : ""},
+                           {"menu", topic_links(contents.menu.topics, {})},
+                           {"menu_is_cut", contents.menu.next.has_value()},
                            {"may_withdraw", selling != Selling::without_payment},
                            {"files", files},
                            {"shop", seller()},
@@ -208,34 +259,25 @@ struct PageViewBuilder {
     }
 
     void add_topics(ViewObject& view) const {
-        std::vector<std::pair<std::string, std::string>> names; // folded, and as written
-        names.reserve(contents.topics.topics.size() + 1);
-        for (const std::string& name : contents.topics.topics)
-            names.emplace_back(base::fold(name, base::Umlauts::as_base_letter), name);
-        if (!address.topic.empty() &&
-            std::ranges::none_of(names, [&](const auto& name) { return name.second == address.topic; }))
-            names.emplace_back("", address.topic);
-        std::ranges::sort(names);
-        PageAddress to{.sort = address.sort, .in_stock = address.in_stock};
+        std::vector<std::string> topics = contents.topics.topics;
+        if (!address.topic.empty() && std::ranges::count(topics, address.topic) == 0)
+            topics.push_back(address.topic);
+        const PageAddress to{.sort = address.sort, .in_stock = address.in_stock};
         view["all_books"] = {
             {"href", to.href()},
             {"current", address.topic.empty() && address.author.empty() && address.words.empty()}};
         PageAddress more = to;
         more.topics_after = contents.topics.next.value_or("");
         view["more_topics"] = more.topics_after.empty() ? "" : more.href();
-        ViewList topics(memory);
-        for (const auto& name : names) {
-            to.topic = name.second;
-            topics.push_back(ViewObject(
-                {{"name", to.topic}, {"href", to.href()}, {"current", to.topic == address.topic}}, memory));
-        }
         view["has_topics"] = topics.size() > 1 || !address.topics_after.empty();
-        view["topics"] = std::move(topics);
+        view["topics"] = topic_links(topics, to);
     }
 
     void add_home(ViewObject& view) const {
         ViewObject home(memory);
-        home["welcome"] = markdown_html(settings.welcome);
+        home["welcome"] = papers::markdown_html(settings.welcome);
+        const std::string welcome = papers::plain_text_of(settings.welcome, "");
+        view["preview"] = beginning_of(welcome.substr(0, welcome.find("\n\n")));
         set_list(home, "picks", cards(contents.picks.books));
         set_list(home, "arrivals", cards(contents.arrivals.books));
         if (!settings.welcome.empty() || home.at("has_picks").as_bool() || home.at("has_arrivals").as_bool())
@@ -320,15 +362,21 @@ struct PageViewBuilder {
                           {"priceCurrency", config.currency},
                           {"itemCondition", book.condition.empty() ? "https://schema.org/NewCondition"
                                                                    : "https://schema.org/UsedCondition"},
-                          {"availability",
-                           book.stock == 0 ? "https://schema.org/OutOfStock" : "https://schema.org/InStock"},
+                          {"availability", book.stock == 0 || is_closed ? "https://schema.org/OutOfStock"
+                                                                        : "https://schema.org/InStock"},
                           {"inventoryLevel", {{"@type", "QuantitativeValue"}, {"value", book.stock}}}};
         return boost::replace_all_copy(boost::json::serialize(data), "<", "\\u003c");
     }
 
     void add_book(ViewObject& view) const {
         const shop::Book& book = contents.book;
+        constexpr std::int64_t few_max = 5;
+        const std::string edition = shop::edition_label(book);
         ViewObject shown = card(book);
+        shown["full_title"] = edition.empty() ? book.title : book.title + " (" + edition + ")";
+        shown["topic_href"] = PageAddress{.topic = book.topic}.href();
+        shown["count"] = book.stock;
+        shown["few"] = book.stock <= few_max;
         record::for_each_field<shop::Book>([&]<typename F>(F) { // the texts that a card lacks
             if constexpr (std::is_same_v<typename F::Type, std::string>) shown.emplace(F::name, F::of(book));
         });
@@ -336,7 +384,7 @@ struct PageViewBuilder {
         set_list(shown, "description", text_as_lines(book.description));
         set_list(shown, "variants", cards(contents.variants.books));
         set_list(shown, "related", cards(contents.related.books, related_books));
-        if (book.listed) shown["json_ld"] = json_ld();
+        shown["json_ld"] = json_ld();
         view["book"] = std::move(shown);
         view["preview"] = preview_text(book);
         view["image"] = absolute_image(book.cover);
@@ -345,7 +393,46 @@ struct PageViewBuilder {
 
 } // namespace
 
+std::string last_name_in(std::string_view path) {
+    std::string name = comparable_path(path);
+    name.erase(0, name.rfind('/') + 1);
+    return name.substr(0, name.rfind('.'));
+}
+
+const shop::Redirect* find_redirect(const shop::Settings& settings, const http::Request& request) {
+    const std::string path = comparable_path(request.path), as_folder = path + "/";
+    const auto query =
+        http::has_malformed_query(request) ? with_readable_query(request.target).query : request.query;
+    const auto is_given = [&](const auto& parameter) { return std::ranges::count(query, parameter) > 0; };
+    const shop::Redirect* best = nullptr;
+    std::pair<bool, std::size_t> best_rank;
+    http::Request from;
+    for (const shop::Redirect& redirect : settings.redirects) {
+        if (path.empty() && !redirect.from.starts_with("/?")) continue;
+        if (!http::parse_target(redirect.from, from) || redirect.to == request.target) continue;
+        std::string wanted = comparable_path(from.path);
+        const bool is_exact = !wanted.ends_with('*');
+        if (!is_exact) wanted.pop_back();
+        const bool fits = is_exact ? path == wanted : as_folder.starts_with(wanted);
+        const std::pair rank(is_exact, redirect.from.size());
+        if (!fits || rank <= best_rank || !std::ranges::all_of(from.query, is_given)) continue;
+        best = &redirect;
+        best_rank = rank;
+    }
+    return best;
+}
+
 PageAddress PageAddress::of(const http::Request& request) {
+    if (request.path.size() > 1) {
+        PageAddress unknown{.kind = Kind::unknown, .name = "./"};
+        for (auto depth = std::ranges::count(request.path, '/'); depth > 1; --depth)
+            unknown.name += "../";
+        // Most shops name a book's page by its title.
+        unknown.words = first_characters(last_name_in(request.path), 100);
+        std::ranges::replace_if(unknown.words, [](char c) { return c == '-' || c == '_' || c == '+'; }, ' ');
+        return unknown;
+    }
+    if (http::has_malformed_query(request)) return of(with_readable_query(request.target));
     const auto text = [&](std::string_view parameter) {
         const std::string_view given = request.parameter(parameter).value_or("");
         return base::normalise(given).value_or("\uFFFD");
@@ -368,6 +455,7 @@ PageAddress PageAddress::of(const http::Request& request) {
 }
 
 std::string PageAddress::query() const {
+    if (kind == Kind::unknown) return name + http::percent_encode(words);
     if (kind == Kind::app) return "?cart";
     if (kind == Kind::page) return "?page=" + http::percent_encode(name);
     if (kind != Kind::list) return (kind == Kind::book ? "?book=" : "?index=") + std::to_string(number);
@@ -396,9 +484,10 @@ boost::json::object page_view(const cluster::Config& config, const shop::Setting
     using Kind = PageAddress::Kind;
     constexpr std::size_t first_block_bytes = 32'768;
     const PageViewBuilder builder{
-        config, settings, address, contents,
-        boost::json::make_shared_resource<boost::json::monotonic_resource>(first_block_bytes)};
-    ViewObject view = builder.frame(selling);
+        config,   settings,
+        selling,  address,
+        contents, boost::json::make_shared_resource<boost::json::monotonic_resource>(first_block_bytes)};
+    ViewObject view = builder.frame();
     if (address.kind == Kind::app) return view;
     if (contents.status == 503) {
         view["unavailable"] = true;
@@ -409,7 +498,7 @@ boost::json::object page_view(const cluster::Config& config, const shop::Setting
     } else if (address.kind == Kind::page) {
         view["page"] = {{"name", address.name},
                         {"title", contents.page.title},
-                        {"html", markdown_html(contents.page.markdown)}};
+                        {"html", papers::markdown_html(contents.page.markdown)}};
     } else if (address.kind == Kind::index) {
         view["index"] = builder.index();
     } else {

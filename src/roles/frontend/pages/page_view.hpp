@@ -17,11 +17,12 @@ inline constexpr std::size_t sitemap_addresses_max = 50'000;
 
 struct PageAddress {
     /// `index` links to all pages of the list of all books. Scripts fill an `app`, such as the cart.
-    enum class Kind { list, book, page, index, app };
+    /// `unknown` is any other path than that of the shop.
+    enum class Kind { list, book, page, index, app, unknown };
 
     Kind kind = Kind::list;
     std::uint64_t number = 0; ///< of a book, or of a part of the index; 0: invalid
-    std::string name = {};    ///< of a page of the owner
+    std::string name = {};    ///< of a page of the owner; for `unknown`, the way up to the shop: "./../"
     std::string topic = {}, author = {}, words = {}, sort = {}, after = {}, topics_after = {};
     bool in_stock = false;
 
@@ -33,6 +34,12 @@ struct PageAddress {
     std::string href() const;
 };
 
+/// The last segment of a path, without an ending such as ".html", in lower case.
+std::string last_name_in(std::string_view path);
+
+/// The owner's redirect for this request, or null. The most specific one wins.
+const shop::Redirect* find_redirect(const shop::Settings& settings, const http::Request& request);
+
 /// The catalog's answers for one page. Those that the page lacks are empty.
 struct PageContents {
     int status = 200;      ///< or 404 or 503
@@ -42,7 +49,7 @@ struct PageContents {
     shop::OwnerPage page = {};
     json::ListedIds listed = {};
     json::PageTitles pages = {};
-    json::TopicPage topics = {};
+    json::TopicPage topics = {}, menu = {};
     json::FoundBooks picks = {}, arrivals = {}, variants = {}, related = {};
     bool unsorted = false; ///< the catalog cannot sort or filter yet
     bool has_index = false;

@@ -2,6 +2,7 @@
 
 #include <bit>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <zlib.h>
 
 #include <bookstore/base/mutant.hpp>
@@ -9,7 +10,7 @@
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/protocol/json.hpp>
 
-#include "roles/frontend/pages/owners_style.hpp"
+#include "papers/markdown.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -68,8 +69,16 @@ std::string shop_address(const cluster::Config& config, const http::Request& req
     return (request.header("X-Forwarded-Proto") == "https" ? "https://" : "http://") + host + "/";
 }
 
+std::string path_of_shop(const std::string& shop) {
+    return shop.substr(shop.find('/', shop.find("//") + 2));
+}
+
+bool wants_page(const http::Request& request) {
+    return request.header("Accept").value_or("").starts_with("text/html");
+}
+
 http::Response robots_response(const std::string& shop) {
-    const std::string path = shop.substr(shop.find('/', shop.find("//") + 2));
+    const std::string path = path_of_shop(shop);
     std::string text = "User-agent: *\n";
     for (const char* pattern :
          {"v1/", "buy", "office", "?cart", "?checkout", "?order", "?q=", "*sort=", "*in_stock="})
@@ -131,6 +140,7 @@ void ShopPages::add_routes(Routes& routes) {
     using enum http::Access;
     const auto route = routes.of(*this);
     route(get, "/", {.access = open, .any_query = true}, &ShopPages::page);
+    routes.all.back().takes_unknown = true;
     route(get, "/sitemap.xml", {open}, &ShopPages::sitemap);
     route(get, "/robots.txt", {open}, [this](const http::Request& request) {
         return robots_response(shop_address(context_.config, request));
@@ -138,7 +148,8 @@ void ShopPages::add_routes(Routes& routes) {
     route(post, "/v1/page-previews",
           {.access = owner, .body = BodyType::any, .body_bytes_max = shop::OwnerPage::json_bytes_max},
           [](const http::Request&, const MarkdownPreview& body) {
-              return http::json_response("{\"html\":" + record::to_json(markdown_html(body.markdown)) + "}");
+              return http::json_response(
+                  "{\"html\":" + record::to_json(papers::markdown_html(body.markdown)) + "}");
           });
 }
 
@@ -175,20 +186,49 @@ CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddre
     response.status = address.kind == PageAddress::Kind::app ? 200 : contents.status;
     response.content_type = "text/html; charset=utf-8";
     response.body = papers::render("shop.html", view, settings.locale, "UTC"); // pages show no times
-    response
-        .with("Content-Security-Policy", http::content_security_policy(context_.config.cover_origins,
-                                                                       view.at("theme").as_string(), true))
-        .with("Referrer-Policy", "same-origin");
+    std::string policy = http::content_security_policy(cover_origins(context_.config, settings),
+                                                       view.at("theme").as_string(), true);
+    if (address.kind == PageAddress::Kind::unknown)
+        boost::replace_first(policy, "base-uri 'none'", "base-uri 'self'");
+    response.with("Content-Security-Policy", std::move(policy)).with("Referrer-Policy", "same-origin");
     return prepared_document(std::move(response));
+}
+
+boost::asio::awaitable<std::string> ShopPages::new_address(const http::Request& request,
+                                                           const PageAddress& address) {
+    const SettingsCache::View view = co_await settings_.read_or_last();
+    if (const shop::Redirect* redirect = find_redirect(view->settings, request)) {
+        if (!redirect->to.starts_with('/')) co_return redirect->to;
+        co_return path_of_shop(shop_address(context_.config, request)) + redirect->to.substr(1);
+    }
+    if (address.kind != PageAddress::Kind::unknown || !wants_page(request)) co_return "";
+    const std::string name = last_name_in(request.path);
+    if (request.path == "/office/" || request.path == "/ui/")
+        co_return address.name + name +
+            request.target.substr(std::min(request.target.find('?'), request.target.size()));
+    if (name == "cart" || name == "checkout") co_return address.name + "?cart";
+    if (request.path.starts_with("/index.")) co_return address.name;
+    if (!view->has_pages || !shop::is_page_name(name)) co_return "";
+    Query query = Query::of(Query::Shape::owner_page);
+    query.topic = name;
+    const auto found = co_await reads_.find(query, request.deadline);
+    if (!found || found->status != 200) co_return "";
+    co_return address.name + "?page=" + name;
 }
 
 Handling ShopPages::page(const http::Request& request) {
     const PageAddress address = PageAddress::of(request);
     const std::string key = "html/" + address.query();
+    const bool is_unknown = address.kind == PageAddress::Kind::unknown;
+    if (is_unknown || (key == "html/" && request.target.size() > 1)) {
+        std::string location = co_await new_address(request, address);
+        if (!location.empty()) co_return http::text_response("", 301).with("Location", std::move(location));
+        if (is_unknown && !wants_page(request)) co_return http::unknown_path(request);
+    }
     follow_heartbeats();
     if (const CachedResponse* cached = lease_.live() ? cache_.find(key) : nullptr) {
         http::Response response = document_response(*cached, request);
-        cache_.name_target(key, request.target);
+        if (!is_unknown) cache_.name_target(key, request.target); // programs get another answer there
         co_return response;
     }
     auto build = builds_[key].lock();
@@ -228,7 +268,9 @@ ShopPages::build_page(const PageAddress& address, const std::string& key, base::
     }
     // Buyers need the other pages, so lists and searches have a queue of their own.
     using Urgency = http::RequestScheduler::Urgency;
-    const Urgency urgency = address.kind == PageAddress::Kind::list ? Urgency::normal : Urgency::urgent;
+    const bool can_wait =
+        address.kind == PageAddress::Kind::list || address.kind == PageAddress::Kind::unknown;
+    const Urgency urgency = can_wait ? Urgency::normal : Urgency::urgent;
     if (turns_.longest_wait(urgency) > render_wait_max) co_return shared(refusal(view->settings));
     const std::uint64_t level = level_;
     PageReader reader(reads_, context_.scheduler, level, deadline);

@@ -43,7 +43,10 @@ private:
         std::vector<net::Promise<Document>> waiters = {};
     };
 
+    /// Also gets the paths that no route has.
     Handling page(const http::Request& request);
+    /// The Location for an address of a former shop, or for a guess such as /about. Empty if there is none.
+    boost::asio::awaitable<std::string> new_address(const http::Request& request, const PageAddress& address);
     /// The page for 503, when too many others wait to be rendered.
     CachedResponse refusal(const shop::Settings& settings);
     boost::asio::awaitable<Document> build_page(const PageAddress& address, const std::string& key,

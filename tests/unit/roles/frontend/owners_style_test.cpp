@@ -8,13 +8,6 @@
 
 namespace bookstore::roles::frontend::owners_style_test {
 
-TEST_CASE("Markdown adds no raw HTML and no script", "[frontend][pages]") {
-    CHECK(markdown_html("a <b>c</b>\nd") == "<p>a &lt;b&gt;c&lt;/b&gt;<br />\nd</p>\n");
-    CHECK(markdown_html("<script>x</script>") == "<p>&lt;script&gt;x&lt;/script&gt;\n</p>\n");
-    CHECK(markdown_html("[a](JavaScript:x)") == "<p><a href=\"\">a</a></p>\n");
-    CHECK(markdown_html("### a\n# b\n#### c") == "<h2>a</h2>\n<h2>b</h2>\n<h3>c</h3>\n");
-}
-
 double brightness(const std::string& hex) {
     const auto channel = [&](std::size_t at) {
         const double part = std::stoi(hex.substr(at, 2), nullptr, 16) / 255.0;
