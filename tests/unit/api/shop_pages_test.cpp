@@ -147,6 +147,24 @@ TEST_CASE("the home page has Open Graph, and covers from the sites that the owne
                    Contains(" https://covers.example;"));
 }
 
+TEST_CASE("pages say when a book comes, and a pre-order ends with its day", "[api][pages]") {
+    Shop shop({.settings = pay_later});
+    const auto offer = [&] { return json_ld(page(shop.guest, "/?book=1")).at("offers"); };
+    for (const auto& [arrives, shown] : {std::pair{"2-4", ">To order, 2 to 4 days<"},
+                                         {"1", ">To order, 1 day<"},
+                                         {"2026-02-01", ">Pre-order, out on "}}) {
+        shop.staff.patch("/v1/books/1", filled(R"({"stock": 0, "orderable": 3, "arrives": $})", arrives))
+            .expect(200);
+        for (const char* target : {"/", "/?book=1"})
+            CHECK_THAT(page(shop.guest, target), Contains(shown) && !Contains("Sold out"));
+    }
+    CHECK(matches(offer(), parse(R"({"availability": "https://schema.org/PreOrder",
+                                     "availabilityStarts": "2026-02-01"})")));
+    shop.skip(std::chrono::days(2));
+    CHECK(offer().at("availability") == "https://schema.org/BackOrder");
+    CHECK_THAT(page(shop.guest, "/"), Contains(">To order<"));
+}
+
 TEST_CASE("a page has two encodings and one ETag", "[api][pages]") {
     Shop shop;
     const Answer plain = shop.guest.get("/?book=1");

@@ -12,6 +12,7 @@
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/static_files.hpp>
+#include <bookstore/papers/papers.hpp>
 #include <bookstore/shop/images.hpp>
 
 #include "http/parser.hpp"
@@ -104,6 +105,7 @@ struct PageViewBuilder {
     Selling selling;
     const PageAddress& address;
     const PageContents& contents;
+    std::string_view today;
     boost::json::storage_ptr memory; ///< a value in other memory is copied when it joins the view
     std::vector<std::string> origins = cover_origins(config, settings);
     bool is_closed = selling == Selling::closed || settings.paused;
@@ -124,6 +126,24 @@ struct PageViewBuilder {
         return shop::is_image_url(url) ? absolute(url) : allowed_image(url);
     }
 
+    /// Only a checkout can wait for copies.
+    std::int64_t orderable(const shop::Book& book) const {
+        return selling == Selling::checkout ? book.orderable : 0;
+    }
+
+    /// Null unless a buyer of one copy has to wait for it.
+    boost::json::value arrival(const shop::Book& book) const {
+        if (book.stock > 0 || orderable(book) == 0) return nullptr;
+        return papers::arrival_values(book.arrives, today);
+    }
+
+    /// A value of schema.org's ItemAvailability.
+    std::string availability(const shop::Book& book) const {
+        if (is_closed || book.stock + orderable(book) == 0) return "OutOfStock";
+        if (book.stock > 0) return "InStock";
+        return arrival(book).as_object().contains("day") ? "PreOrder" : "BackOrder";
+    }
+
     ViewObject card(const shop::Book& book) const {
         const std::uint64_t id = number(book.id);
         const std::string edition = shop::edition_label(book);
@@ -142,7 +162,9 @@ struct PageViewBuilder {
                            {"has_byline", !book.authors.empty() || !edition.empty()},
                            {"cost", book.cost},
                            {"stock", book.stock},
-                           {"sold_out", book.stock == 0},
+                           {"orderable", orderable(book)},
+                           {"arrival", arrival(book)},
+                           {"sold_out", book.stock + orderable(book) == 0},
                            {"cover", allowed_image(book.cover)},
                            {"scheme", std::to_string(id % 8)},
                            {"pattern", std::to_string((id % 8 + id / 8) % 6)},
@@ -362,9 +384,9 @@ struct PageViewBuilder {
                           {"priceCurrency", config.currency},
                           {"itemCondition", book.condition.empty() ? "https://schema.org/NewCondition"
                                                                    : "https://schema.org/UsedCondition"},
-                          {"availability", book.stock == 0 || is_closed ? "https://schema.org/OutOfStock"
-                                                                        : "https://schema.org/InStock"},
+                          {"availability", "https://schema.org/" + availability(book)},
                           {"inventoryLevel", {{"@type", "QuantitativeValue"}, {"value", book.stock}}}};
+        if (availability(book) == "PreOrder") data["offers"].as_object()["availabilityStarts"] = book.arrives;
         return boost::replace_all_copy(boost::json::serialize(data), "<", "\\u003c");
     }
 
@@ -480,13 +502,18 @@ std::string PageAddress::href() const {
 }
 
 boost::json::object page_view(const cluster::Config& config, const shop::Settings& settings, Selling selling,
-                              const PageAddress& address, const PageContents& contents) {
+                              const PageAddress& address, const PageContents& contents,
+                              std::string_view today) {
     using Kind = PageAddress::Kind;
     constexpr std::size_t first_block_bytes = 32'768;
     const PageViewBuilder builder{
-        config,   settings,
-        selling,  address,
-        contents, boost::json::make_shared_resource<boost::json::monotonic_resource>(first_block_bytes)};
+        config,
+        settings,
+        selling,
+        address,
+        contents,
+        today,
+        boost::json::make_shared_resource<boost::json::monotonic_resource>(first_block_bytes)};
     ViewObject view = builder.frame();
     if (address.kind == Kind::app) return view;
     if (contents.status == 503) {

@@ -55,7 +55,9 @@ struct PageContents {
     bool has_index = false;
 };
 
+/// `today` is the shop's day, such as "2027-04-15".
 boost::json::object page_view(const cluster::Config& config, const shop::Settings& settings, Selling selling,
-                              const PageAddress& address, const PageContents& contents);
+                              const PageAddress& address, const PageContents& contents,
+                              std::string_view today);
 
 } // namespace bookstore::roles::frontend

@@ -7,6 +7,7 @@
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/base/text.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/protocol/json.hpp>
 
@@ -156,7 +157,9 @@ void ShopPages::add_routes(Routes& routes) {
 void ShopPages::follow_heartbeats() {
     const std::uint64_t level = selector_.levels.of(cluster::Role::catalog);
     const Selling selling = settings_.selling();
-    if (level == level_ && selling == selling_) return;
+    const bool is_same_day = !day_end_ || context_.scheduler.wall_now() < *day_end_;
+    if (level == level_ && selling == selling_ && is_same_day) return;
+    day_end_.reset();
     level_ = level;
     selling_ = selling;
     cache_.drop(settings_tag());
@@ -180,7 +183,12 @@ boost::asio::awaitable<SettingsCache::View> ShopPages::prepare(base::TimePoint d
 
 CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddress& address,
                                  const PageContents& contents, bool is_complete) {
-    boost::json::value view = page_view(context_.config, settings, selling_, address, contents);
+    const std::string today = base::local_day(context_.scheduler.wall_now(), settings.time_zone);
+    if (const auto day = base::parse_day(today)) {
+        const base::WallTime end = base::start_of_day(*day + std::chrono::days(1), settings.time_zone);
+        day_end_ = std::min(day_end_.value_or(end), end);
+    }
+    boost::json::value view = page_view(context_.config, settings, selling_, address, contents, today);
     view.get_object()["partial"] = !is_complete;
     http::Response response;
     response.status = address.kind == PageAddress::Kind::app ? 200 : contents.status;

@@ -27,7 +27,8 @@ public:
     void add_routes(Routes& routes);
 
     /// Call it before a page is taken from the cache. Drops the pages if the feature level or the way of
-    /// selling has changed: heartbeats report both, without an invalidation.
+    /// selling has changed: heartbeats report both, without an invalidation. Also drops them at midnight,
+    /// when pre-orders end.
     void follow_heartbeats();
 
 private:
@@ -70,6 +71,7 @@ private:
         builds_;                                 ///< the latest of each key
     std::uint64_t level_ = 0;                    ///< of the catalog group, as the cached pages assume it
     Selling selling_ = Selling::without_payment; ///< as the cached pages show it
+    std::optional<base::WallTime> day_end_;      ///< of the earliest day on which a cached page was rendered
 };
 
 } // namespace bookstore::roles::frontend
