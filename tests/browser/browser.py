@@ -76,8 +76,7 @@ class Browser:
         self.driver = webdriver.Chrome(options=options, service=Service(shutil.which('chromedriver')))
         self.driver.set_page_load_timeout(TIMEOUT_S)
         self.driver.set_script_timeout(TIMEOUT_S)
-        self.driver.execute_cdp_cmd('Emulation.setDeviceMetricsOverride',
-                                    {'width': width, 'height': height, 'deviceScaleFactor': 1, 'mobile': width < 500})
+        self.resize(width, height)
         self.emulate()
         if seed := os.environ.get('BROWSER_DELAY_SEED'):
             self.run_first(f'{DELAYS}(({int(seed)} * 100003 + location.href.length) * 7919 % 2147483646 + 1)')
@@ -87,6 +86,10 @@ class Browser:
 
     def __exit__(self, *_):
         self.driver.quit()
+
+    def resize(self, width, height):
+        self.driver.execute_cdp_cmd('Emulation.setDeviceMetricsOverride',
+                                    {'width': width, 'height': height, 'deviceScaleFactor': 1, 'mobile': width < 500})
 
     def emulate(self, scheme='light', media=''):
         features = [{'name': 'prefers-color-scheme', 'value': scheme}, {'name': 'prefers-reduced-motion', 'value': 'reduce'}]

@@ -321,6 +321,22 @@ class Checkout(unittest.TestCase):
         self.browser.find('.fact', 'Please pay €18.50 when you collect the books')
         self.browser.find('.fact', 'At the counter, Monday to Saturday')
 
+    def test_the_page_asks_before_the_customer_has_to_wait(self):
+        browser = self.browser
+        self.to_button('later')
+        self.change_book({'stock': 0, 'orderable': 1, 'arrives': '2-4'}, undo={'stock': self.stock_before, 'orderable': 0})
+        browser.click(BUTTON)
+        browser.find('[role=alert]', 'Nothing was ordered.\nA copy that you wanted has just been sold.')
+        browser.find('.bill li', 'To order, 2 to 4 days')
+        self.assertEqual([], self.orders())
+        browser.click(BUTTON)
+        self.assertEqual(1, self.the_order()['lines'][0]['waiting'])
+        browser.find('.states', 'Waiting for books')
+        browser.find('.bill li', 'To order, 2 to 4 days')
+        browser.click('button', 'Withdraw from contract here')
+        browser.click('button', 'Confirm withdrawal')
+        browser.find('.states', 'Cancelled')
+
     def test_the_form_follows_the_country_and_names_its_mistakes(self):
         browser = self.browser
         self.add_to_cart(BREAD)
@@ -448,7 +464,11 @@ class Checkout(unittest.TestCase):
         self.browser.find('h1', 'Confirming your payment')
         self.assertEqual([], self.browser.stored('cart', PATH)['lines'])
         self.assertNotIn(self.email, self.storage())
+        self.browser.run('window.clock = Date.now; let hours = 0; Date.now = () => clock() + ++hours * 3600000')
+        self.browser.find('button', 'Check the payment again')      # the page has stopped asking
+        self.browser.run('Date.now = clock')
         self.assertTrue(self.stripe.act(payment_url, 'settle', 'failed'))
+        self.browser.click('button', 'Check the payment again')
         self.browser.find('[role=alert]', 'nothing was ordered')
         self.browser.find(BUTTON, '€29.50')
 

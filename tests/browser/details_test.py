@@ -78,10 +78,10 @@ class Details(unittest.TestCase):
         wait_until(lambda: browser.run(pictures) == [[f'{self.covers.page}/2.svg', 20]], what='one picture')
         self.assertEqual([], browser.errors(EXPECTED_FAILURES))
 
-    def test_an_unlisted_book_is_not_for_sale(self):
+    def test_an_unlisted_book_is_not_shown(self):
         self.browser.open('/?book=4')
-        self.browser.find('.book-page', 'This book is not for sale.')
-        self.assertEqual([], self.browser.all('.book-page button'))
+        self.browser.find('h1', 'There is no such book.')
+        self.assertNotIn('Persuasion', self.browser.driver.page_source)
 
 
 if __name__ == '__main__':

@@ -169,7 +169,7 @@ class Window(unittest.TestCase):
         owner.driver.execute_cdp_cmd('Emulation.setScriptExecutionDisabled', {'value': True})
         self.addCleanup(owner.driver.execute_cdp_cmd, 'Emulation.setScriptExecutionDisabled', {'value': False})
         owner.open('/?book=3')
-        owner.find('.book-page', 'including tax, plus shipping\nDelivery time: 2–4 days')
+        owner.find('.book-page', 'incl. tax, plus shipping\nIn stock\nDelivery time: 2–4 days')
         owner.type('[type=search]', 'emma\n')
         owner.find('h1', 'Books for “emma”')
         owner.find('.byline a').click()

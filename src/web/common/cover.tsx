@@ -9,7 +9,7 @@ export const is_uploaded = (address: string) => /^images\/[\da-f]{64}$/.test(add
 const origins = signal<string[]>([]);
 let has_asked = false;
 
-/** Whether the configuration allows pictures from this address. False until the shop has said so. */
+/** Whether the shop allows pictures from this address. False until the shop has said so. */
 export function useAllowed(address: string) {
     if (!has_asked) {
         has_asked = true;
@@ -23,7 +23,7 @@ export function useAllowed(address: string) {
     }
 }
 
-/** Lies over the drawing, which therefore shows while the picture loads and when it fails. */
+/** Hides the drawing, unless it fails. */
 function Picture({address}: {address: string}) {
     const [failed, setFailed] = useState(false);
     if (!useAllowed(address) || failed) return null;
@@ -37,7 +37,7 @@ export function Cover({id, title, topic, cover}: {id: number; title: string; top
     return (
         <div class={`cover ${size} s${id % 8} p${(id % 8 + Math.floor(id / 8)) % 6}`} aria-hidden="true">
             <span class="cover-topic">{topic}</span>
-            <span class="cover-title">{title}</span>
+            <span class="cover-title" dir="auto">{title}</span>
             {cover && <Picture key={cover} address={cover} />}
         </div>
     );

@@ -23,7 +23,7 @@ export const translations = () => Object.keys(TRANSLATIONS).filter(name => name.
 function fill(text: string | Section, values: Record<string, Value>, written_in: string): string {
     const count = Number(values['count']);
     const form = typeof text === 'string' ? text : text[`=${count}`] ?? text[new Intl.PluralRules(written_in).select(count)] ?? text['other'];
-    return String(form).replace(/\{\{(\w+)\}\}/g, (_, name: string) => String(values[name]));
+    return String(form).replace(/\{\{(\w+)(?:\|\w+)?\}\}/g, (_, name: string) => String(values[name]));
 }
 
 function compile(english: Section, translated: Section = {}): object {

@@ -70,7 +70,7 @@ function AddButton({slot}: {slot: HTMLElement}) {
     const line = {item: Number(dataset['id']), title: around.querySelector('h1, h2')!.textContent, variant: dataset['variant'], cost: Number(dataset['cost']), quantity: 1};
     const {lines} = cart.use(), quantity = lines.find(({item}) => item === line.item)?.quantity ?? 0;
     payments.use();
-    const stock = Number(dataset['stock']), most = available({id: line.item, stock});
+    const stock = Number(dataset['stock']), orderable = Number(dataset['orderable'] ?? 0), most = available({id: line.item, stock, orderable});
     const was_in_cart = useRef(quantity > 0);
     useEffect(() => {
         // The button that was pressed is gone; the keyboard continues with the one in its place.
@@ -79,7 +79,7 @@ function AddButton({slot}: {slot: HTMLElement}) {
     }, [quantity]);
     // The page is the same for everybody, so it calls a book sold out whose last copies are held for this customer.
     useLayoutEffect(() => {
-        if (stock === 0) Object.assign(around.querySelector('.stock')!, most > 0 ? {className: 'stock low', textContent: t.few_left(most)} : {className: 'stock none', textContent: t.sold_out});
+        if (stock + orderable === 0) Object.assign(around.querySelector('.stock')!, most > 0 ? {className: 'stock low', textContent: t.few_left(most)} : {className: 'stock none', textContent: t.sold_out});
     }, [most]);
     const button = quantity > 0
         ? <Stepper title={full_title(line)} quantity={quantity} most={most} change={next => set_quantity(line.item, next)} />
@@ -155,7 +155,10 @@ function go_to_list(parameters: Iterable<[string, unknown]>, replace: boolean): 
     scrollTo(0, 0);
 }
 
-place.addEventListener('change', ({target}) => go_to_list(new FormData((target as HTMLInputElement).form!), true));
+place.addEventListener('change', ({target}) => {
+    const {form} = target as HTMLInputElement;
+    if (form?.matches('.choices')) go_to_list(new FormData(form), true);
+});
 
 /** Searches while the customer types. */
 export function useSearch(query: URLSearchParams): void {

@@ -51,7 +51,7 @@ async function finish({key, lines, since, total: expected = total(lines)}: Purch
     const {answer: order, refusal} = await send_once({send, until: since + retention_ms, sent_before, is_final});
     if (refusal?.problem.type === 'urn:bookstored:total-changed') return end(key, {state: 'repriced', before: expected, problem: refusal.problem});
     if (refusal) return end(key, {state: 'refused', problem: refusal.problem}, {keep_key: !refusal.decided});
-    if (order) remember({...order, expected, titles: order.lines.map(full_title)});
+    if (order) remember({...order, key, expected, titles: order.lines.map(full_title)});
     else if (purchase.value?.key === key) unanswered.value = key; // else another tab has had the answer
     end(key, order ? {state: 'bought', order: order.order} : {state: 'idle'});
 }

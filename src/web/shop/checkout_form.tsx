@@ -2,15 +2,15 @@
 import {ComponentChildren} from 'preact';
 import {useEffect, useMemo, useState} from 'preact/hooks';
 import {Answer, useAnswer} from '../common/answer';
-import type {CheckoutChoices, Quote} from '../common/api';
+import type {Book, CheckoutChoices, Quote} from '../common/api';
 import {all_countries, country_name, states_of, tidy} from '../common/customer';
 import {full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {locale, price} from '../common/settings';
-import {about, address_fields, billing_fields, choices, countries_of, delivery_name, fields_of, is_optional, load_choices, mistake_in, offers_of, part_of, with_choices} from './choices';
+import {about, address_fields, billing_fields, choices, countries_of, days_text, delivery_name, fields_of, has_checkout, is_optional, load_choices, mistake_in, offers_of, part_of, with_choices} from './choices';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
-import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, useCannotSell} from './parts';
+import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, useCannotSell, waits} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
 import {Form, attempt, cart, form, payments, set_lines, total as sum_of} from './stored';
 import {t} from './texts';
@@ -103,7 +103,7 @@ function Deliveries({filled, offered, quote}: Part & {quote?: Quote}) {
         const cost = quoted ?? exact?.price ?? Math.min(...offers.map(offer => offer.price));
         const {days, free_from, per_further_copy} = exact ?? {};
         const terms = [
-            days && (/^[\d\s–-]+$/.test(days) ? days === '1' ? t.one_day : t.days(days) : days),
+            days && days_text(days),
             per_further_copy && t.per_further_copy(price(per_further_copy)),
             free_from && t.free_from(price(free_from)),
         ].filter(Boolean).join(' · ');
@@ -152,7 +152,10 @@ function Methods({filled, offered}: Part) {
 export function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}) {
     const {lines} = cart.use();
     const now = ordering.use();
-    const left = (item: number) => problem.short?.find(short => short.item === item)?.stock ?? Infinity;
+    // The refusal names only the stock, without the copies that can be ordered.
+    const short = problem.short ?? [], paths = has_checkout ? short.map(({item}) => `v1/books/${item}`) : [];
+    const books = useAnswer(paths.join(), (_, options) => Promise.all(paths.map(path => request<Book>(path, options)))).value;
+    const left = (item: number) => (short.find(line => line.item === item)?.stock ?? Infinity) + (books?.find(({id}) => id === item)?.orderable ?? 0);
     const available = lines.map(line => ({...line, quantity: Math.min(line.quantity, left(line.item))}));
     const take_available = () => {
         ordering.value = {state: 'idle'};
@@ -173,14 +176,14 @@ export function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refu
 }
 
 /** The outcome of the last press of the button. */
-function Outcome({total}: {total: number | undefined}) {
-    const now = ordering.use();
+function Outcome({quote}: {quote: Quote | undefined}) {
+    const now = ordering.use(), total = quote?.total;
     if (now.state === 'sent' && now.attempts > 0) return <StillBuying attempts={now.attempts} />;
     if (now.state !== 'refused') return null;
     if (now.problem.type === 'urn:bookstored:key-reused') return <Notice kind="warn">{t.maybe_ordered}</Notice>;
     const reasons: Record<string, string> = {
         'urn:bookstored:total-changed': total === undefined || total === now.total ? t.try_again : t.new_total(price(total), price(now.total)),
-        'urn:bookstored:out-of-stock': t.try_again,
+        'urn:bookstored:out-of-stock': waits(quote?.lines) ? t.wait_instead : t.try_again,
         'urn:bookstored:unknown-item': t.try_again,
         'urn:bookstored:shop-paused': t.closed,
         'urn:bookstored:too-many': t.too_many,
@@ -197,7 +200,8 @@ function useQuote(filled: Form, offered: CheckoutChoices, is_wanted: boolean) {
     const {delivery, country} = filled;
     const place = Object.fromEntries(tax_fields(filled, offered).filter(field => !mistake_in(field, filled)).map(field => [field, tidy(filled[field] ?? '')]));
     const {key, lines} = cart.use();
-    const body = {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery, ...country && {country}, ...place};
+    const wait = offered.staff_payments && true; // shops that name these can take orders that wait
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait})), delivery, ...country && {country}, ...place};
     return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify(place)}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
 }
 
@@ -249,14 +253,18 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                 {quote && <Bill {...quote} is_subtotal={lacks_tax} delivery={filled.delivery} before={lines} is_stale={!pending && !answer.current} />}
                 {lacks_state && <Bill lines={lines} total={sum_of(lines)} is_subtotal />}
                 {(lacks_tax || lacks_state) && <p class="soft small">{lacks_tax ? t.tax_follows : t.total_follows}</p>}
+            </section>
+            {/* The button follows all choices, on every screen. */}
+            <div class="summary confirm">
                 {cannot_sell ? <Notice kind="warn"><p><strong>{t.cannot_sell}</strong></p><p>{t.order_later}</p></Notice> : <Trouble shown={!pending && answer.trouble} />}
-                {answer.refused && !pending ? <Unavailable problem={answer.refused} /> : <Outcome total={is_current ? quote?.total : undefined} />}
+                {answer.refused && !pending ? <Unavailable problem={answer.refused} /> : <Outcome quote={is_current ? quote : undefined} />}
+                {waits(quote?.lines) && <Notice kind="info">{t.order_waits}</Notice>}
                 {filled.payment === 'stripe' && <TestMark />}
+                <LegalLinks />
                 <BindingButton disabled={!(is_current || lacks_state) || paused || cannot_sell} press={submit}>
                     {pending ? t.ordering : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
                 </BindingButton>
-                <LegalLinks />
-            </section>
+            </div>
         </div>
     );
 }

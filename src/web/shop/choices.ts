@@ -16,7 +16,7 @@ export const is_closed = document.documentElement.dataset['checkout'] === 'close
 export const adds_tax = signal(Boolean(document.documentElement.dataset['addsTax']));
 export const choices = signal<CheckoutChoices | null>(null);
 
-interface About { paused?: boolean; email?: string }
+interface About { paused?: boolean; email?: string; time_zone?: string }
 export const about = signal<About>({});
 
 /** Asks until the shop answers. */
@@ -39,6 +39,9 @@ export function delivery_name(name: string) {
     if (label) return label;
     return Object.hasOwn(t.deliveries, name) ? t.deliveries[name]! : name.replace(/[-_]/g, ' ').replace(/^./, first => first.toUpperCase());
 }
+
+/** `days` is the owner's text, such as "2–4" or "one week". */
+export const days_text = (days: string) => /^[\d\s–-]+$/.test(days) ? days === '1' ? t.one_day : t.days(days) : days;
 
 /** The form with choices that the shop offers. Its country is empty if the delivery needs no address. */
 export function with_choices(form: Form, offered: CheckoutChoices): Form {

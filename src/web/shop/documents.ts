@@ -17,5 +17,6 @@ export async function complete_document(): Promise<void> {
     const page = await read_page('?cart');
     if (page.documentElement.dataset['partial']) throw new Error('The catalog does not answer yet.');
     document.querySelector('footer')?.replaceWith(...page.querySelectorAll('footer'));
+    document.querySelector('.menu nav')?.replaceWith(...page.querySelectorAll('.menu nav'));
     Object.assign(dataset, page.documentElement.dataset, {partial: ''});
 }

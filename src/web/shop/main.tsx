@@ -1,7 +1,9 @@
 import '../common/style.css';
 import '../common/prose.css';
+import './frame.css';
 import './shop.css';
 import './checkout.css';
+import '../common/translated';
 import {render} from 'preact';
 import {useEffect, useLayoutEffect} from 'preact/hooks';
 import {RenderedPage, clear_view, useSearch} from './browsing';
@@ -73,7 +75,7 @@ function Shop() {
     useLayoutEffect(() => { if (page) clear_view(); }, [page === null]);
     useLayoutEffect(() => {
         document.querySelector('.top .count')!.textContent = count > 0 ? String(count) : '';
-        for (const anchor of document.querySelectorAll<HTMLAnchorElement>('.top nav a')) anchor.ariaCurrent = query.has(anchor.search.slice(1)) ? 'page' : null;
+        for (const anchor of document.querySelectorAll<HTMLAnchorElement>('.top > nav a')) anchor.ariaCurrent = query.has(anchor.search.slice(1)) ? 'page' : null;
     });
     const elsewhere = !query.has('cart');
     useEffect(() => { if (purchase.state === 'bought' && !elsewhere) go(link({order: purchase.order}), {replace: true}); }, [purchase]);
@@ -91,6 +93,20 @@ function Shop() {
     );
 }
 
+/** The menu opens without a script. This closes it when the customer goes elsewhere. */
+function watch_menu(menu: HTMLDetailsElement) {
+    const is_outside = ({target}: Event) => !menu.contains(target as Node);
+    addEventListener('click', event => { if (is_outside(event) || (event.target as Element).closest('a')) menu.open = false; });
+    addEventListener('focusin', event => { if (is_outside(event)) menu.open = false; });
+    addEventListener('popstate', () => { menu.open = false; });
+    addEventListener('keydown', ({key}) => {
+        if (key !== 'Escape' || !menu.open) return;
+        menu.open = false;
+        menu.querySelector('summary')!.focus();
+    });
+}
+
+document.querySelectorAll<HTMLDetailsElement>('.menu').forEach(watch_menu);
 adopt_bare_names();
 resume();
 void load_choices();

@@ -9,9 +9,9 @@ import {Heading, Notice} from '../common/parts';
 import {repeat, request, request_keyed} from '../common/request';
 import {date, name, prices_in} from '../common/settings';
 import {signal} from '../common/signal';
-import {choices, delivery_name} from './choices';
+import {choices, days_text, delivery_name} from './choices';
 import {ordering} from './ordering';
-import {Bill, BindingButton, TestMark, Trouble} from './parts';
+import {Bill, BindingButton, TestMark, Trouble, waits} from './parts';
 import {t} from './texts';
 
 /** The key in a link; null if no header can carry it. */
@@ -36,9 +36,9 @@ interface Shown {
     collected: boolean;
 }
 
-function State({order: {status, payment, refunded = 0, total, paid = total, ready_at}, collected}: Shown) {
+function State({order: {status, payment, refunded = 0, total, paid = total, ready_at, lines}, collected}: Shown) {
     const progress = status === 'cancelled' ? t.states.cancelled
-        : status === 'open' ? (ready_at ? t.states.ready : t.states.open) : payment === undefined ? t.states.completed : collected ? t.states.collected : t.states.shipped;
+        : status === 'open' ? (ready_at ? t.states.ready : waits(lines) ? t.states.waiting : t.states.open) : payment === undefined ? t.states.completed : collected ? t.states.collected : t.states.shipped;
     return (
         <p class="states">
             <span class={`pill ${status === 'cancelled' ? 'bad' : status === 'open' ? 'lead' : 'good'}`}>{progress}</span>
@@ -46,6 +46,22 @@ function State({order: {status, payment, refunded = 0, total, paid = total, read
                 : payment === 'paid' ? <span class="pill good">{t.states.paid}</span>
                 : payment === 'unpaid' && status !== 'cancelled' && <span class="pill warn">{t.states.unpaid}</span>}
         </p>
+    );
+}
+
+function NextSteps({order, offered, collected}: Shown) {
+    const email = document.documentElement.dataset['mail'] && order.customer?.email, is_waiting = waits(order.lines);
+    const days = offered?.deliveries.find(line => line.name === order.delivery && line.countries.includes(order.country ?? ''))?.days;
+    const steps = [
+        email && t.next.mail(email),
+        is_waiting && t.order_waits,
+        order.payment === 'unpaid' && !collected && t.next.pay,
+        [collected ? t.next.prepare : t.next.ship, email && t.next.told, days && `${t.delivery_time} ${days_text(days)}`].filter(Boolean).join(' '),
+    ].filter(Boolean);
+    return (
+        <Fact title={t.next.title}>
+            {order.ready_at ? <p>{t.next.collect}</p> : steps.length === 1 ? <p>{steps}</p> : <ol class="next-steps">{steps.map(step => <li key={step}>{step}</li>)}</ol>}
+        </Fact>
     );
 }
 
@@ -57,6 +73,7 @@ function HowToPay({order, offered, collected}: Shown) {
         <Fact title={t.how_to_pay}>
             <p>{ask(prices_in(order)(order.balance ?? order.total))}</p>
             {bank.length > 0 && <div class="bank"><Lines of={[...bank, `${t.reference} ${t.order(order.order)}`]} /></div>}
+            {waits(order.lines) && <p>{t.pay_when_complete}</p>}
             {order.pay_by && order.status === 'open' && <p>{t.pay_by(date(order.pay_by))}</p>}
         </Fact>
     );
@@ -82,7 +99,7 @@ function Withdrawal({order}: {order: Order}) {
     const at = withdrawn.use()[order.order] ?? order.withdrawn_at, texts = t.withdrawal, is_sent = step === 'sent' || step === 'waiting';
     const withdraw = () => {
         setStep('sent');
-        repeat(() => request_keyed<Order>(`v1/orders/${order.order}/withdrawal`, order.key, {method: 'POST', body: {}}), ({temporary}) => !temporary, () => setStep('waiting'))
+        repeat(() => request_keyed<Order>(`v1/orders/${order.order}/withdrawal`, order.key!, {method: 'POST', body: {}}), ({temporary}) => !temporary, () => setStep('waiting'))
             .then(answer => { withdrawn.value = {[order.order]: answer.withdrawn_at}; }, () => setStep('refused'));
     };
     if (at) return <Fact title={texts.title}><p role="status">{texts.received(date(at))}</p></Fact>;
@@ -90,7 +107,7 @@ function Withdrawal({order}: {order: Order}) {
     return (
         <section class="fact withdrawal">
             <p><button type="button" class="button" aria-expanded={step !== 'closed'} disabled={is_sent} onClick={() => setStep(step === 'closed' ? 'asked' : 'closed')}>{texts.begin}</button></p>
-            {step !== 'closed' && <><p>{texts.question(order.order)}</p><p><BindingButton disabled={is_sent} press={withdraw}>{texts.confirm}</BindingButton></p></>}
+            {step !== 'closed' && <><p>{(waits(order.lines) ? texts.cancels : texts.question)(order.order)}</p><p><BindingButton disabled={is_sent} press={withdraw}>{texts.confirm}</BindingButton></p></>}
             <Trouble shown={step === 'waiting'} />
             {step === 'refused' && <Notice kind="warn">{texts.refused}</Notice>}
         </section>
@@ -100,7 +117,7 @@ function Withdrawal({order}: {order: Order}) {
 /** `name` is "receipt", or the number of an invoice or a credit note. */
 function Paper({order: {order, key}, name, close}: {order: Order; name: string; close: () => void}) {
     const {value, refused, trouble} = useAnswer<string>(`v1/orders/${order}/papers/${name}`,
-        (path, options) => request(path, {...options, headers: {'Idempotency-Key': key}, read: read_papers}));
+        (path, options) => request(path, {...options, headers: {'Idempotency-Key': key!}, read: read_papers}));
     return (
         <div class="paper">
             <div class="after buttons">
@@ -122,6 +139,7 @@ function Details(shown: Shown) {
     const has_delivery = order.delivery && order.status !== 'cancelled' && (collected || customer || order.tracking);
     return (
         <div class="facts">
+            {order.status === 'open' && !order.withdrawn_at && <NextSteps {...shown} />}
             {order.status === 'cancelled' && <Fact title={t.states.cancelled}><p>{order.payment === 'unpaid' ? t.cancelled_unpaid : t.cancelled}</p></Fact>}
             {order.payment === 'unpaid' && order.status !== 'cancelled' && <HowToPay {...shown} />}
             {(refunded > 0 || is_failed) && (
@@ -140,9 +158,10 @@ function Details(shown: Shown) {
 }
 
 export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_key: string}) {
-    const key = key_in(encoded_key);
-    const {value: order, refused, trouble} = useAnswer<Order>(key && `v1/orders/${number}`,
-        (path, options) => request(path, {...options, headers: {'Idempotency-Key': key!}}));
+    const key = key_in(encoded_key), withdrawn_at = withdrawn.use()[number] ?? '';
+    // A withdrawal may cancel the order.
+    const {value: order, refused, trouble} = useAnswer<Order>(key && `${number} ${withdrawn_at}`,
+        (_, options) => request(`v1/orders/${number}`, {...options, headers: {'Idempotency-Key': key!}}));
     const offered = choices.use();
     const now = ordering.use();
     const [paper, setPaper] = useState('');

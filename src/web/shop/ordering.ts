@@ -7,7 +7,7 @@ import {Refusal, request, request_keyed, send_once} from '../common/request';
 import {route} from '../common/route';
 import {retention_ms} from '../common/settings';
 import {signal} from '../common/signal';
-import {fields_of, load_choices, part_of} from './choices';
+import {fields_of, has_checkout, load_choices, part_of} from './choices';
 import {Attempt, Form, Line, Payment, add_to_cart, attempt, cart, empty_form, form, orders, payments, remember, set_cost, set_lines, unanswered} from './stored';
 
 export type Ordering =
@@ -34,8 +34,10 @@ export const unfinished = (all: Payment[]) => all.find(payment => !payment.is_se
 
 const copies_of = (item: number, lines: Line[] = []) => lines.find(line => line.item === item)?.quantity ?? 0;
 
-/** The copies that this customer can buy: the stock lacks those that are held for their own unfinished payment. */
-export const available = ({id, stock}: Pick<Book, 'id' | 'stock'>) => stock + copies_of(id, unfinished(payments.value)?.lines);
+/** The copies that this customer can buy: the stock lacks those that are held for their own unfinished payment.
+ *  Only a checkout can wait for copies. */
+export const available = ({id, stock, orderable = 0}: Pick<Book, 'id' | 'stock' | 'orderable'>) =>
+    stock + (has_checkout ? orderable : 0) + copies_of(id, unfinished(payments.value)?.lines);
 
 /** The customer has changed the cart since the payment began. */
 export const is_outdated = (payment: Payment, lines: Line[]) =>
@@ -61,7 +63,8 @@ function body_of({form: filled, quote}: Attempt) {
     const {name, email, phone, note, ...address} = members(false), {name: recipient, tax_number, ...billed} = members(true);
     const billing = recipient && {name: recipient, tax_number, address: billed};
     return {
-        lines: quote.lines.map(({item, quantity}) => ({item, quantity})),
+        // The customer has agreed to wait only where the quote said so.
+        lines: quote.lines.map(({item, quantity, waiting}) => ({item, quantity, ...waiting && {wait: true}})),
         delivery: filled.delivery,
         payment: filled.payment,
         expected_total: quote.total,
@@ -80,7 +83,7 @@ async function send(sent: Attempt) {
         return request_keyed<Checkout>('v1/checkouts', key, {method: 'POST', body: body_of(sent), timeout_ms});
     }});
     if (refusal) return refuse(sent, refusal);
-    if (answer && is_pending()) return accept(answer);
+    if (answer && is_pending()) return accept(answer, key);
     if (is_pending()) { // a repetition could order a second time
         unanswered.value = key;
         set_lines(cart.value.lines);
@@ -102,8 +105,8 @@ function refuse({key, form: filled, quote}: Attempt, {problem, decided}: Refusal
     void load_choices();
 }
 
-function accept(checkout: Checkout) {
-    const payment = {checkout: checkout.checkout, key: checkout.key, lines: checkout.lines, is_sent: false};
+function accept(checkout: Checkout, key: string) {
+    const payment = {checkout: checkout.checkout, key, lines: checkout.lines, is_sent: false};
     const url = checkout.payment_url;
     if (checkout.status === 'open') {
         payments.value = [payment, ...others(payment)];

@@ -1,12 +1,12 @@
 /** Parts that several pages use. */
 import {useAnswer} from '../common/answer';
-import type {Quote} from '../common/api';
+import type {Book, Quote} from '../common/api';
 import {Cover} from '../common/cover';
 import {added_tax, full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {request} from '../common/request';
-import {Currency, prices_in, rate_text} from '../common/settings';
-import {choices, delivery_name} from './choices';
+import {Currency, locale, prices_in, rate_text} from '../common/settings';
+import {about, choices, delivery_name} from './choices';
 import type {Line} from './stored';
 import {t} from './texts';
 
@@ -48,8 +48,29 @@ export function BindingButton({disabled, press, children}: {disabled: boolean; p
     );
 }
 
+/** For a line of a quote or an order, which does not name its picture. */
+export function LineCover({item, title}: Pick<Line, 'item' | 'title'>) {
+    return <Cover id={item} title={title} cover={useAnswer<Book>(`v1/books/${item}`).value?.cover} />;
+}
+
+/** In the words of the book's page. */
+function arrival_text(arrives: string, timeZone = 'UTC') {
+    const [least, most] = arrives.split('-'), today = new Date().toLocaleDateString('sv', {timeZone}); // Swedish writes 2027-04-15
+    if (/^\d+(-\d+)?$/.test(arrives)) return most && most !== least ? t.to_order_within(least!, most) : t.to_order_in(least!);
+    return /^\d/.test(arrives) && arrives >= today ? t.preorder(new Date(arrives).toLocaleDateString(locale, {dateStyle: 'long', timeZone: 'UTC'})) : t.on_order;
+}
+
+interface WaitingLine { quantity: number; waiting?: number; arrives?: string }
+export const waits = (lines: WaitingLine[] = []) => lines.some(line => line.waiting);
+
+/** Says when the copies come that a line waits for. */
+export function Arrival({quantity, waiting = 0, arrives = ''}: WaitingLine) {
+    const {time_zone} = about.use();
+    return waiting > 0 ? <p class="stock coming">{arrival_text(arrives, time_zone)}{waiting < quantity && ` (${t.some_of(waiting, quantity)})`}</p> : null;
+}
+
 interface Amounts extends Currency {
-    lines: (Line & {returned?: number})[];
+    lines: (Line & WaitingLine & {returned?: number})[];
     total: number;
     reduced_total?: number;
     delivery?: string;
@@ -74,14 +95,15 @@ export function Bill(amounts: Amounts) {
     return (
         <div class="bill" aria-busy={is_stale}>
             <ul>
-                {lines.map(({item, title, variant, cost, quantity, returned = 0}) => {
+                {lines.map(({item, title, variant, cost, quantity, waiting, arrives, returned = 0}) => {
                     const seen = before.find(line => line.item === item), former = seen?.cost ?? cost;
                     return (
                         <li key={item}>
-                            <Cover id={item} title={title} />
+                            <LineCover item={item} title={title} />
                             <div>
-                                <p>{full_title({title, variant: variant ?? seen?.variant})}</p>
+                                <p dir="auto">{full_title({title, variant: variant ?? seen?.variant})}</p>
                                 <p class="soft small number">{quantity} × {price(cost)}{returned > 0 && ` · ${(status === 'completed' ? t.returned : t.removed)(returned)}`}</p>
+                                {status !== 'cancelled' && <Arrival quantity={quantity - returned} waiting={waiting} arrives={arrives} />}
                                 {former !== cost && <p class="stock low number">{t.former_price(price(former))}</p>}
                             </div>
                             <span class="number">{price(quantity * cost)}</span>

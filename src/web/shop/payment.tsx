@@ -12,16 +12,21 @@ import {t} from './texts';
 
 /** Each request makes the shop ask Stripe, so the pauses grow to this. */
 const pause_max_ms = 30_000;
+/** A bank may need days, and the order is made without this page. After this time it asks only when the customer wants. */
+const asking_ms = 10 * 60_000;
 /** After so many answers, the page says that the customer need not wait. */
 const patience = 4;
 
-/** Asks until the checkout is closed. `is_paid`: the order is expected at any moment. */
+/** Asks until the checkout is closed, or the time is up. `is_paid`: the order is expected at any moment. */
 function useOpenCheckout(payment: Payment, is_paid: boolean) {
     const [seen, setSeen] = useState<{checkout?: Checkout; answers: number; trouble: boolean}>({answers: 0, trouble: false});
+    const [has_stopped, setStopped] = useState(false);
     useEffect(() => {
-        const ended = new AbortController();
+        if (has_stopped) return;
+        const ended = new AbortController(), until = Date.now() + asking_ms;
         void (async () => {
             for (let answers = 0, failures = 0; !ended.signal.aborted;) {
+                if (Date.now() > until) return setStopped(true);
                 try {
                     const checkout = await check_payment(payment);
                     if (!checkout) return;
@@ -36,12 +41,12 @@ function useOpenCheckout(payment: Payment, is_paid: boolean) {
             }
         })();
         return () => ended.abort();
-    }, [payment.key, is_paid]);
-    return seen;
+    }, [payment.key, is_paid, has_stopped]);
+    return {...seen, ask_again: has_stopped ? () => setStopped(false) : undefined};
 }
 
 function OpenPayment({payment, is_paid}: {payment: Payment; is_paid: boolean}) {
-    const {checkout, answers, trouble} = useOpenCheckout(payment, is_paid);
+    const {checkout, answers, trouble, ask_again} = useOpenCheckout(payment, is_paid);
     const [giving_up, setGivingUp] = useState<'no' | 'sent' | 'failed'>('no');
     const cancel = () => {
         setGivingUp('sent');
@@ -57,7 +62,7 @@ function OpenPayment({payment, is_paid}: {payment: Payment; is_paid: boolean}) {
             <p class="lead" role="status">
                 {is_paid ? (answers < patience ? t.one_moment : t.takes_longer) : !checkout ? t.loading : checkout.expires_at && t.held_until(date(checkout.expires_at))}
             </p>
-            <Trouble shown={trouble} />
+            {ask_again ? <p class="lead"><button type="button" class="button" onClick={ask_again}>{t.ask_again}</button></p> : <Trouble shown={trouble} />}
             {checkout && (
                 <section class="card summary">
                     <Bill {...checkout} />

@@ -1,19 +1,20 @@
 /** The cart, a plain purchase's order, and all orders of this browser. */
 import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
-import type {Book, Order, Quote} from '../common/api';
+import type {Book, CheckoutChoices, Order, Quote} from '../common/api';
 import {buy, progress} from './checkout';
 import {Unavailable} from './checkout_form';
-import {about, adds_tax, choices, has_checkout, is_closed} from './choices';
+import {about, adds_tax, choices, delivery_name, has_checkout, is_closed, with_choices} from './choices';
 import {Cover} from '../common/cover';
+import {country_name} from '../common/customer';
 import {added_tax, full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
-import {available, order_link} from './ordering';
-import {BindingButton, Stepper, StillBuying, Trouble} from './parts';
+import {available, order_link, ordering} from './ordering';
+import {Arrival, BindingButton, LineCover, Stepper, StillBuying, Trouble} from './parts';
 import {link} from '../common/route';
 import {request} from '../common/request';
 import {date, price} from '../common/settings';
-import {Bought, Line, attempt, cart, copies, orders, purchase, set_cost, set_quantity, total} from './stored';
+import {Bought, Line, attempt, cart, copies, forget_orders, form, orders, purchase, set_cost, set_quantity, total} from './stored';
 import {t} from './texts';
 
 function CartLine({line}: {line: Line}) {
@@ -28,9 +29,10 @@ function CartLine({line}: {line: Line}) {
         <li class="line">
             <a href={link({book: line.item})} tabIndex={-1} aria-hidden="true"><Cover id={line.item} title={line.title} cover={book?.cover} /></a>
             <div>
-                <h2 class="line-title"><a href={link({book: line.item})}>{title}</a></h2>
+                <h2 class="line-title" dir="auto"><a href={link({book: line.item})}>{title}</a></h2>
                 <p class="soft number">{price(line.cost)}</p>
                 {line.cost !== first_cost && <p class="stock low number">{t.former_price(price(first_cost))}</p>}
+                {book && stock >= line.quantity && <Arrival quantity={line.quantity} waiting={line.quantity - available({...book, orderable: 0})} arrives={book.arrives} />}
                 {stock < line.quantity && <p class="stock none">{is_unlisted ? t.not_for_sale : stock === 0 ? t.sold_out : t.few_left(stock)}</p>}
             </div>
             <Stepper title={title} quantity={line.quantity} most={stock} change={quantity => set_quantity(line.item, quantity)} />
@@ -58,11 +60,32 @@ function Outcome({sum}: {sum?: number}) {
     );
 }
 
+/** For the delivery that becomes free first, to the country that the checkout would show. */
+function FreeShipping({offered, sum}: {offered: CheckoutChoices; sum: number}) {
+    const typed = form.use(), country_for = (delivery: string) => with_choices({...typed, delivery}, offered).country;
+    const [offer] = offered.deliveries.filter(line => line.free_from && (line.price || line.per_further_copy) && line.countries.includes(country_for(line.name)))
+        .sort((a, b) => a.free_from! - b.free_from!);
+    if (!offer?.free_from) return null;
+    return (
+        <div class="free-shipping small">
+            <p role="status">{sum < offer.free_from ? t.free_shipping_lacks(price(offer.free_from - sum)) : t.free_shipping}</p>
+            <progress value={sum} max={offer.free_from} aria-hidden="true" />
+            <p class="soft">{offer.label || delivery_name(offer.name)} · {country_name(country_for(offer.name))}</p>
+        </div>
+    );
+}
+
 function ToCheckout({lines}: {lines: Line[]}) {
     const offered = choices.use(), most = offered?.copies_max || Infinity;
     if (about.use().paused) return null;
     if (copies(lines) > most) return <Notice kind="warn">{t.copies_max(most)}</Notice>;
-    return <><p class="hint soft small">{t.delivery_follows} {offered?.prices && t.tax_is_added}</p><a class="button main" href="?checkout">{t.to_checkout}</a></>;
+    return (
+        <>
+            <p class="hint soft small">{t.delivery_follows} {offered?.prices && t.tax_is_added}</p>
+            {offered && <FreeShipping offered={offered} sum={total(lines)} />}
+            <a class="button main" href="?checkout">{t.to_checkout}</a>
+        </>
+    );
 }
 
 /** The total of a plain purchase. With tax on top of the prices only the shop knows it, so `sum` is undefined until its quote has come. */
@@ -129,7 +152,7 @@ export function OrderPage({number}: {number: number}) {
                 <ul>
                     {order?.lines.map(line => (
                         <li key={line.item}>
-                            <Cover id={line.item} title={line.title} />
+                            <LineCover {...line} />
                             <span><a href={link({book: line.item})}>{line.title}</a><br /><span class="soft number">{line.quantity} × {price(line.cost)}</span></span>
                             <span class="number">{price(line.quantity * line.cost)}</span>
                         </li>
@@ -159,6 +182,22 @@ function OrderList({all}: {all: Bought[]}) {
     );
 }
 
+/** For a shared computer: the key of an order opens its name and address. */
+function Forgetting() {
+    const [is_asked, setAsked] = useState(false);
+    const forget = () => {
+        forget_orders();
+        if (ordering.value.state === 'ordered') ordering.value = {state: 'idle'};
+        document.querySelector('h1')!.focus();
+    };
+    return (
+        <div class="fact forgetting">
+            <p><button type="button" class="button compact" aria-expanded={is_asked} onClick={() => setAsked(!is_asked)}>{t.forget.begin}</button></p>
+            {is_asked && <><p>{t.forget.question}</p><p><button type="button" class="button main" onClick={forget}>{t.forget.confirm}</button></p></>}
+        </div>
+    );
+}
+
 export function OrdersPage() {
     const all = orders.use();
     return (
@@ -166,7 +205,7 @@ export function OrdersPage() {
             <Heading>{t.orders}</Heading>
             {all.length === 0
                 ? <p class="empty">{t.no_orders} <a href={location.pathname}>{t.browse}</a></p>
-                : <><p class="soft">{t.orders_here}</p><OrderList all={all} /></>}
+                : <><p class="soft">{t.orders_here}</p><OrderList all={all} /><Forgetting /></>}
         </>
     );
 }

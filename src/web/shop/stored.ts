@@ -121,6 +121,12 @@ export function set_cost(item: number, cost: number) {
 export const total = (lines: Line[]) => lines.reduce((sum, line) => sum + line.cost * line.quantity, 0);
 export const copies = (lines: Line[]) => lines.reduce((sum, line) => sum + line.quantity, 0);
 
+export function forget_orders() {
+    orders.value = [];
+    const bare = prefix === '/' && read_storage('orders'); // adopt_bare_names() would bring these back
+    if (Array.isArray(bare) && bare.some(is_bought)) localStorage.setItem('orders', JSON.stringify(bare.filter(order => !is_bought(order))));
+}
+
 export function remember(bought: Bought) {
     orders.value = [bought, ...orders.value.filter(({order}) => order !== bought.order)].slice(0, orders_max);
 }
