@@ -49,7 +49,7 @@ class Pages(unittest.TestCase):
                 browser.driver.execute_cdp_cmd('Network.clearBrowserCache', {})
                 browser.open(path)
                 browser.find('.book' if path == '/' else 'h1')
-                for late in ('.woff2', 'sort=title', 'v1/settings#0') if path == '/office' else ('.woff2',):
+                for late in ('.woff2', 'sort=newest&limit=50', 'v1/settings#0') if path == '/office' else ('.woff2',):
                     browser.wait_answer(late)
                 sizes = browser.run('return performance.getEntriesByType("resource").concat(performance.getEntriesByType("navigation"))'
                                     '.map(entry => [entry.name, entry.transferSize])')
@@ -94,7 +94,7 @@ class Pages(unittest.TestCase):
         browser.run('localStorage.cart = arguments[0]', CART)
         for path, shown in (('/', '.book'), ('/?q=bread', '.book'), ('/?book=4', '.related .book'), ('/?cart', '.summary'),
                             ('/?book=999', '.apology'), ('/?index=1', '.chip'), ('/?withdraw', '.prose'),
-                            ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes'), ('/office', '.books'),
+                            ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes'), ('/office?books', '.books'),
                             ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'),
                             ('/office?upload=count', '.drop'), ('/office?orders', '.empty'), ('/office?takings', '.empty')):
             with self.subTest(path=path):

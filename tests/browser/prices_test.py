@@ -107,7 +107,7 @@ class Currencies(unittest.TestCase):
         browser.page = f'http://{shop.frontend().address}'
         browser.open('/?book=1')
         self.assertEqual(shown, browser.find('.price').text)
-        browser.open('/office')
+        browser.open('/office?books')
         browser.find('.books td', shown)
         browser.open('/office?book=1')
         for text in refused:
