@@ -30,13 +30,19 @@ async function licences(inputs) {
     return `The web pages contain these packages.\n\n${(await Promise.all(texts)).join(`\n${'-'.repeat(80)}\n\n`)}`;
 }
 
-/** Writes a script for each page and language, so that a browser loads only one. English is in the page's own script. */
+/** English stands in for the texts that a language lacks. A key with parameters is one text, also if it has plural forms. */
+function completed(english, translated = {}) {
+    return Object.fromEntries(Object.entries(english).map(([key, text]) =>
+        [key, typeof text === 'string' || key.includes('(') ? translated[key] ?? text : completed(text, translated[key])]));
+}
+
+/** Writes a script for each page and language, so that a browser loads only one. The shop has English in its own script. */
 async function writeTranslations(folder, pages) {
-    const scripts = {};
-    for (const file of (await readdir(languages)).filter(name => name.endsWith('.json') && name !== 'en.json').sort()) {
+    const scripts = {}, english = JSON.parse(await readFile(path.join(languages, 'en.json'), 'utf8'));
+    for (const file of (await readdir(languages)).filter(name => name.endsWith('.json')).sort()) {
         const sections = JSON.parse(await readFile(path.join(languages, file), 'utf8'));
-        for (const page of pages.filter(name => name in sections)) {
-            const name = `${page}-${path.basename(file, '.json')}`, script = `export default ${JSON.stringify(sections[page])};\n`;
+        for (const page of pages.filter(name => name in sections && (file !== 'en.json' || name === 'office'))) {
+            const name = `${page}-${path.basename(file, '.json')}`, script = `export default ${JSON.stringify(completed(english[page], sections[page]))};\n`;
             scripts[name] = `${name}-${createHash('sha256').update(script).digest('hex').slice(0, 8).toUpperCase()}.js`;
             await writeFile(path.join(folder, scripts[name]), script);
         }

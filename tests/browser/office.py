@@ -12,8 +12,18 @@ def isbn(number):
 class Office(Browser):
     """`page` is the address of a shop, with its path but without the last slash."""
 
-    def sign_in(self, token):
+    def join(self, link):
+        self.driver.get(link)
+        self.click('.join')
+        self.find('.office nav')
+
+    def enter_token(self, token):
+        if not self.find('.sign-in details').get_property('open'):
+            self.click('.sign-in summary')
         self.type('#token', token + '\n')
+
+    def sign_in(self, token):
+        self.enter_token(token)
         self.find('.office nav')
 
     def go(self, label):

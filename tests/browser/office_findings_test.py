@@ -41,7 +41,7 @@ class Findings(unittest.TestCase):
     def answer(self, status, body):
         self.office.store('answer', {'status': status, 'body': json.dumps(body)})
         self.office.refresh()
-        self.office.find('.books')
+        self.office.find('.tiles')
 
     def test_the_owner_reads_of_a_limit_in_the_language_of_the_shop(self):
         office = self.office
@@ -68,9 +68,9 @@ class Findings(unittest.TestCase):
     def test_a_clerk_does_not_ask(self):
         link = self.shop.post('/v1/staff', {'name': 'Kim', 'role': 'staff'}, headers=self.shop.administrator).json()
         self.office.forget()
-        self.office.open('/office#' + link['link'].split('#')[1])
+        self.office.join(link['link'])
         self.office.find('.office header', 'Kim')
-        self.office.find('.books')
+        self.office.find('.tiles')
         self.assertIsNone(self.office.run('return window.asked'))
 
 

@@ -30,7 +30,7 @@ class BackOffice(unittest.TestCase):
     def setUp(self):
         self.proxy.faults.clear()
         self.office.forget()
-        self.office.open('/office')
+        self.office.open('/office?books')
         self.office.sign_in(self.token)
         self.proxy.keys.clear()
 
@@ -94,7 +94,7 @@ class BackOffice(unittest.TestCase):
         office.find('h1', 'The Hobbit')
 
         # One leader dies during the scans. The next dies after it has booked them, and its answer is lost.
-        office.go('Delivery')
+        office.go('Goods in')
         office.scan(*codes[:10])
         first = shop.wait_leader('catalog')
         first.kill()
@@ -161,8 +161,8 @@ class BackOffice(unittest.TestCase):
         office.click('button', 'Sign out')
         office.refresh()
         for wrong in ('0' * 32, 'Schlüssel…'):
-            office.type('#token', wrong + '\n')
-            office.find('[role=alert]', 'The shop does not know this token.')
+            office.enter_token(wrong)
+            office.find('[role=alert]', 'The shop does not know this key.')
         office.sign_in(f'alice: {self.token}')
 
     # One book
@@ -244,7 +244,7 @@ class BackOffice(unittest.TestCase):
         self.proxy.faults['POST'].extend([lost, problem(401)])
         office.fill(copies='3')
         office.click('button', '+ Add')
-        office.find('#token')
+        office.find('.sign-in')
         office.run('const now = Date.now; Date.now = () => now() + 24 * 3600 * 1000')
         office.sign_in(self.token)
         office.find('[role=alert]', 'this may have been saved')
@@ -255,7 +255,7 @@ class BackOffice(unittest.TestCase):
     def test_no_scan_is_lost(self):
         office, one, two = self.office, self.add('Oar'), self.add('Sail', isbn='0-306-40615-2')
         office.find('.books')       # or the proxy may hold the request for this list
-        office.go('Delivery')
+        office.go('Goods in')
         held = self.hold('GET')
         office.scan(one['isbn'], '0306406152', one['isbn'] + '51299')
         office.wait_lines([(one['isbn'], 2), (two['isbn'], 1)])
@@ -288,7 +288,7 @@ class BackOffice(unittest.TestCase):
     def test_unknown_books_variants_misreadings_and_books_without_a_barcode(self):
         office, plain, unknown = self.office, self.add('Reef'), next(isbns)
         signed = self.add('Reef', isbn=plain['isbn'], variant='signed')
-        office.go('Delivery')
+        office.go('Goods in')
         office.scan(plain['isbn'], plain['isbn'], unknown, '9786000000000')
         office.click('.question button', 'signed')
         office.scan(plain['isbn'])
@@ -307,7 +307,7 @@ class BackOffice(unittest.TestCase):
 
     def test_a_mistyped_number_of_copies_holds_up_the_booking(self):
         office, book = self.office, self.add('Mast')
-        office.go('Delivery')
+        office.go('Goods in')
         office.scan(book['isbn'])
         office.wait_lines([('Mast', 1)])
         office.type('.scanned input', '2o')
@@ -335,7 +335,7 @@ class BackOffice(unittest.TestCase):
         # This SKU has the check digit of an ISBN-10.
         bag = self.staff('post', '/v1/books',
                          {'title': 'Bag', 'topic': 'Sea', 'cost': 5, 'stock': 0, 'sku': '1000000001'})
-        office.go('Delivery')
+        office.go('Goods in')
         office.scan('dw-7', bag['sku'], book['isbn'])
         office.find('.question', 'Only a used or signed copy has this ISBN.')
         office.find('.summary', '2 copies')
@@ -361,7 +361,7 @@ class BackOffice(unittest.TestCase):
         def books():
             return [(book['cost'], book['stock'], book.get('listed', True))
                     for book in self.by_isbn(came['isbn'], missing['isbn'], new)]
-        office.go('Delivery')
+        office.go('Goods in')
         office.click('a', 'Upload a delivery note')
         office.choose_file(self.file(f'ISBN,Title,Ordered,Supplied\n{came["isbn"]},ANCHOR,3,3\n'
                                      f'{missing["isbn"]},BOLLARD,2,0\n{new},Capstan,4,4\n'))
@@ -593,7 +593,7 @@ class BeforeTheUpgrade(unittest.TestCase):
         office.find('.notice', 'New books: 1. Changed books: 1.')
         book = shop.get('/v1/books/1').json()
         self.assertEqual(['Shore', 1400, 10], [book[name] for name in ('topic', 'cost', 'stock')])
-        office.go('Delivery')
+        office.go('Goods in')
         office.scan('pepper')
         office.find('.matches button', 'Pepper')
 

@@ -35,7 +35,7 @@ class Owner(Office):
         self.click('.page-head a', step)
 
     def open_the_shop(self, link: str) -> None:
-        self.driver.get(link)
+        self.join(link)
         self.find('.guide', '0 of 6')
         self.look('guide')
         self.click('.guide [aria-current]')
@@ -43,7 +43,7 @@ class Owner(Office):
         self.save('Nothing was saved')
         self.find('[name=email] + .invalid', 'name@example.com')
         self.enter('email', 'owner@books.example')
-        self.save_and_go_on('details', 'delivery')
+        self.save_and_go_on('details', 'shipping')
 
         self.click('button', 'Add shipping')
         for field, text in {'label': 'Post', 'days': '2-4', 'price': 'cheap', 'free_from': '30'}.items():
@@ -66,7 +66,7 @@ class Owner(Office):
             self.upload(file)
             self.click('button', 'Save 1 book')
             self.find('main', 'The list is saved')
-        self.go('Books')
+        self.go('Today')
         self.click('.guide [aria-current]', 'trial order')
 
     def order_and_ship(self) -> None:

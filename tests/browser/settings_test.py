@@ -59,7 +59,7 @@ class Settings(unittest.TestCase):
         owner.click('button', 'Sign out')
         wait_until(lambda: [one['devices'] for one in self.ask('GET', '/v1/staff')['staff']] == [0, 0])
 
-        owner.driver.get(link)
+        owner.join(link)
         owner.find('header', 'packer')
         owner.run('sessionStorage.clear()')
         owner.open('/office?settings')
@@ -67,7 +67,7 @@ class Settings(unittest.TestCase):
         self.assertNotRegex(owner.find('nav').text, 'Settings|Takings')
         self.ask('DELETE', '/v1/staff/packer')
         owner.go('Orders')
-        owner.find('#token')
+        owner.find('.sign-in')
         owner.driver.get(link)
         owner.find('.notice', 'has been used')
 

@@ -2,19 +2,21 @@
 import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
-import {Cover, is_uploaded, useAllowed} from '../common/cover';
+import {Cover, is_uploaded} from '../common/cover';
 import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
-import {DraftId, change_draft, change_stock, discard, edited_fields, save, set_listed, set_report, type_into, useDraft} from './drafts';
-import {FieldName, shown_value, text_of} from './fields';
+import {DraftId, change_draft, change_stock, discard, edited_fields, give_up, save, set_listed, set_report, type_into, useDraft} from './drafts';
+import {FieldName, is_day, shown_value, text_of} from './fields';
 import {ImageButtons} from './images';
 import {Movements} from './movements';
 import {count_text} from './numbers';
-import {Card, Explained, Field, PageHead, TopicList} from './parts';
-import {useShop} from './shop';
+import {Confirm} from './order_parts';
+import {Card, Explained, Field, HiddenCovers, PageHead, TopicList} from './parts';
+import {has_adjustments, useShop} from './shop';
 import {t} from './texts';
+import {PutAside} from './waiting';
 
-const input_modes = {cost: 'decimal', stock: 'numeric', cover: 'url'} as const;
+const input_modes = {cost: 'decimal', stock: 'numeric', orderable: 'numeric', cover: 'url'} as const;
 
 /** A scanner ends an ISBN or a SKU with Enter, which must not save the form. */
 const ignore_enter = (event: KeyboardEvent) => { if (event.key === 'Enter') event.preventDefault(); };
@@ -33,17 +35,32 @@ function SaveReport({id}: {id: DraftId}) {
     );
 }
 
+/** Two fields for one member: typing into one empties the other. */
+function Arrival({text, problem, locked, change}: {text: string; problem?: string; locked: boolean; change: (text: string) => void}) {
+    return (
+        <>
+            <div class="row">
+                <div class="labelled">
+                    <label for="out-on">{t.waiting.out_on}</label>
+                    <input id="out-on" class="field" type="date" min="2000-01-01" max="2999-12-31" readOnly={locked} value={is_day(text) ? text : ''} onInput={event => change(event.currentTarget.value)} />
+                </div>
+                <Field name="arrives" label={t.waiting.or_days} hint={t.settings.hints.days} value={is_day(text) || text === 'never' ? '' : text} problem={problem} locked={locked} change={change} />
+            </div>
+            {text === 'never' && <p class="soft">{t.waiting.about_never}</p>}
+        </>
+    );
+}
+
 function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; with_stock?: boolean}) {
     const {draft, report} = useDraft(id);
     const text = (name: FieldName) => draft.typed[name] ?? text_of(draft.base ?? book, name);
-    const is_cover_hidden = !useAllowed(text('cover')) && text('cover') !== '';
-    const classes = useShop()?.checkout?.tax_classes ?? [];
+    const shop = useShop(), classes = shop?.checkout?.tax_classes ?? [];
     const is_class_unknown = classes.length > 0 && !['', ...classes].some(known => known.toLowerCase() === text('tax_class').trim().toLowerCase());
     const is_edited = edited_fields(draft).length > 0;
     useEffect(() => { if (report.invalid) document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(); }, [report.invalid]);
     const field = (name: FieldName) => (
         <Field name={name} label={t.fields[name]} value={text(name)} change={typed => type_into(id, book, name, typed)}
-            hint={name === 'cover' && is_cover_hidden ? t.cover_hidden : t.hints[name]} problem={report.invalid?.[name]} locked={Boolean(draft.sent)}
+            hint={t.hints[name]} problem={report.invalid?.[name]} locked={Boolean(draft.sent)}
             lines={name === 'description' ? 5 : undefined} list={name === 'topic' ? 'topics' : name === 'tax_class' ? 'tax-classes' : undefined}
             inputMode={input_modes[name as keyof typeof input_modes]} onKeyDown={name === 'isbn' || name === 'sku' ? ignore_enter : undefined} />
     );
@@ -63,7 +80,15 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
                         {!is_uploaded(text('cover')) && field('cover')}
                     </div>
                 </div>
+                <HiddenCovers covers={[text('cover')]} />
             </Card>
+            {has_adjustments(shop) && (
+                <Card title={t.waiting.offer}>
+                    {field('orderable')}
+                    <Arrival text={text('arrives')} problem={report.invalid?.arrives} locked={Boolean(draft.sent)} change={typed => type_into(id, book, 'arrives', typed)} />
+                    {Boolean(book?.waiting) && edited_fields(draft).includes('arrives') && <Notice kind="warn">{t.waiting.date_is_mailed}</Notice>}
+                </Card>
+            )}
             <Card title={t.edition}>
                 <div class="row">{field('isbn')}{field('variant')}</div>
                 <div class="row">{field('sku')}{field('condition')}</div>
@@ -98,10 +123,26 @@ function Stock({book}: {book: Book}) {
                 problem={report.invalid?.copies} locked={locked} />
             <Field name="reason" label={t.why} hint={t.why_hint} value={draft.reason ?? ''} change={reason => change_draft(book.id, {reason})} locked={locked} />
             <div class="buttons">
-                <button type="button" class="button" aria-disabled={locked} onClick={() => change_stock(book.id, 1)}>+ {t.put_in}</button>
-                <button type="button" class="button" aria-disabled={locked} onClick={() => change_stock(book.id, -1)}>− {t.take_out}</button>
+                <button type="button" class="button" aria-disabled={locked} onClick={() => change_stock(book.id, 1)}>{`+ ${t.put_in}`}</button>
+                <button type="button" class="button" aria-disabled={locked} onClick={() => change_stock(book.id, -1)}>{`− ${t.take_out}`}</button>
             </div>
             {report.action === 'stock' && (report.done ? <Notice kind="info">{t.saved}</Notice> : <Explained problem={report.problem} />)}
+        </Card>
+    );
+}
+
+function Awaited({book: {id, waiting = 0, arrives}}: {book: Book}) {
+    const {draft, report} = useDraft(id), [asks, setAsks] = useState(false), words = t.waiting, is_reported = report.action === 'give_up';
+    if (is_reported && report.done) return <Notice kind="info"><p>{words.given_up} <a href="?orders=owed">{t.orders.tabs.owed.label}</a></p></Notice>;
+    return waiting > 0 && arrives !== 'never' && (
+        <Card title={words.title}>
+            <p><a href="?orders=books">{words.customers_wait(t.copies(waiting, count_text(waiting)))}</a></p>
+            {asks ? (
+                <Confirm dangerous title={words.ask_give_up} button={words.confirm_give_up} locked={Boolean(draft.sent)} submit={() => give_up(id)} close={() => setAsks(false)}>
+                    <p>{words.about_give_up} {t.orders.forms.final}</p>
+                </Confirm>
+            ) : <button type="button" class="button" onClick={() => setAsks(true)}>{words.give_up}</button>}
+            {is_reported && <Explained problem={report.problem} />}
         </Card>
     );
 }
@@ -138,7 +179,7 @@ export function BookPage({id}: {id: number}) {
             </PageHead>
             <div class="columns">
                 <BookForm id={id} book={book} />
-                <div class="stack"><Listing book={book} /><Stock book={book} /></div>
+                <div class="stack"><Listing book={book} /><Awaited book={book} /><Stock book={book} />{report.action === 'stock' && <PutAside />}</div>
                 <Movements book={book} />
             </div>
         </>

@@ -7,7 +7,7 @@ import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
 import {price} from '../common/settings';
 import {count_text, parse_isbn} from './numbers';
-import {BookName, Explained, More, PageHead} from './parts';
+import {BookName, Explained, HiddenCovers, More, PageHead} from './parts';
 import {staff_request} from './session';
 import {t} from './texts';
 
@@ -29,6 +29,7 @@ function BookTable({filter, empty}: {filter: Record<string, string>; empty: Comp
         <>
             {trouble && <Notice kind="warn">{t.trouble}</Notice>}
             <Explained problem={refused} />
+            <HiddenCovers covers={list?.items.map(book => book.cover) ?? []} />
             {list?.corrected && <p class="remark soft" role="status">{t.corrected(list.corrected)}</p>}
             {list?.items.length === 0 && <div class="empty">{empty}</div>}
             {list && list.items.length > 0 && (
@@ -42,7 +43,10 @@ function BookTable({filter, empty}: {filter: Record<string, string>; empty: Comp
                                 <td><BookName book={book} /></td>
                                 <td class="wide soft">{book.topic}</td>
                                 <td class="amount">{price(book.cost)}</td>
-                                <td class="amount"><span class={book.stock === 0 ? 'pill bad' : book.stock <= usual_stock_limit ? 'pill warn' : 'plain'}>{count_text(book.stock)}</span></td>
+                                <td class="amount">
+                                    <span class={book.stock === 0 ? 'pill bad' : book.stock <= usual_stock_limit ? 'pill warn' : 'plain'}>{count_text(book.stock)}</span>
+                                    {book.waiting ? <p class="soft small wide">{t.waiting.awaited(count_text(book.waiting))}</p> : null}
+                                </td>
                             </tr>
                         ))}
                     </tbody>
@@ -53,7 +57,7 @@ function BookTable({filter, empty}: {filter: Record<string, string>; empty: Comp
     );
 }
 
-const list_link = (words: string, unlisted: boolean) => words || unlisted ? link({...words && {q: words}, ...unlisted && {unlisted: ''}}) : location.pathname;
+const list_link = (words: string, unlisted: boolean) => words || unlisted ? link({...words && {q: words}, ...unlisted && {unlisted: ''}}) : '?books';
 
 function Search({words, unlisted}: {words: string; unlisted: boolean}) {
     const [typed, setTyped] = useState(words);
@@ -72,7 +76,7 @@ function Search({words, unlisted}: {words: string; unlisted: boolean}) {
     );
 }
 
-export function BooksPage({words, unlisted, children}: {words: string; unlisted: boolean; children: ComponentChildren}) {
+export function BooksPage({words, unlisted}: {words: string; unlisted: boolean}) {
     const isbn = parse_isbn(words);
     const order: Record<string, string> = words ? {q: words, sort: 'relevance'} : {sort: 'title'};
     const empty = isbn ? <><p>{t.unknown_isbn}</p><a class="button" href={link({new: '', isbn})}>{t.add_this}</a></>
@@ -83,7 +87,6 @@ export function BooksPage({words, unlisted, children}: {words: string; unlisted:
                 <a class="button" href="?upload">{t.upload}</a>
                 <a class="button main" href="?new">{t.add_book}</a>
             </PageHead>
-            {children}
             <section class="card">
                 <div class="tools">
                     <Search words={words} unlisted={unlisted} />

@@ -1,14 +1,15 @@
-/** Changes to one book. Typed texts and a change without an answer stay in the tab, also over a reload or a new sign-in. */
+/** Changes to one book. Typed texts and a change without an answer stay in the browser, also when the tab is closed. */
 import type {Book, Problem} from '../common/api';
 import {signal, stored} from '../common/signal';
 import {FieldName, Texts, field_names, parse_field, text_of} from './fields';
 import {parse_copies} from './numbers';
 import {Change, Key, make, new_key, persist, staff_request} from './session';
 import {t} from './texts';
+import {Served, remember_put_aside} from './waiting';
 
 /** The id of a book, or 'new'. */
 export type DraftId = number | 'new';
-type Action = 'save' | 'list' | 'stock';
+type Action = 'save' | 'list' | 'stock' | 'give_up';
 
 export interface Draft {
     typed: Texts;  ///< only the fields that were touched
@@ -32,7 +33,7 @@ export interface Report {
 /** Every sale changes the version of a book. A correction is sent again so often while its own fields are untouched. */
 const versions_max = 5;
 
-const drafts = stored<Record<string, Draft>>('office-drafts', {}, (value): value is Record<string, Draft> => value instanceof Object, 'sessionStorage');
+const drafts = stored<Record<string, Draft>>('office-drafts', {}, (value): value is Record<string, Draft> => value instanceof Object);
 const reports = signal<Record<string, Report>>({});
 
 const draft_of = (id: DraftId) => drafts.value[id] ?? {typed: {}};
@@ -82,6 +83,11 @@ export function set_listed(id: number, listed: boolean) {
     send(id, 'list', {method: 'PATCH', path: `v1/books/${id}`, body: {listed}});
 }
 
+/** Takes the book out of all orders that wait for it. */
+export function give_up(id: number) {
+    send(id, 'give_up', {method: 'PATCH', path: `v1/books/${id}`, body: {arrives: 'never'}});
+}
+
 export function change_stock(id: number, sign: 1 | -1) {
     const {copies = '', reason = ''} = draft_of(id);
     const count = parse_copies(copies);
@@ -97,19 +103,28 @@ function send(id: DraftId, action: Action, change: Change) {
     void finish(id, key !== undefined);
 }
 
-/** Continues the changes that had no answer before a reload. */
+/** The keys of the changes that this tab is sending. */
+const followed = new Set<string>();
+
+/** Continues the changes that had no answer before a reload, or in another tab, which may be closed by now. */
 export function resume_drafts() {
-    for (const [id, {sent}] of Object.entries(drafts.value)) if (sent) void finish(id === 'new' ? id : Number(id), true);
+    for (const [id, {sent, key}] of Object.entries(drafts.value)) if (sent && !followed.has(key!.key)) void finish(id === 'new' ? id : Number(id), true);
 }
+document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_drafts(); });
 
 const read_book = (id: DraftId) => persist(() => staff_request<Book>(`v1/books/${id}`)).catch(() => undefined);
 
 async function finish(id: DraftId, sent_before: boolean, versions = 1): Promise<void> {
-    const draft = draft_of(id), sent = draft.sent!, {action} = sent;
-    const outcome = await make<Book & {books: Book[]}>(sent, draft.key!, action === 'stock' ? 'books' : 'version', sent_before);
+    const draft = draft_of(id), sent = draft.sent!, {action} = sent, {key} = draft.key!;
+    followed.add(key);
+    const outcome = await make<Book & Served & {books: Book[]}>(sent, draft.key!, action === 'stock' ? 'books' : 'version', sent_before);
     const book = id !== 'new' ? await read_book(id) : outcome.problem ? undefined : outcome.answer;
+    followed.delete(key);
+    // Another tab has had the answer, so the draft may be a later one.
+    if (draft_of(id).key?.key !== key) return set_report(id, {action, book, done: !outcome.problem, problem: outcome.problem?.status === 412 ? undefined : outcome.problem});
     const ended = {sent: undefined, key: outcome.problem && outcome.open_key};
     if (!outcome.problem) {
+        remember_put_aside(outcome.answer, key);
         change_draft(id, {...ended, ...action === 'save' && {typed: {}, base: undefined}, ...action === 'stock' && {copies: '', reason: ''}});
         return set_report(id, {action, book, done: true});
     }

@@ -3,9 +3,10 @@ import type {Book} from '../common/api';
 import {is_uploaded} from '../common/cover';
 import {price} from '../common/settings';
 import {parse_copies, parse_isbn, parse_price, price_text} from './numbers';
+import {day_text} from './shop';
 import {t} from './texts';
 
-export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'condition', 'sku', 'publisher', 'published', 'description', 'cover', 'tax_class'] as const;
+export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'condition', 'sku', 'publisher', 'published', 'description', 'cover', 'tax_class', 'orderable', 'arrives'] as const;
 export type FieldName = typeof field_names[number];
 export type Texts = Partial<Record<FieldName, string>>;
 
@@ -25,10 +26,26 @@ export function text_of(book: Partial<Book> | undefined, name: FieldName): strin
 
 export const label_of = (member: string) => (t.fields as Record<string, string>)[member] ?? member;
 
+export const is_day = (text: string) => /^\d{4}-\d\d-\d\d$/.test(text);
+
+/** A book's `arrives` for reading. */
+export function arrival_text(arrives = '') {
+    if (arrives === '' || arrives === 'never') return arrives ? t.waiting.never : t.waiting.no_date;
+    return is_day(arrives) ? day_text(arrives) : t.waiting.in_days(Number(arrives.split('-').at(-1)), arrives.replace('-', '–'));
+}
+
+/** A day, or days such as 2-4. "never" cancels orders, so it has a button of its own. */
+function parse_arrival(text: string) {
+    if (is_day(text)) return text >= '2000' && new Date(text).toJSON()?.startsWith(text) ? text : undefined;
+    const [, least, most = least] = /^([1-9]\d{0,2})(?:\s*[-–]\s*([1-9]\d{0,2}))?$/.exec(text) ?? [];
+    return least === most ? least : Number(least) < Number(most) ? `${least}-${most}` : undefined;
+}
+
 /** A member for reading, e.g. in a comparison. */
 export function shown_value(book: Partial<Book>, member: string) {
     if (member === 'listed') return book.listed === false ? t.no : t.yes;
     if (member === 'cost' && book.cost !== undefined) return price(book.cost);
+    if (member === 'arrives') return arrival_text(book.arrives);
     const text = text_of(book, member as FieldName);
     return text.length > 120 ? `${text.slice(0, 120)}…` : text || '–';
 }
@@ -41,7 +58,8 @@ export function parse_field(name: FieldName, typed: string): {value?: unknown; p
     if (byte_count(text) > (bytes_max[name] ?? Infinity)) return {problem: t.too_long};
     switch (name) {
         case 'cost': return checked(parse_price(text), t.bad_price(text, price_text(1250)));
-        case 'stock': return checked(parse_copies(text), t.bad_copies(text));
+        case 'stock': case 'orderable': return checked(parse_copies(text), t.bad_copies(text));
+        case 'arrives': return checked(parse_arrival(text), t.waiting.bad_arrival);
         case 'isbn': return checked(parse_isbn(text), t.bad_isbn);
         case 'published': return checked(/^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.exec(text)?.[0], t.bad_date);
         case 'cover': return checked(is_uploaded(text) ? text : /^https?:\/\/\S+$/.exec(text)?.[0], t.bad_address);

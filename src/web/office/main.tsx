@@ -1,111 +1,72 @@
-/** The frame of the back office: signing in, the menu, and the page that the address names. */
+/** The frame of the back office: the menu, and the page that the address names. */
 import '../common/style.css';
 import './office.css';
 import './orders.css';
 import './settings.css';
+import '../common/translated';
 import {render} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
-import {useAnswer} from '../common/answer';
-import {Heading, Notice} from '../common/parts';
-import {Refusal} from '../common/request';
-import {go, route} from '../common/route';
+import {Notice} from '../common/parts';
+import {route} from '../common/route';
 import {name} from '../common/settings';
+import {signal} from '../common/signal';
 import {resume_actions} from './actions';
-import {BookPage, NewBookPage} from './book';
 import {BooksPage, RunningOutPage} from './books';
+import {CounterPage, resume_sale} from './counter';
 import {resume_drafts} from './drafts';
 import {Health} from './findings';
 import {Guide} from './guide';
-import {CoversPage} from './images';
-import {OrderPage} from './order';
 import {OrdersPage} from './orders';
-import {PaperPage, SlipsPage} from './papers';
 import {PaymentsPage} from './payments';
 import {ScanPage} from './scanning';
 import {scan_lists} from './scans';
-import {is_personal, join, repeating, sign_in, sign_out, staff_request, token} from './session';
+import {is_personal, repeating, sign_out, token, useSignedIn} from './session';
 import {useShop} from './shop';
+import {JoinPage, SignInPage} from './sign_in';
 import {t} from './texts';
+import {LockOutWarning, TodayPage} from './today';
+import {WaitingPage} from './waiting';
 
 /** `parameter` names the page in the address, and `below` the pages that belong to it. The icons are paths in a square of 24. */
 const menu = [
-    {parameter: '', label: t.books, icon: 'M5 19V6a2 2 0 0 1 2-2h12v13H7a2 2 0 0 0 0 4h12M9 8h6'},
+    {parameter: '', label: t.today.title, icon: 'M4 11l8-7 8 7v9h-5v-6H9v6H4z'},
     {parameter: 'orders', below: ['order', 'payments'], label: t.orders.title, icon: 'M6 3h12v18l-3-2-3 2-3-2-3 2zM9 8h6M9 12h6'},
-    {parameter: 'takings', below: ['invoices'], label: t.takings.title, icon: 'M4 4v16h16M9 16v-4M13 16V7M17 16v-6'},
+    {parameter: 'counter', label: t.counter.menu, icon: 'M5 8h14l1 12H4zM9 11V7a3 3 0 0 1 6 0v4'},
+    {parameter: 'books', below: ['book', 'new', 'q', 'unlisted'], label: t.books, icon: 'M5 19V6a2 2 0 0 1 2-2h12v13H7a2 2 0 0 0 0 4h12M9 8h6'},
     {parameter: 'delivery', label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
+    {parameter: 'waiting', label: t.waiting.title, icon: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18M12 7v5l3 2'},
     {parameter: 'count', label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
     {parameter: 'low', label: t.running_out, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'},
     {parameter: 'upload', below: ['covers'], label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
+    {parameter: 'takings', below: ['invoices'], label: t.takings.title, icon: 'M4 4v16h16M9 16v-4M13 16V7M17 16v-6'},
     {parameter: 'settings', label: t.settings.title, icon: 'M4 7h9M17 7h3M13 5v4h4V5zM4 17h3M11 17h9M7 15v4h4v-4z'},
 ];
+/** The bar at the bottom of a small screen has so many entries, and a button for the rest. */
+const bar_entries = 4;
 const owners_pages = ['takings', 'invoices', 'settings'];
 
+/** The first known parameter decides: ?invoices&q=1 is no search for books. */
+const entry_of = (query: URLSearchParams) =>
+    [...query.keys()].flatMap(page => menu.filter(({parameter, below = []}) => [parameter, ...below].includes(page)))[0] ?? menu[0]!;
+
 type RarePages = typeof import('./rare_pages');
+const rare_pages = signal<RarePages | null | undefined>(undefined);
 
 /** Loads the script of the rare pages when one is opened. Only a reload repeats a failed import(). */
 function Rare({page}: {page: (pages: RarePages) => preact.JSX.Element}) {
-    const [pages, setPages] = useState<RarePages | null>();
-    useEffect(() => { import('./rare_pages').then(setPages, () => setPages(null)); }, []);
+    const pages = rare_pages.use();
+    useEffect(() => { if (!pages) void import('./rare_pages').catch(() => null).then(loaded => { rare_pages.value = loaded; }); }, []);
     return pages ? page(pages) : pages === null ? <Notice kind="bad">{t.reload_page}</Notice> : null;
-}
-
-function sign_in_problem(failure: unknown) {
-    const status = failure instanceof Refusal ? failure.status : 0;
-    return status === 401 || status === 403 ? t.wrong_token : status === 429 ? t.problems[429]! : t.not_ready;
-}
-
-function SignIn() {
-    const [is_needed, setNeeded] = useState(false);
-    const [problem, setProblem] = useState('');
-    // A shop on one computer may have no tokens.
-    useEffect(() => { sign_in('').catch(() => setNeeded(true)); }, []);
-    const submit = (event: SubmitEvent) => {
-        event.preventDefault();
-        // The line in admin-secret-file is "NAME: TOKEN", and people paste all of it.
-        const secret = (event.currentTarget as HTMLFormElement).querySelector('input')!.value.trim().split(/\s/).at(-1)!;
-        setProblem('');
-        if (/[^!-~]/.test(secret)) setProblem(t.wrong_token); // no header could carry it
-        else sign_in(secret).catch(failure => setProblem(sign_in_problem(failure)));
-    };
-    return is_needed && (
-        <main class="sign-in">
-            <form class="card padded" onSubmit={submit}>
-                <div><p class="name">{name}</p><Heading>{t.sign_in_title}</Heading></div>
-                <p>{t.staff.use_link}</p>
-                <div class="labelled">
-                    <label for="token">{t.token}</label>
-                    <input id="token" class="field" type="password" autocomplete="current-password" aria-describedby="token-hint" />
-                    <p id="token-hint" class="soft small">{t.token_hint}</p>
-                </div>
-                {problem && <Notice kind="bad">{problem}</Notice>}
-                <button class="button main">{t.sign_in}</button>
-            </form>
-        </main>
-    );
-}
-
-function Join({code}: {code: string}) {
-    const [is_refused, setRefused] = useState(false);
-    const enter = () => go(location.pathname, {replace: true});
-    // People open their used link again, as they would a bookmark.
-    useEffect(() => { join(code).then(enter, () => is_personal(token.value) ? enter() : setRefused(true)); }, []);
-    return (
-        <main class="sign-in">
-            <div class="card padded">
-                <div><p class="name">{name}</p><Heading>{t.sign_in_title}</Heading></div>
-                {is_refused ? <Notice kind="bad">{t.staff.used_link}</Notice> : <p role="status">{t.staff.joining}</p>}
-            </div>
-        </main>
-    );
 }
 
 /** These pages need the shop's settings. */
 function SalesPage({query}: {query: URLSearchParams}) {
     const shop = useShop(), order = query.get('order'), paper = query.get('print');
     if (!shop) return null;
-    if (paper) return order === null ? <SlipsPage after={query.get('after')} /> : <PaperPage order={Number(order)} name={paper} />;
+    if (query.has('counter')) return <CounterPage shop={shop} />;
+    if (paper) return <Rare page={({PaperPage, SlipsPage}) => order === null ? <SlipsPage after={query.get('after')} /> : <PaperPage order={Number(order)} name={paper} />} />;
     if (order === 'new' && shop.checkout) return <Rare page={({NewOrderPage}) => <NewOrderPage offered={shop.checkout!} />} />;
-    if (order !== null) return <OrderPage key={order} number={Number(order)} shop={shop} />;
+    if (order !== null) return <Rare page={({OrderPage}) => <OrderPage key={order} number={Number(order)} shop={shop} />} />;
     if (query.has('payments')) return <PaymentsPage />;
     if (query.has('invoices')) return <Rare page={({InvoicesPage}) => <InvoicesPage query={query} />} />;
     if (query.has('takings')) return <Rare page={({TakingsPage}) => <TakingsPage from={query.get('from')} to={query.get('to')} />} />;
@@ -118,41 +79,56 @@ function Page({query, role}: {query: URLSearchParams; role?: string}) {
     if (query.has('settings')) return <Rare page={({SettingsPage}) => <SettingsPage chosen={query.get('settings')!} />} />;
     const kinds = ['delivery', 'count'] as const;
     const kind = kinds.find(parameter => query.has(parameter)), book = query.get('book');
-    if (book !== null) return <BookPage key={book} id={Number(book)} />;
-    if (['orders', 'order', 'payments', 'takings', 'invoices'].some(parameter => query.has(parameter))) return <SalesPage query={query} />;
-    if (query.has('new')) return <NewBookPage isbn={query.get('isbn')} from={kinds.find(parameter => parameter === query.get('from'))} />;
+    if (book !== null) return <Rare page={({BookPage}) => <BookPage key={book} id={Number(book)} />} />;
+    if (['orders', 'order', 'counter', 'payments', 'takings', 'invoices'].some(parameter => query.has(parameter))) return <SalesPage query={query} />;
+    if (query.has('new')) return <Rare page={({NewBookPage}) => <NewBookPage isbn={query.get('isbn')} from={kinds.find(parameter => parameter === query.get('from'))} />} />;
     if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
+    if (query.has('waiting')) return <WaitingPage />;
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
     if (query.has('upload')) return <Rare page={({UploadPage}) => <UploadPage chosen={query.get('upload')!} />} />;
-    if (query.has('covers')) return <CoversPage is_owner={role === 'owner'} />;
-    return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')}>{role === 'owner' && <><Health /><Guide /></>}</BooksPage>;
+    if (query.has('covers')) return <Rare page={({CoversPage}) => <CoversPage is_owner={role === 'owner'} />} />;
+    return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')} />;
+}
+
+const Icon = ({path}: {path: string}) => <svg viewBox="0 0 24 24" aria-hidden="true"><path d={path} /></svg>;
+
+function Menu({query, is_owner, secret}: {query: URLSearchParams; is_owner: boolean; secret: string}) {
+    const [is_open, setOpen] = useState(false), current = entry_of(query);
+    useEffect(() => setOpen(false), [query]);
+    const links = menu.filter(entry => is_owner || !owners_pages.includes(entry.parameter)).map(entry => (
+        <a key={entry.parameter} class="entry" href={entry.parameter ? `?${entry.parameter}` : location.pathname} aria-current={entry === current ? 'page' : undefined}>
+            <Icon path={entry.icon} />{entry.label}
+        </a>
+    ));
+    return (
+        <nav aria-label={t.office} onKeyDown={event => { if (event.key === 'Escape') setOpen(false); }}>
+            {links.slice(0, bar_entries)}
+            <button type="button" class="entry" aria-expanded={is_open} onClick={() => setOpen(!is_open)}><Icon path="M4 7h16M4 12h16M4 17h16" />{t.more_pages}</button>
+            <div class="other-entries">
+                {links.slice(bar_entries)}
+                <div class="leave small">
+                    <a href="./">{t.to_shop}</a>
+                    {secret && <button type="button" onClick={() => { if (!is_personal(secret) || confirm(t.staff.ask_sign_out)) sign_out(); }}>{t.sign_out}</button>}
+                </div>
+            </div>
+        </nav>
+    );
 }
 
 function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
     const is_repeating = repeating.use() > 0, shop = useShop();
-    const person = useAnswer<{name: string; role: string}>(is_personal(secret) ? 'v1/sign-ins/current' : null, staff_request).value;
+    const person = useSignedIn(secret).value;
     const role = is_personal(secret) ? person?.role : 'owner';
-    const current = menu.find(({parameter, below = []}) => parameter && [parameter, ...below].some(page => query.has(page))) ?? menu[0];
     return (
         <div class="office">
             <header>
                 <p><span class="name">{shop?.name ?? name}</span><span class="soft small">{t.office}{person && ` · ${person.name}`}</span></p>
-                <nav aria-label={t.office}>
-                    {menu.filter(entry => role === 'owner' || !owners_pages.includes(entry.parameter)).map(entry => (
-                        <a key={entry.parameter} href={entry.parameter ? `?${entry.parameter}` : location.pathname} aria-current={entry === current ? 'page' : undefined}>
-                            <svg viewBox="0 0 24 24" aria-hidden="true"><path d={entry.icon} /></svg>{entry.label}
-                        </a>
-                    ))}
-                </nav>
-                <div class="leave small">
-                    {role === 'owner' && <a class="to-settings" href="?settings">{t.settings.title}</a>}
-                    <a href="./">{t.to_shop}</a>
-                    {secret && <button type="button" onClick={() => { if (!is_personal(secret) || confirm(t.staff.ask_sign_out)) sign_out(); }}>{t.sign_out}</button>}
-                </div>
+                <Menu query={query} is_owner={role === 'owner'} secret={secret} />
             </header>
             <main>
                 {shop?.paused && <p class="notice warn paused">{t.settings.is_paused}</p>}
-                <Page query={query} role={role} />
+                {entry_of(query).parameter ? <Page query={query} role={role} />
+                    : <TodayPage shop={shop}>{role === 'owner' && <><Health />{person && <LockOutWarning name={person.name} />}<Guide /></>}</TodayPage>}
             </main>
             <div class="toast" role="status">{is_repeating && <p>{t.still_asking}</p>}</div>
         </div>
@@ -161,8 +137,8 @@ function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
 
 function Office() {
     const query = route.use(), secret = token.use(), code = /^#\/join\/(\w*)/.exec(location.hash)?.[1];
-    if (code !== undefined) return <Join key={code} code={code} />;
-    return secret === null ? <SignIn /> : <SignedIn key={secret} query={query} secret={secret} />;
+    if (code !== undefined) return <JoinPage key={code} code={code} />;
+    return secret === null ? <SignInPage /> : <SignedIn key={secret} query={query} secret={secret} />;
 }
 
 // The second click of a double click could hit the button's next meaning, such as "Sell again" after "Stop selling".
@@ -182,4 +158,5 @@ addEventListener('keydown', event => {
 
 resume_drafts();
 resume_actions();
+resume_sale();
 render(<Office />, document.getElementById('page')!);

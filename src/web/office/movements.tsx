@@ -36,9 +36,9 @@ async function read_on(item: number, {movements, next}: History, options: Option
     }
 }
 
-function reason_of({type, reason, order, changed = [], import: mark}: JournalEntry) {
+function reason_of(item: number, {type, reason, order, changed = [], import: mark, queue}: JournalEntry) {
     if (mark) return [mark.undoes ? t.imports.undo_entry : reason || t.imports.entry, changed.map(label_of).join(', ')].filter(Boolean).join(' · ');
-    const of_order = t.order_entries[type];
+    const of_order = type === 'order.placed' && queue?.lines?.some(line => line.item === item) ? t.waiting.placed : t.order_entries[type];
     if (order && of_order) return <a href={link({order})}>{of_order(order)}</a>;
     if (reason && !type.startsWith('reservation.')) return reason;
     if (type === 'book.changed' && changed.length > 0) return t.changed(changed.map(label_of).join(', '));
@@ -61,7 +61,7 @@ export function Movements({book}: {book: Book}) {
                 <tbody>
                     {movements.slice(-shown).reverse().map(({entry, delta, stock}) => (
                         <tr key={entry.number}>
-                            <td>{reason_of(entry)}<p class="soft small">{times.format(new Date(entry.at))}</p></td>
+                            <td>{reason_of(book.id, entry)}<p class="soft small">{times.format(new Date(entry.at))}</p></td>
                             <td>{entry.by ?? (['order.placed', 'reservation.created'].includes(entry.type) ? t.customer : '–')}</td>
                             <td class={delta > 0 ? 'amount gain' : 'amount'}>{delta === 0 ? '' : `${delta > 0 ? '+' : '−'}${count_text(Math.abs(delta))}`}</td>
                             <td class="amount soft">{count_text(stock)}</td>

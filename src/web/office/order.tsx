@@ -8,9 +8,10 @@ import {Options} from '../common/request';
 import {link} from '../common/route';
 import {prices_in} from '../common/settings';
 import {act, forget_result, useAction} from './actions';
+import {arrival_text} from './fields';
 import {count_text} from './numbers';
 import {FormProps, customer_actions, order_actions} from './order_forms';
-import {Bill, OrderProblem, Pills, Trouble, delivery_text, is_plain, sum, useFresh} from './order_parts';
+import {Bill, OrderProblem, Pills, Trouble, delivery_text, is_plain, is_waiting, sum, useFresh} from './order_parts';
 import {Card, PageHead} from './parts';
 import {staff_request} from './session';
 import {Shop, date_text, day_text, has_adjustments, time_text} from './shop';
@@ -54,6 +55,18 @@ function adjustment_text({item, write_off, amount = 0, reason}: NonNullable<Jour
     return [write_off ? history.written_off(lowered) : history.adjusted(line ? full_title(line) : bill.shipping, lowered), reason];
 }
 
+/** Copies that had not arrived can neither go back into stock nor stay out of it. */
+function stock_text({stock, queue, reason}: JournalEntry) {
+    const {history} = t.orders;
+    if (reason === 'unavailable') return history.unavailable;
+    return stock.some(({delta}) => delta > 0) ? history.restocked : queue?.lines?.length ? undefined : history.not_restocked;
+}
+
+function title_in({lines}: Order, item: number) {
+    const line = lines.find(one => one.item === item);
+    return line ? full_title(line) : t.book_number(item);
+}
+
 /** `was_open`: the books had not left the shop yet. */
 function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_open: boolean) {
     const {history} = t.orders, copies = sum((entry.returned ?? []).map(line => line.quantity ?? 1)), price = prices_in(order);
@@ -62,14 +75,16 @@ function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_o
     switch (entry.type) {
         case 'order.placed': return [entry.payment_id ? history.placed_paid : history.placed];
         case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method, day && history.paid_on(day_text(day))];
+        case 'order.allocated': return [...entry.stock.map(({item, delta}) => history.arrived(count_text(-delta), title_in(order, item))), entry.queue?.complete && history.complete];
+        case 'order.rescheduled': return (entry.queue?.lines ?? []).map(({item, arrives}) => history.rescheduled(title_in(order, item), arrival_text(arrives)));
         case 'order.adjusted': return adjustment_text(entry.adjustment!, order);
         case 'refund.undone': return [history.refund_undone(price(entry.refund ?? 0)), method];
         case 'order.unpaid': return [history.unpaid(price(entry.total ?? 0)), method];
         case 'invoice.issued': return [invoice_name(entry.invoice!)];
         case 'order.shipped': return [collected ? t.orders.pills.handed_over : t.orders.pills.shipped, entry.tracking];
-        case 'order.cancelled': return entry.reason === 'unpaid' && !entry.by ? [history.timed_out] : [t.orders.pills.cancelled, entry.reason, refund];
+        case 'order.cancelled': return entry.reason === 'unpaid' && !entry.by ? [history.timed_out] : [t.orders.pills.cancelled, entry.reason === 'unavailable' ? history.unavailable : entry.reason, refund];
         case 'order.returned': return copies === 0 ? [refund]
-            : [(was_open ? t.orders.bill.removed : history.returned)(t.copies(copies, count_text(copies))), entry.stock.length > 0 ? history.restocked : history.not_restocked, refund];
+            : [(was_open ? t.orders.bill.removed : history.returned)(t.copies(copies, count_text(copies))), stock_text(entry), refund];
         case 'order.refunded': return [history.refunded_at_stripe(price(entry.refund ?? 0))];
         case 'refund.failed': return [history.refund_failed(price(entry.refund ?? 0))];
         case 'order.disputed': return [t.orders.disputes[entry.dispute ?? ''] ?? t.orders.flags['disputed']!.label];
@@ -169,6 +184,7 @@ function situation(order: Order, collected: boolean) {
     if (order.test) return situations.test;
     if (order.status !== 'open') return is_unpaid ? situations.sent_unpaid : situations.completed;
     if (order.flags?.length) return situations.flagged;
+    if (is_waiting(order)) return situations.waiting;
     if (!is_unpaid) return collected ? situations.hand_over : situations.ship;
     const waiting = collected ? situations.pays_at_counter : situations.unpaid;
     return order.pay_by ? `${waiting} ${situations.pay_by(date_text(order.pay_by))}` : waiting;
@@ -178,7 +194,7 @@ function NextStep({order, shop, forms: {button, form, report}}: CardProps) {
     const collected = is_collected(order, shop), {actions} = t.orders, {balance = 0} = order;
     const names = (Object.keys(order_actions) as OrderAction[]).filter(name => name !== (collected ? 'correct_tracking' : 'ready'));
     const labels = {...actions, ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
-    const main = balance < 0 ? 'refund' : order.flags?.length || order.test ? undefined : balance > 0 ? 'pay' : 'ship';
+    const main = balance < 0 ? 'refund' : order.flags?.length || order.test || is_waiting(order) ? undefined : balance > 0 ? 'pay' : 'ship';
     return (
         <section class="card padded next-step">
             {report(names)}
@@ -236,11 +252,11 @@ function Facts({order, shop}: {order: Order; shop: Shop}) {
     );
 }
 
-function CustomerLink({order, shop}: {order: Order; shop: Shop}) {
+function LinkToCopy({order, order_key, shop}: {order: number; order_key: string; shop: Shop}) {
     const [outcome, setOutcome] = useState('');
     const field = useRef<HTMLInputElement>(null);
     const home = shop.checkout?.url ? `${shop.checkout.url}/` : new URL('.', location.href).href;
-    const address = `${home}#/order/${order.order}/${encodeURIComponent(order.key)}`;
+    const address = `${home}#/order/${order}/${encodeURIComponent(order_key)}`;
     const copy = async () => {
         field.current!.select();
         try {
@@ -251,12 +267,26 @@ function CustomerLink({order, shop}: {order: Order; shop: Shop}) {
         }
     };
     return (
-        <Card title={t.orders.link.title}>
+        <>
             <div class="find">
                 <input ref={field} class="field" name="link" readOnly aria-label={t.orders.link.title} value={address} />
                 <button type="button" class="button" onClick={() => void copy()}>{t.orders.link.copy}</button>
             </div>
             <p class="soft small" role="status">{outcome || t.orders.link.hint}</p>
+        </>
+    );
+}
+
+/** A person of the staff gets no key: it would still open the order after that person has left. */
+function CustomerLink({order: {order, key, customer}, shop}: {order: Order; shop: Shop}) {
+    const subject = `confirmation ${order}`, {sent, result} = useAction(subject), texts = t.orders.link;
+    const mail = () => act(subject, {name: 'confirm', method: 'POST', path: `v1/orders/${order}/confirmation`, body: {}, expected: null});
+    useEffect(() => () => forget_result(subject), []);
+    return (key || customer) && (
+        <Card title={texts.title}>
+            {key ? <LinkToCopy order={order} order_key={key} shop={shop} /> : <p class="soft small">{customer?.email ? texts.in_mail : t.orders.problems['no-email']}</p>}
+            {customer?.email && has_adjustments(shop) && <button type="button" class="button" aria-disabled={Boolean(sent)} onClick={mail}>{texts.mail}</button>}
+            {result && (result.problem ? <OrderProblem problem={result.problem} /> : <Notice kind="info">{texts.mailed}</Notice>)}
         </Card>
     );
 }

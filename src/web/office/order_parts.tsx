@@ -9,6 +9,7 @@ import {Options} from '../common/request';
 import {link} from '../common/route';
 import {Currency, prices_in, rate_text} from '../common/settings';
 import {ended} from './actions';
+import {arrival_text} from './fields';
 import {count_text, parse_copies} from './numbers';
 import {Explained} from './parts';
 import {Shop} from './shop';
@@ -24,6 +25,7 @@ export function sums_text<T extends Currency>(all: T[], amount: (one: T) => numb
 
 /** A plain purchase has no checkout, and thus no customer, payment or delivery. */
 export const is_plain = (order: Order) => order.payment === undefined;
+export const is_waiting = (order: Order) => order.status === 'open' && order.lines.some(line => line.waiting);
 
 /** An answer that is read again after each action. `name` stands for all that `ask` depends on. */
 export function useFresh<T>(name: string | null, ask: (options: Options) => Promise<T>) {
@@ -49,7 +51,7 @@ export function Pills({order, shop}: {order: Order; shop: Shop}) {
             {order.unsent_mails && <span class="pill alarm">{t.orders.mails.title}</span>}
             {order.dispute === 'lost' && <span class="pill bad">{t.orders.disputes['lost']}</span>}
             {order.test && <span class="pill warn">{pills.test}</span>}
-            {status === 'open' ? <span class="pill lead">{order.ready_at ? pills.ready : pills.open}</span> : <span class="pill">{status === 'cancelled' ? pills.cancelled : completed}</span>}
+            {status === 'open' ? <span class="pill lead">{is_waiting(order) ? t.orders.tabs.books.label : order.ready_at ? pills.ready : pills.open}</span> : <span class="pill">{status === 'cancelled' ? pills.cancelled : completed}</span>}
             {balance > 0 && <span class="pill warn">{paid > 0 ? pills.partly_paid : pills.unpaid}</span>}
             {order.payment === 'paid' && balance <= 0 && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
             {refunded > 0 && <span class="pill">{refunded < paid ? pills.partly_refunded : pills.refunded}</span>}
@@ -77,10 +79,11 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
             <table>
                 <thead><tr><th>{t.book}</th><th class="amount">{bill.quantity}</th><th class="amount wide">{t.fields.cost}</th><th class="amount">{bill.amount}</th></tr></thead>
                 <tbody>
-                    {order.lines.map(({item, title, variant, quantity, cost, returned = 0}) => (
+                    {order.lines.map(({item, title, variant, quantity, cost, returned = 0, waiting = 0, arrives}) => (
                         <tr key={item}>
                             <td>
-                                {order.order ? <a href={link({book: item})}>{full_title({title, variant})}</a> : full_title({title, variant})}
+                                <bdi>{order.order ? <a href={link({book: item})}>{full_title({title, variant})}</a> : full_title({title, variant})}</bdi>
+                                {waiting > 0 && <p class="small awaits">{t.waiting.awaited(count_text(waiting))} · {arrival_text(arrives)}</p>}
                                 {returned > 0 && <p class="soft small">{(order.status === 'completed' ? bill.returned : bill.removed)(count_text(returned))}</p>}
                             </td>
                             <td class="amount">{count_text(quantity)}</td>
@@ -135,7 +138,7 @@ export function CopiesLine({item, title, hint, most, typed = '0', change, locked
     const count = copies_within(most, typed);
     return (
         <li>
-            <div><p>{title}</p><p class={count === undefined ? 'small invalid' : 'small soft'}>{hint}</p></div>
+            <div><p><bdi>{title}</bdi></p><p class={count === undefined ? 'small invalid' : 'small soft'}>{hint}</p></div>
             <div class="copies" role="group" aria-label={`${t.how_many}: ${title}`}>
                 <button type="button" aria-label={t.fewer} disabled={locked || count === 0} onClick={() => change(String((count ?? 1) - 1))}>−</button>
                 <input class="number" name={`copies-${item}`} inputMode="numeric" autocomplete="off" aria-label={t.how_many} aria-invalid={count === undefined}

@@ -15,7 +15,7 @@ import {Shop, has_adjustments, time_text} from './shop';
 import {t} from './texts';
 
 const page_orders = 50;
-/** While the shop rebuilds an index, its pages may be short. */
+/** The shop's pages may be short in a search by name, and while it rebuilds an index. */
 const step_requests_max = 10;
 const refresh_ms = 30_000;
 
@@ -26,19 +26,21 @@ const tabs = {
     new: {status: 'open', sort: 'newest'},
     unpaid: {needs: 'payment', sort: 'newest'},
     pack: {needs: 'packing', sort: 'number'},
+    books: {needs: 'books', sort: 'number'},
     overdue: {needs: 'overdue', sort: 'number'},
     owed: {needs: 'refund', sort: 'number'},
     all: {sort: 'newest'},
 } satisfies Record<string, Filter>;
-type Tab = keyof typeof tabs;
+export type Tab = keyof typeof tabs;
 const tab_names = Object.keys(tabs) as Tab[];
 /** These show the balance of each order in place of its total. */
 const debt_tabs: Tab[] = ['overdue', 'owed'];
-const debt_of = ({balance = 0}: Order) => Math.abs(balance);
+export const debt_of = ({balance = 0}: Order) => Math.abs(balance);
+export const offered_tabs = (shop: Shop) => tab_names.filter(name => has_adjustments(shop) || ![...debt_tabs, 'books'].includes(name));
 
 const flagged: Filter = {flagged: 'true', sort: 'newest'};
 
-interface Found { orders: Order[]; has_more: boolean }
+export interface Found { orders: Order[]; has_more: boolean }
 
 /** Reads `steps` times as much as a list shows at first. A page of the shop may be short or empty although more follow. */
 async function read_orders(query: Filter, steps: number, options: Options): Promise<Found> {
@@ -52,11 +54,14 @@ async function read_orders(query: Filter, steps: number, options: Options): Prom
     }
 }
 
+export const read_tab = (tab: Tab, steps: number, options: Options) => read_orders(tabs[tab], steps, options);
+
 async function search(words: string, steps: number, options: Options): Promise<Found> {
     if (words.includes('@')) return read_orders({email: words, sort: 'newest'}, steps, options);
     const number = Number(/^#?(\d{1,15})$/.exec(words)?.[1]);
     try {
-        return {orders: number ? [await staff_request<Order>(`v1/orders/${number}`, options)] : [], has_more: false};
+        if (!number) return await read_orders({q: words, sort: 'newest'}, steps, options);
+        return {orders: [await staff_request<Order>(`v1/orders/${number}`, options)], has_more: false};
     } catch (failure) {
         if (failure instanceof Refusal && failure.status === 404) return {orders: [], has_more: false};
         throw failure;
@@ -64,7 +69,7 @@ async function search(words: string, steps: number, options: Options): Promise<F
 }
 
 /** A number that changes from time to time while the page is visible. A tablet on the counter thus shows new orders. */
-function useTicks() {
+export function useTicks() {
     const [ticks, setTicks] = useState(0);
     useEffect(() => {
         const timer = setInterval(() => { if (!document.hidden) setTicks(count => count + 1); }, refresh_ms);
@@ -74,7 +79,7 @@ function useTicks() {
 }
 
 function Row({order, shop, amount}: {order: Order; shop: Shop; amount: number}) {
-    const titles = order.lines.map(line => line.quantity > 1 ? `${line.quantity} × ${full_title(line)}` : full_title(line)).join(', ');
+    const titles = order.lines.map((line, at) => <span key={line.item}>{at > 0 && ', '}{line.quantity > 1 && `${line.quantity} × `}<bdi>{full_title(line)}</bdi></span>);
     const name = order.customer?.name ?? (is_plain(order) ? '' : t.orders.erased);
     return (
         <li>
@@ -89,12 +94,12 @@ function Row({order, shop, amount}: {order: Order; shop: Shop; amount: number}) 
     );
 }
 
-const Rows = ({orders, shop, debts}: {orders: Order[]; shop: Shop; debts?: boolean}) =>
+export const Rows = ({orders, shop, debts}: {orders: Order[]; shop: Shop; debts?: boolean}) =>
     <ul class="orders">{orders.map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.total} />)}</ul>;
 
 function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
     const [steps, setSteps] = useState(1);
-    const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, options) : read_orders(tabs[tab], steps, options));
+    const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, options) : read_tab(tab, steps, options));
     const found = answer.value, debts = !words && debt_tabs.includes(tab);
     return (
         <>
@@ -109,7 +114,7 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
 
 /** Trouble with payments, mails and withdrawals. It concerns old orders too, which no tab would show near its top, and it outlasts the
  *  shop's offer to pay online. */
-function Attention({shop}: {shop: Shop}) {
+export function Attention({shop}: {shop: Shop}) {
     const ticks = useTicks();
     const found = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, options)), strays = useStrayPayments(ticks);
     if (is_loading(found) || is_loading(strays)) return <div aria-busy="true" />;
@@ -126,7 +131,7 @@ function Attention({shop}: {shop: Shop}) {
 interface Overdue { clocks_agree: boolean; pause_seconds: number; orders: number[] }
 
 /** The unpaid orders that the shop will cancel when it trusts the time again. */
-function OverdueOrders() {
+export function OverdueOrders() {
     const answer = useFresh(`overdue ${useTicks()}`, options => staff_request<Overdue>('v1/overdue', options)), overdue = answer.value;
     if (is_loading(answer)) return <div aria-busy="true" />;
     if (!overdue || (overdue.pause_seconds === 0 && overdue.orders.length === 0)) return null;
@@ -157,13 +162,16 @@ export function Search({page, words, label}: {page: string; words: string; label
     );
 }
 
+export const OrderSearch = ({words, shop}: {words: string; shop: Shop}) => <Search page="orders" words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />;
+
 export function OrdersPage({chosen, words, shop}: {chosen: string; words: string; shop: Shop}) {
-    const offered = tab_names.filter(name => has_adjustments(shop) || !debt_tabs.includes(name));
+    const offered = offered_tabs(shop);
     const tab = shop.checkout ? offered.find(name => name === chosen) ?? 'new' : 'all';
     return (
         <>
             <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
                 {(shop.checkout?.payments.includes('stripe') || shop.checkout?.payments.length === 0) && <a class="button" href="?payments">{t.payments.title}</a>}
+                {tab === 'books' && <a class="button" href="?waiting">{t.waiting.for_supplier}</a>}
                 {tab === 'pack' && <a class="button" href={link({orders: tab, print: 'slips'})}>{t.papers.all_slips}</a>}
                 {shop.checkout?.accounts && <a class="button main" href={link({order: 'new'})}>{t.orders.entering.title}</a>}
             </PageHead>
@@ -172,7 +180,7 @@ export function OrdersPage({chosen, words, shop}: {chosen: string; words: string
                 {shop.checkout && <Attention shop={shop} />}
                 <section class="card order-list">
                     <div class="tools">
-                        <Search page="orders" words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />
+                        <OrderSearch words={words} shop={shop} />
                         {shop.checkout && (
                             <div class="tabs">
                                 {offered.map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}

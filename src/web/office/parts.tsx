@@ -8,7 +8,16 @@ import {edition_label} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {link} from '../common/route';
 import {forgotten} from './session';
+import {useShop} from './shop';
 import {t} from './texts';
+
+export const focus_scanner = () => document.querySelector<HTMLElement>('[data-scanner]')?.focus({preventScroll: true});
+
+export function save_file(file: Blob, name: string) {
+    const anchor = Object.assign(document.createElement('a'), {href: URL.createObjectURL(file), download: name});
+    anchor.click();
+    setTimeout(() => URL.revokeObjectURL(anchor.href), 60_000);
+}
 
 export function PageHead({title, hint, children}: {title: string; hint?: string; children?: ComponentChildren}) {
     return (
@@ -33,14 +42,14 @@ interface FieldProps {
     locked?: boolean;
     lines?: number;
     list?: string;
-    inputMode?: 'numeric' | 'decimal' | 'url';
+    inputMode?: 'numeric' | 'decimal' | 'url' | 'email';
     onKeyDown?: (event: KeyboardEvent) => void;
 }
 
 export function Field({label, change, hint, problem, locked, lines, list, ...rest}: FieldProps) {
     const id = useId();
     const shared = {
-        ...rest, id, class: 'field', autocomplete: 'off', readOnly: locked, 'aria-invalid': Boolean(problem), 'aria-describedby': `${id}-note`,
+        ...rest, id, class: 'field', dir: 'auto' as const, autocomplete: 'off', readOnly: locked, 'aria-invalid': Boolean(problem), 'aria-describedby': `${id}-note`,
         onInput: (event: Event) => change((event.currentTarget as HTMLInputElement).value),
     };
     return (
@@ -74,13 +83,32 @@ export function BookName({book}: {book: Book}) {
         <div class="book-name">
             <Cover {...book} />
             <div>
-                <a href={link({book: book.id})}>{book.title}</a>
+                <a href={link({book: book.id})}><bdi>{book.title}</bdi></a>
                 {edition_label(book) && <> <span class="pill">{edition_label(book)}</span></>}
                 {book.listed === false && <> <span class="pill warn">{t.unlisted}</span></>}
-                <p class="soft small">{book.authors?.join(', ')}<span class="wide">{book.authors && codes && ' · '}{codes}</span></p>
+                <p class="soft small"><bdi>{book.authors?.join(', ')}</bdi><span class="wide">{book.authors && codes && ' · '}{codes}</span></p>
             </div>
         </div>
     );
+}
+
+const sites_max = 5;
+
+/** Empty for an uploaded picture. */
+function origin_of(address = '') {
+    try {
+        return /^https?:/.test(address) ? new URL(address).origin : '';
+    } catch {
+        return '';
+    }
+}
+
+/** Names the sites of those covers that the shop does not show. */
+export function HiddenCovers({covers}: {covers: (string | undefined)[]}) {
+    const shop = useShop(), allowed = shop?.cover_origins?.map(origin_of) ?? [];
+    const sites = [...new Set(covers.map(origin_of))].filter(site => site && !allowed.includes(site));
+    if (!shop || sites.length === 0) return null;
+    return <Notice kind="warn"><p>{t.covers_hidden(sites.slice(0, sites_max).join(', '))} <a href="?settings=moving">{t.settings.title}, {t.settings.sections.moving}</a></p></Notice>;
 }
 
 /** A refusal of the shop as a sentence for a bookseller. The shop's own English text follows only when there is none. */
@@ -104,7 +132,8 @@ export function More({shown, more}: {shown: boolean | undefined; more: () => voi
 const page_rows = 20;
 
 /** A table of a long list, which grows page by page. `draw` makes the rows of one page. */
-export function Paged<T>({title, kind, all, heads, draw}: {title: string; kind: string; all: T[]; heads: string[]; draw: (page: T[]) => ComponentChildren}) {
+export function Paged<T>({title, kind, all, heads, draw, children}:
+    {title: string; kind: string; all: T[]; heads: string[]; draw: (page: T[]) => ComponentChildren; children?: ComponentChildren}) {
     const [pages, setPages] = useState(1);
     if (all.length === 0) return null;
     return (
@@ -115,6 +144,7 @@ export function Paged<T>({title, kind, all, heads, draw}: {title: string; kind: 
                 {Array.from({length: pages}, (_, page) => <tbody key={page}>{draw(all.slice(page * page_rows, (page + 1) * page_rows))}</tbody>)}
             </table>
             <More shown={all.length > pages * page_rows} more={() => setPages(pages + 1)} />
+            {children}
         </section>
     );
 }

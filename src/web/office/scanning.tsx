@@ -9,11 +9,11 @@ import {link} from '../common/route';
 import {price} from '../common/settings';
 import {is_special_copy} from './codes';
 import {count_text, parse_copies, parse_isbn, split_scan} from './numbers';
-import {BookName, Explained, Field, PageHead} from './parts';
+import {BookName, Explained, Field, PageHead, focus_scanner} from './parts';
 import {Line, ScanList, book_of, copies_in, is_mistyped, ready_lines} from './scans';
 import {t} from './texts';
+import {PutAside} from './waiting';
 
-const focus_scanner = () => document.querySelector<HTMLElement>('[data-scanner]')?.focus({preventScroll: true});
 const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
 /** Shorter numbers are titles, such as 1984. */
 const is_barcode = (text: string) => /^[\d -]{8,}x?$/i.test(text);
@@ -167,6 +167,7 @@ export function ScanPage({list}: {list: ScanList}) {
                     {sent && <Notice kind="info">{t.booking(copies_text(sent.lines))}</Notice>}
                     {booked && <Notice kind="info">{texts.done} {copies_text(booked)} {t.of_books(booked.length)}.</Notice>}
                     <Explained problem={problem} />
+                    <PutAside />
                     {lines.length === 0
                         ? <p class="card empty">{t.nothing_scanned}</p>
                         : <ul class="card scanned">{lines.map(line => <ScannedLine key={line.id} list={list} line={line} />)}</ul>}

@@ -7,6 +7,7 @@ import {books_with_sku, is_special_copy} from './codes';
 import {parse_isbn} from './numbers';
 import {Key, make, new_key, persist, staff_request} from './session';
 import {t} from './texts';
+import {Served, remember_put_aside} from './waiting';
 
 export type Kind = 'delivery' | 'count';
 
@@ -132,8 +133,9 @@ export class ScanList {
             reason: [t[this.kind].reason, sent.note.trim()].filter(Boolean).join(' '),
             changes: sent.lines.map(line => ({item: book_of(line)!.id, [member]: line.copies})),
         };
-        const outcome = await make<{books: Book[]}>({method: 'POST', path: 'v1/stock-changes', body}, key, 'books', sent_before);
+        const outcome = await make<Served & {books: Book[]}>({method: 'POST', path: 'v1/stock-changes', body}, key, 'books', sent_before);
         this.followed_key = '';
+        if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         if (this.state.value.sent && this.state.value.key?.key === key.key) { // else another tab has had the answer
             const returned = outcome.problem && {lines: joined([...this.lines, ...sent.lines]), note: sent.note};
             this.change({...returned, sent: undefined, key: outcome.problem && outcome.open_key});

@@ -1,4 +1,5 @@
 /** The staff's token, and requests with it. A change keeps its Idempotency-Key until the shop itself has answered. */
+import {useAnswer} from '../common/answer';
 import type {Problem, SignIn} from '../common/api';
 import {Options, Refusal, Sending, random_key, repeat, request, send_once} from '../common/request';
 import {retention_ms} from '../common/settings';
@@ -37,22 +38,37 @@ export async function sign_in(secret: string) {
     resume_requests();
 }
 
-const join_key = stored('office-join', '', value => typeof value === 'string', 'sessionStorage');
+/** The person who has this token. A token of the hosts' files has none. */
+export const useSignedIn = (secret: string | null) => useAnswer<SignIn>(is_personal(secret) ? 'v1/sign-ins/current' : null, staff_request);
 
-/** Exchanges the code of a link. The code works once, so the key outlives a reload. Throws Refusal. */
+function revoke(secret: string | null) {
+    if (is_personal(secret)) repeat(() => request('v1/sign-ins/current', {method: 'DELETE', headers: credential(secret)}), ({temporary}) => !temporary).catch(() => null);
+}
+
+interface Joining { code: string; key: string }
+const joining = stored<Joining | null>('office-join', null, (value): value is Joining => value instanceof Object, 'sessionStorage');
+export const is_joining = (code: string) => joining.value?.code === code;
+
+/** Exchanges the code of a link, and signs the former person out. The code works once, so the key outlives a reload. Throws Refusal. */
 export async function join(code: string) {
-    const headers = {'Idempotency-Key': join_key.value ||= random_key()};
-    const answer = await repeat(() => request<SignIn>('v1/sign-ins', {method: 'POST', headers, body: {code}}), ({temporary}) => !temporary);
+    if (!is_joining(code)) joining.value = {code, key: random_key()};
+    const headers = {'Idempotency-Key': joining.value!.key};
+    const answer = await repeat(() => request<SignIn>('v1/sign-ins', {method: 'POST', headers, body: {code}}), ({temporary}) => !temporary)
+        .finally(() => { joining.value = null; });
+    if (token.value !== answer.token) revoke(token.value);
     token.value = answer.token ?? null;
-    join_key.value = '';
     resume_requests();
 }
 
 /** The device forgets the token at once, also while the shop does not answer. */
 export function sign_out() {
-    const secret = token.value;
+    revoke(token.value);
     token.value = null;
-    if (is_personal(secret)) repeat(() => request('v1/sign-ins/current', {method: 'DELETE', headers: credential(secret)}), ({temporary}) => !temporary).catch(() => null);
+}
+
+/** For `read` of a request that the shop answers with 202 and no body. */
+export async function read_accepted({status}: Response) {
+    if (status !== 202) throw new Error('This answer is not from the shop.');
 }
 
 const is_signed_out = ({status, problem}: Refusal) => status === 401 || problem.type === 'urn:bookstored:signed-out';
@@ -113,7 +129,7 @@ export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, deta
 export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
     const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
     const {answer, refusal, is_open} = await send_as_staff({until: key.since + retention_ms, sent_before, send: async () => {
-        const got = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000});
+        const got = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000, read: expected === null ? read_accepted : undefined});
         if (expected === null ? got !== undefined : !(expected in got)) throw new Error('This answer is not from the shop.');
         return got;
     }});

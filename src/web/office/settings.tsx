@@ -6,7 +6,7 @@ import {go, link} from '../common/route';
 import {useSteps} from './guide';
 import {Explained, PageHead} from './parts';
 import {Form, Member, area_name, discard, draft, form_of, load_settings, save, saving} from './settings_draft';
-import {Deliveries, Details, Holidays, Limits, Payments, Section, Taxes} from './settings_parts';
+import {Deliveries, Details, Holidays, Limits, Moving, Payments, Section, Taxes} from './settings_parts';
 import {OwnersPages, ShopWindow} from './shop_window';
 import {StaffPage} from './staff';
 import {t} from './texts';
@@ -22,6 +22,7 @@ const sections: {name: keyof typeof words.sections; Fields?: ComponentType<Secti
     {name: 'payments', Fields: Payments},
     {name: 'limits', Fields: Limits},
     {name: 'notice', Fields: Holidays},
+    {name: 'moving', Fields: Moving},
     {name: 'staff'},
 ];
 
@@ -51,7 +52,7 @@ async function save_and_show_mistake(event: SubmitEvent) {
 function SettingsForm({Fields}: {Fields: ComponentType<Section>}) {
     const now = draft.use(), {state, mistakes = {}, conflicts, problem} = saving.use();
     useEffect(() => { void load_settings(); }, []);
-    useEffect(() => { if (state === 'saved') saving.value = {}; }, [Fields]);
+    useEffect(() => () => { if (saving.value.state === 'saved') saving.value = {}; }, [Fields]);
     if (!now) return <Explained problem={problem} />;
     const saved = form_of(now.base), is_edited = Object.keys(now.edits).length > 0;
     return (

@@ -2,6 +2,7 @@
 import type {Delivery, FieldError, Problem, Settings, Tax} from '../common/api';
 import {place_name, tidy} from '../common/customer';
 import {Refusal} from '../common/request';
+import {locale} from '../common/settings';
 import {signal, stored} from '../common/signal';
 import {parse_price, price_text} from './numbers';
 import {make, new_key, persist, staff_request} from './session';
@@ -27,8 +28,10 @@ interface Draft { base: Settings; edits: Partial<Form> }
 interface Saving { state?: 'sent' | 'saved'; mistakes?: Mistakes; conflicts?: Member[]; problem?: Problem }
 
 const is_draft = (value: unknown): value is Draft => value instanceof Object && 'base' in value && 'edits' in value;
-export const draft = stored<Draft | null>('office-settings', null, is_draft, 'sessionStorage');
-export const saving = signal<Saving>({});
+export const draft = stored<Draft | null>('office-settings', null, is_draft);
+const is_reloading = stored('office-settings-saved', false, value => typeof value === 'boolean', 'sessionStorage');
+export const saving = signal<Saving>(is_reloading.value ? {state: 'saved'} : {});
+is_reloading.value = false;
 
 const same = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 const is_in = <T extends string>(list: readonly T[], member: string): member is T => list.includes(member as T);
@@ -61,18 +64,29 @@ function tax_of({regions = '', postal_codes = '', note = '', untaxed_shipping, .
 
 export function form_of(settings: Settings): Form {
     const typed = Object.fromEntries(Object.entries(settings).filter(([member]) => !is_in(not_typed, member)).map(([member, value]) => [member, [value].flat().join('\n')]));
-    const {paused, payments, staff_payments = [], picks = [], deliveries, taxes} = settings;
+    const {paused, payments, staff_payments = [], picks = [], redirects = [], deliveries, taxes} = settings;
     return {
         ...typed as Record<TextMember, string>, paused, payments, staff_payments, picks, deliveries: deliveries.map(delivery_row),
-        taxes: taxes.map(tax_row),
+        taxes: taxes.map(tax_row), redirects: redirects.map(({from, to}) => `${from.replaceAll(' ', '%20')} ${to}`).join('\n'),
     };
+}
+
+/** The Latin letters that are no other letter with an accent. German also spells its umlauts out. */
+const spellings: Record<string, string> = {
+    ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ħ: 'h', ı: 'i', ...locale.startsWith('de') && {ä: 'ae', ö: 'oe', ü: 'ue'},
+};
+
+/** The title in small letters from a to z, digits and hyphens. Empty for a title in another script. */
+export function name_from(title: string, length_max: number) {
+    const letters = [...title.normalize('NFKC').toLowerCase()].map(letter => spellings[letter] ?? letter).join('').normalize('NFD').replace(/\p{M}/gu, '');
+    return letters.match(/[a-z\d]+/g)?.join('-').slice(0, length_max).replace(/-$/, '') ?? '';
 }
 
 /** Rows with one label share a name: customers see one choice, whose price depends on the country. */
 function name_for(row: DeliveryRow, others: {name: string; label?: string}[]) {
     const twin = others.find(other => other.name && other.label === tidy(row.label));
     if (twin) return twin.name;
-    const stem = row.label.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase().match(/[a-z\d]+/g)?.join('-').slice(0, 24) ?? 'delivery';
+    const stem = name_from(row.label, 24) || 'delivery';
     let name = stem;
     for (let number = 2; others.some(other => other.name === name); ++number) name = `${stem}-${number}`;
     return name;
@@ -96,8 +110,28 @@ function deliveries_of(rows: DeliveryRow[], mistakes: Mistakes) {
     return deliveries;
 }
 
+const lines_of = (text: string) => text.split('\n').map(line => line.trim()).filter(Boolean);
+const line_mistake = (line: string, sentence: string) => `${t.quoted_cell(line)} – ${sentence}`;
+
+/** Each line has two addresses: typed with a space, or pasted from a spreadsheet or a CSV file, perhaps below its header. */
+function redirect_rows(text: string) {
+    return lines_of(text).filter((line, index) => index > 0 || line.includes('/') || !/[\t,;]/.test(line)).map(line => {
+        const cells = line.replaceAll('"', '').split(line.includes('\t') ? /\s*\t\s*/ : /\s*[\s,;]\s*(?=[/?]|https?:)/);
+        return {line, cells};
+    });
+}
+
+function redirects_of(text: string, mistakes: Mistakes) {
+    const home = new URL('.', location.href).href;
+    return redirect_rows(text).map(({line, cells: [from = '', to = '', further]}) => {
+        if (!to || further) mistakes['redirects'] ??= line_mistake(line, t.settings.bad_redirect);
+        return {from, to: to.startsWith(home) ? to.slice(home.length - 1) : to.replace(/^\?/, '/?')};
+    });
+}
+
 function value_of(member: Member, form: Form, base: Settings, mistakes: Mistakes) {
     if (member === 'deliveries') return deliveries_of(form.deliveries, mistakes);
+    if (member === 'redirects') return redirects_of(form.redirects, mistakes);
     if (member === 'taxes') return form.taxes.map(tax_of);
     if (is_in(not_typed, member)) return form[member];
     if (Array.isArray(base[member])) return form[member].split('\n').map(tidy).filter(Boolean);
@@ -114,14 +148,21 @@ function sentence_for({field, code, detail, min = 0, max = 0, value = ''}: Field
     return (t.settings.errors as Mistakes)[code] ?? detail;
 }
 
+/** A list that is typed as one text has one field, so its mistake quotes the line. */
+function mistake_of(error: FieldError, edits: Partial<Form>): [string, string] {
+    const [member = '', index] = error.field.split('.'), text = edits[member as Member];
+    const lines = typeof text !== 'string' ? [] : member === 'redirects' ? redirect_rows(text).map(row => row.line) : lines_of(text), line = lines[Number(index)];
+    return line ? [member, line_mistake(line, error.code === 'duplicate' ? t.settings.repeated_line : sentence_for(error))] : [error.field, sentence_for(error)];
+}
+
 const read_settings = () => persist(() => staff_request<Settings>('v1/settings'));
 
-/** Unsaved edits keep the settings that they began with, so that a save notices what has changed since. */
+/** Unsaved edits keep the version and the values that they began with, so that a save notices what has changed since. */
 export async function load_settings() {
     try {
-        const base = await read_settings();
-        if (Object.keys(draft.value?.edits ?? {}).length === 0) draft.value = {base, edits: {}};
-        else draft.value = {...draft.value!, base: {...draft.value!.base, services: base.services}};
+        const latest = await read_settings(), {base, edits} = draft.value ?? {base: latest, edits: {}}, edited = Object.keys(edits) as Member[];
+        const kept = edited.length > 0 ? [...edited, 'version' as const] : [];
+        draft.value = {base: {...latest, ...Object.fromEntries(kept.map(member => [member, base[member]]))}, edits};
     } catch (failure) {
         saving.value = {problem: (failure as Refusal).problem};
     }
@@ -151,11 +192,14 @@ async function send({base, edits}: Draft): Promise<Saving> {
     if (!outcome.problem) {
         draft.value = {base: outcome.answer, edits: {}};
         reload_shop();
-        if ('locale' in edits) location.reload(); // the server writes the language into the page
-        return {state: 'saved'};
+        if (!('locale' in edits || 'cover_origins' in edits)) return {state: 'saved'};
+        // The server writes both into the page. The new page says that they are saved.
+        is_reloading.value = true;
+        location.reload();
+        return {state: 'sent'};
     }
     const {status, errors} = outcome.problem as Problem & {errors?: FieldError[]};
-    if (errors) return {mistakes: Object.fromEntries(errors.map(error => [error.field, sentence_for(error)]))};
+    if (errors) return {mistakes: Object.fromEntries(errors.map(error => mistake_of(error, edits)).reverse())};
     if (status !== 412) return {problem: outcome.problem};
     const latest = await read_settings();
     const conflicts = members.filter(member => !same(latest[member], base[member]) && !same(form_of(latest)[member], edits[member]));

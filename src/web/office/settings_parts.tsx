@@ -43,7 +43,7 @@ function Countries({name, chosen, hint, mistake, change}: {name: string; chosen:
             <label for={id}>{words.countries}</label>
             <div class="buttons countries">
                 {chosen.map(code => (
-                    <button key={code} type="button" class="button compact" aria-label={words.remove_named(area_name(code))} onClick={() => change(chosen.filter(other => other !== code))}>{area_name(code)} ×</button>
+                    <button key={code} type="button" class="button compact" aria-label={words.remove_named(area_name(code))} onClick={() => change(chosen.filter(other => other !== code))}>{`${area_name(code)} ×`}</button>
                 ))}
                 <select id={id} name={name} class="field" value="" aria-invalid={Boolean(mistake)} onChange={event => change([...chosen, event.currentTarget.value])}>
                     <option value="">{words.add_country}</option>
@@ -94,6 +94,7 @@ export function Details(section: Section) {
             <Card title={words.contact}>
                 <Text member="name" {...section} />
                 <Text member="seller" lines={3} {...section} />
+                <Text member="hours" lines={2} {...section} />
                 <div class="row"><Text member="email" {...section} /><Text member="phone" {...section} /></div>
                 <Check path="test-mail" body={to ? {to} : {}} label={words.test_mail} results={words.mail_results} />
             </Card>
@@ -107,7 +108,7 @@ export function Details(section: Section) {
         </>
     );
 }
-Details.members = ['name', 'seller', 'email', 'phone', 'locale', 'time_zone', 'terms_url', 'privacy_url'];
+Details.members = ['name', 'seller', 'hours', 'email', 'phone', 'locale', 'time_zone', 'terms_url', 'privacy_url'];
 
 function DeliveryCard({index, ...section}: Section & {index: number}) {
     const {form: {deliveries}, mistakes} = section, row = deliveries[index]!, path = `deliveries.${index}`;
@@ -246,6 +247,16 @@ export function Limits(section: Section) {
     return <Card><p class="soft">{words.about_limits}</p><div class="row limits">{limits.map(member => <Text key={member} member={member} inputMode="numeric" {...section} />)}</div></Card>;
 }
 Limits.members = limits;
+
+export function Moving(section: Section) {
+    return (
+        <>
+            <Card><p class="soft">{words.about_redirects}</p><Text member="redirects" lines={8} {...section} /></Card>
+            <Card><Text member="cover_origins" lines={3} {...section} /></Card>
+        </>
+    );
+}
+Moving.members = ['redirects', 'cover_origins'];
 
 export function Holidays(section: Section) {
     return (

@@ -6,7 +6,7 @@ import {locale} from '../common/settings';
 import {signal} from '../common/signal';
 import {persist} from './session';
 
-export interface Shop { name?: string; paused?: boolean; time_zone?: string; checkout?: CheckoutChoices }
+export interface Shop { name?: string; paused?: boolean; time_zone?: string; cover_origins?: string[]; checkout?: CheckoutChoices }
 
 const shop = signal<Shop | undefined>(undefined);
 let is_asked = false;

@@ -10,10 +10,10 @@ import {link} from '../common/route';
 import {signal, stored} from '../common/signal';
 import {byte_count} from './fields';
 import {ImageButtons} from './images';
-import {BookFinder} from './new_order';
+import {BookFinder} from './order_lines';
 import {BookName, Card, Explained, Field} from './parts';
 import {make, new_key, persist, staff_request} from './session';
-import {edit} from './settings_draft';
+import {edit, name_from} from './settings_draft';
 import {Mistake, Section, Text} from './settings_parts';
 import {t} from './texts';
 
@@ -106,7 +106,7 @@ ShopWindow.members = ['logo', 'colour', 'welcome', 'picks', 'new_arrivals'];
 interface Draft extends Pick<Page, 'title' | 'markdown'> { name: string; version?: number }
 interface Report { is_sent?: boolean; done?: string; mistakes?: Partial<Draft>; theirs?: Draft; problem?: Problem }
 
-const draft = stored<Draft | null>('office-page', null, (value): value is Draft => value instanceof Object && 'markdown' in value, 'sessionStorage');
+const draft = stored<Draft | null>('office-page', null, (value): value is Draft => value instanceof Object && 'markdown' in value);
 const report = signal<Report>({});
 
 /** Null if there is no such page. */
@@ -145,7 +145,6 @@ async function remove_page({name}: Draft): Promise<Report> {
     return {done: words.removed};
 }
 
-const name_from = (title: string): string => title.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase().match(/[a-z\d]+/g)?.join('-').slice(0, 40) ?? '';
 const suggested: Record<string, {title: string; hint: string} | undefined> = words.suggested;
 
 function PageForm({page}: {page: Draft}) {
@@ -158,7 +157,7 @@ function PageForm({page}: {page: Draft}) {
         <form class="stack" onSubmit={event => { event.preventDefault(); void act(() => save_page(page)); }}>
             <Card>
                 <div class="row">
-                    <Field name="title" label={t.fields.title} hint={suggested[page.name]?.hint} value={page.title} problem={mistakes?.title} change={title => change({title, ...!is_named && {name: name_from(title)}})} />
+                    <Field name="title" label={t.fields.title} hint={suggested[page.name]?.hint} value={page.title} problem={mistakes?.title} change={title => change({title, ...!is_named && {name: name_from(title, 40)}})} />
                     <Field name="name" label={words.name} hint={`?page=${page.name}`} value={page.name} problem={mistakes?.name} locked={!is_new} change={name => { setNamed(true); change({name}); }} />
                 </div>
                 <Markdown name="markdown" label={words.text} lines={12} value={page.markdown} problem={mistakes?.markdown} change={markdown => change({markdown})} />

@@ -11,7 +11,7 @@ import {Currency, prices_in, rate_text} from '../common/settings';
 import {DayPlot} from './day_plot';
 import {count_text} from './numbers';
 import {Trouble} from './order_parts';
-import {More, PageHead} from './parts';
+import {More, PageHead, save_file} from './parts';
 import {staff_request} from './session';
 import {has_adjustments, today, useShop} from './shop';
 import {t} from './texts';
@@ -89,9 +89,7 @@ export function PeriodChoice({period, page, children}: {period: Period; page: Re
 async function download(period: Asked) {
     const file = await staff_request<Blob>(`${report_path(period, 'day')}&format=csv`, {timeout_ms: report_ms, read: response => response.blob()});
     if (!file.type.startsWith('text/csv')) throw new Error('This answer is not from the shop.');
-    const anchor = Object.assign(document.createElement('a'), {href: URL.createObjectURL(file), download: `${period.basis ? texts.supply_file : texts.file}-${period.from}-${period.to}.csv`});
-    anchor.click();
-    setTimeout(() => URL.revokeObjectURL(anchor.href), 60_000);
+    save_file(file, `${period.basis ? texts.supply_file : texts.file}-${period.from}-${period.to}.csv`);
 }
 
 function BestSellers({rows, ...currency}: Report<{item: number; title: string}>) {

@@ -128,7 +128,7 @@ TEST_CASE("a cut link is mailed, although the shop works around it", "[api][find
     shop.cut(shop.leader("catalog"), "order-0");
     shop.run_for(base::seconds(110));
     CHECK(codes_at(shop) == Texts{"detour"});
-    CHECK(subjects(shop) == Texts{"A connection between two hosts is broken"});
+    CHECK(subjects(shop) == Texts{"A connection between two computers is broken"});
 }
 
 TEST_CASE("checkouts that fail are a finding", "[api][findings]") {
