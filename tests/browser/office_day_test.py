@@ -37,6 +37,7 @@ class Day(unittest.TestCase):
             raise unittest.SkipTest('there is no aiosmtpd here: apt install python3-aiosmtpd')
         port, = free_ports(1)
         cls.shop = cls.enterClassContext(Shop(1, 1, 1, credentials=True, settings=SETTINGS.format(port=port)))
+        cls.shop.make_certificates()
         cls.mail = MailServer(cls.shop.folder, port)
         cls.addClassCleanup(cls.mail.stop)
         cls.mail.start('none')

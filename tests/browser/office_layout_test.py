@@ -10,7 +10,8 @@ from packages import axe_script
 from support.shop import TEST_ALL
 
 SIZES = '''return document.fonts.ready.then(() => [document.querySelector('main').offsetTop,
-    Math.max(document.documentElement.scrollWidth, document.querySelector('nav').scrollWidth)])'''
+    Math.max(document.documentElement.scrollWidth, document.querySelector('nav').scrollWidth),
+    Math.min(999, ...[...document.querySelectorAll('td:first-child:has(a)')].map(cell => cell.offsetWidth))])'''
 NAME = 'Fördergemeinschaft der Universitätsbibliotheksbenutzenden'
 # The query of each page, and an element that it shows when it has loaded.
 PAGES = {'': '.tiles', 'orders': '.order-list li', 'order=2': '.history li', 'books': '.books', 'waiting': '.awaited',
@@ -41,11 +42,12 @@ class OfficeLayout(unittest.TestCase):
         for width, height in SCREENS:
             with self.subTest(page=name, width=width):
                 self.office.resize(width, height)
-                header_height, page_width = self.office.run(SIZES)
+                header_height, page_width, title_width = self.office.run(SIZES)
                 if folder := os.environ.get('SHOP_PICTURES'):
                     self.office.save_screenshot(f'{folder}/office-{name}-{width}.png')
                 self.assertLessEqual(page_width, width, 'the page scrolls sideways')
                 self.assertLessEqual(header_height, height / 4, 'the header is too high')
+                self.assertGreater(title_width, 150, 'a title has no room')
                 if TEST_ALL or width == SCREENS[-1][0]:
                     self.assertEqual([], self.office.violations(axe_script()))
 

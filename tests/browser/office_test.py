@@ -109,7 +109,7 @@ class BackOffice(unittest.TestCase):
         self.assertFalse(second.running())
         shop.restart('catalog', second.id)
 
-        office.go('Count')
+        office.go('Stocktake')
         office.scan(codes[0], codes[1], codes[1])
         office.wait_lines([('Almanac 2', 2), ('Almanac 1', 1)])
         office.click(BOOK, 'Save the count')

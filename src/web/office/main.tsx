@@ -116,13 +116,13 @@ function Menu({query, is_owner, secret}: {query: URLSearchParams; is_owner: bool
 }
 
 function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
-    const is_repeating = repeating.use() > 0, shop = useShop();
+    const is_repeating = repeating.use() > 0, shop = useShop(), shop_name = shop?.name ?? name;
     const person = useSignedIn(secret).value;
     const role = is_personal(secret) ? person?.role : 'owner';
     return (
         <div class="office">
             <header>
-                <p><span class="name">{shop?.name ?? name}</span><span class="soft small">{t.office}{person && ` · ${person.name}`}</span></p>
+                <p><span class={/\S{17}|.{40}/.test(shop_name) ? 'name long' : 'name'}>{shop_name}</span><span class="soft small">{t.office}{person && ` · ${person.name}`}</span></p>
                 <Menu query={query} is_owner={role === 'owner'} secret={secret} />
             </header>
             <main>
