@@ -126,7 +126,7 @@ class Day(unittest.TestCase):
 
     def test_today_leads_to_an_order_and_its_link_is_mailed_again(self) -> None:
         office, line = self.office, {'item': self.add('Emma', stock=5)}
-        number = self.order(line, name='Käthe Müller-Lind', email='lind@mail.example')
+        number = self.order(line, name='Test Müller-Lind', email='lind@mail.example')
         self.ask('POST', f'/v1/orders/{self.order(line, name="Other Reader")}/payment', {})
         office.refresh()
         office.find('.tile.pack', '2')
