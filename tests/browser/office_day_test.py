@@ -168,13 +168,15 @@ class Day(unittest.TestCase):
         # Somebody else gets the last copy first.
         office.scan(isbn(1))
         office.find(SELL)
-        self.order({'item': item}, name='Quick Reader', email='quick@mail.example')
+        later = self.order({'item': item}, name='Quick Reader')
         office.click(SELL, 'Cash')
         office.find('.notice.bad', 'not that many copies')
         office.find('.returned li', 'Kidnapped')
-        self.wait_mail('quick@mail.example', 'Kidnapped')
-        noted = {int(number) for mail in self.mail.mails() for number in re.findall(r'\d+', mail['Subject'])[:1]}
-        self.assertFalse(noted & {sale['order'] for sale in sales})
+
+        def noted() -> set[int]:
+            return {int(re.findall(r'\d+', mail['Subject'])[0]) for mail in self.mail.mails('staff@books.example')}
+        wait_until(lambda: later in noted(), what='the note of the later order')
+        self.assertFalse(noted() & {sale['order'] for sale in sales})
 
     def test_drafts_outlive_their_tab(self) -> None:
         office = self.office

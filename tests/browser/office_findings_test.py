@@ -63,7 +63,7 @@ class Findings(unittest.TestCase):
         for status in (404, 503, 200):
             self.answer(status, {'type': 'about:blank', 'title': 'No', 'status': status, 'detail': ''})
             wait_until(lambda: self.office.run('return window.asked'))
-            self.assertEqual([], self.office.all('.health'))
+            self.assertEqual([], self.office.all('.health > *'))
 
     def test_a_clerk_does_not_ask(self):
         link = self.shop.post('/v1/staff', {'name': 'Kim', 'role': 'staff'}, headers=self.shop.administrator).json()
