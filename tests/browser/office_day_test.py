@@ -257,7 +257,7 @@ class Day(unittest.TestCase):
         office.scan(isbn(2))
         office.click(SELL, 'Book the delivery')
         office.find('.put-aside tr:only-child', f'First Reader\nOrder {first}')
-        self.wait_mail('first@mail.example', 'Spring Tide', 2)
+        self.wait_mail('first@mail.example', 'is complete:')
         office.click('.put-aside a')
         office.find('.history', 'Arrived: 1 × Spring Tide · all books are here')
         office.click('button', 'Mark as paid')
