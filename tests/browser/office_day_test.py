@@ -141,6 +141,17 @@ class Day(unittest.TestCase):
         self.assertEqual([], office.all('[name=link]'))
         self.wait_mail('lind@mail.example', f'#/order/{number}/', 2)
 
+    def test_today_names_late_books(self) -> None:
+        office = self.office
+        for title, arrives in ('Missed', '2020-01-01'), ('Soon', '2-4'), ('Slow', '2-9'), ('Far', '2099-01-01'):
+            self.order({'item': self.add(title, orderable=1, arrives=arrives), 'wait': True}, name='A Reader')
+        for days, late in (0, ['Missed']), (5, ['Missed', 'Soon']):
+            office.go('Books')
+            office.run(f'const now = Date.now; Date.now = () => now() + {days} * 24 * 3600 * 1000')
+            office.go('Today')
+            office.find('.orders .pill', 'Late')
+            self.assertEqual(late, [link.text for link in office.all('.notice [href^="?book"]')])
+
     def test_a_counter_sale_is_made_once_and_mails_nobody(self) -> None:
         office, item = self.office, self.add('Kidnapped', stock=4, isbn=isbn(1))
         office.go('Counter')

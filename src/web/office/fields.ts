@@ -3,7 +3,7 @@ import type {Book} from '../common/api';
 import {is_uploaded} from '../common/cover';
 import {price} from '../common/settings';
 import {parse_copies, parse_isbn, parse_price, price_text} from './numbers';
-import {day_text} from './shop';
+import {day_text, today} from './shop';
 import {t} from './texts';
 
 export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'condition', 'sku', 'publisher', 'published', 'description', 'cover', 'tax_class', 'orderable', 'arrives'] as const;
@@ -32,6 +32,12 @@ export const is_day = (text: string) => /^\d{4}-\d\d-\d\d$/.test(text);
 export function arrival_text(arrives = '') {
     if (arrives === '' || arrives === 'never') return arrives ? t.waiting.never : t.waiting.no_date;
     return is_day(arrives) ? day_text(arrives) : t.waiting.in_days(Number(arrives.split('-').at(-1)), arrives.replace('-', '–'));
+}
+
+/** The day has passed, or the days have since `ordered_at`. */
+export function is_late(arrives = '', ordered_at = '') {
+    if (is_day(arrives)) return arrives < today();
+    return /^\d/.test(arrives) && Date.now() - Date.parse(ordered_at) > Number(arrives.split('-').at(-1)) * 86_400_000;
 }
 
 /** A day, or days such as 2-4. "never" cancels orders, so it has a button of its own. */

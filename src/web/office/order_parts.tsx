@@ -9,7 +9,7 @@ import {Options} from '../common/request';
 import {link} from '../common/route';
 import {Currency, prices_in, rate_text} from '../common/settings';
 import {ended} from './actions';
-import {arrival_text} from './fields';
+import {arrival_text, is_late} from './fields';
 import {count_text, parse_copies} from './numbers';
 import {Explained} from './parts';
 import {Shop} from './shop';
@@ -26,6 +26,7 @@ export function sums_text<T extends Currency>(all: T[], amount: (one: T) => numb
 /** A plain purchase has no checkout, and thus no customer, payment or delivery. */
 export const is_plain = (order: Order) => order.payment === undefined;
 export const is_waiting = (order: Order) => order.status === 'open' && order.lines.some(line => line.waiting);
+export const late_lines = (order: Order) => is_waiting(order) ? order.lines.filter(line => line.waiting && is_late(line.arrives, order.at)) : [];
 
 /** An answer that is read again after each action. `name` stands for all that `ask` depends on. */
 export function useFresh<T>(name: string | null, ask: (options: Options) => Promise<T>) {
@@ -52,6 +53,7 @@ export function Pills({order, shop}: {order: Order; shop: Shop}) {
             {order.dispute === 'lost' && <span class="pill bad">{t.orders.disputes['lost']}</span>}
             {order.test && <span class="pill warn">{pills.test}</span>}
             {status === 'open' ? <span class="pill lead">{is_waiting(order) ? t.orders.tabs.books.label : order.ready_at ? pills.ready : pills.open}</span> : <span class="pill">{status === 'cancelled' ? pills.cancelled : completed}</span>}
+            {late_lines(order).length > 0 && <span class="pill bad">{t.waiting.late}</span>}
             {balance > 0 && <span class="pill warn">{paid > 0 ? pills.partly_paid : pills.unpaid}</span>}
             {order.payment === 'paid' && balance <= 0 && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
             {refunded > 0 && <span class="pill">{refunded < paid ? pills.partly_refunded : pills.refunded}</span>}

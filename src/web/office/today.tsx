@@ -1,16 +1,18 @@
 /** The page on which the back office opens: what is wrong, and the orders that need work. */
 import {ComponentChildren} from 'preact';
 import {is_loading, useAnswer} from '../common/answer';
-import type {StaffList} from '../common/api';
+import type {Book, Order, StaffList} from '../common/api';
+import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
 import {price} from '../common/settings';
+import {is_late} from './fields';
 import {count_text} from './numbers';
-import {Trouble, sums_text, useFresh} from './order_parts';
+import {Trouble, late_lines, sums_text, useFresh} from './order_parts';
 import {Attention, Found, OrderSearch, OverdueOrders, Rows, Tab, debt_of, offered_tabs, read_tab, useTicks} from './orders';
 import {PageHead} from './parts';
 import {staff_request} from './session';
-import {Shop, date_text} from './shop';
+import {Shop, date_text, today} from './shop';
 import {t} from './texts';
 
 const words = t.today;
@@ -47,14 +49,29 @@ function FirstOrders({tab, title, found, shop}: {tab: Tab; title: string; found?
     );
 }
 
+/** The books tell which days have passed. A number of days counts from an order, so only `orders` tell about those. */
+function LateBooks({orders}: {orders: Order[]}) {
+    const awaited = useAnswer<{books: Book[]}>(`v1/books?waiting=true&limit=1000#${today()}`, staff_request);
+    const titles = new Map(orders.flatMap(late_lines).map(line => [line.item, full_title(line)]));
+    for (const book of awaited.value?.books ?? []) if (is_late(book.arrives)) titles.set(book.id, full_title(book));
+    if (is_loading(awaited)) return <div aria-busy="true" />;
+    return titles.size > 0 && (
+        <Notice kind="warn">
+            <p>{t.waiting.late_books}</p>
+            {[...titles].map(([book, title]) => <p key={book}><a href={link({book})}><bdi>{title}</bdi></a></p>)}
+        </Notice>
+    );
+}
+
 function Work({shop}: {shop: Shop}) {
     const tabs: Tab[] = shop.checkout ? [...new Set([...daily_tabs, ...offered_tabs(shop)])].filter(tab => tab !== 'all') : ['all'];
     const answer = useFresh(`${tabs} ${useTicks()}`, async options => new Map(await Promise.all(tabs.map(async tab => [tab, await read_tab(tab, 1, options)] as const))));
-    const lists = answer.value;
+    const lists = answer.value, waiting = lists?.get('books')?.orders ?? [];
     if (is_loading(answer)) return <div aria-busy="true" />;
     return (
         <>
             <Trouble {...answer} />
+            {waiting.length > 0 && <LateBooks orders={[...waiting, ...lists?.get('new')?.orders ?? []]} />}
             {shop.checkout && lists && (
                 <div class="tiles">{[...lists].map(([tab, found]) => (daily_tabs.includes(tab) || found.orders.length > 0) && <Tile key={tab} tab={tab} found={found} />)}</div>
             )}
