@@ -3,14 +3,18 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <ranges>
 #include <stdexcept>
+
+#include <boost/algorithm/string/replace.hpp>
+#include <unicode/uchar.h>
+#include <unicode/utf8.h>
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/images.hpp>
-#include <bookstore/shop/spelling.hpp>
 
 namespace bookstore::shop {
 namespace {
@@ -25,6 +29,17 @@ struct BookDetails : Book {
                record::slice<19, 1>(Book::fields()) + record::slice<21>(Book::fields());
     }
 };
+
+char32_t plain_character(char32_t c) {
+    const auto is_one_of = [c](std::u32string_view all) { return all.find(c) != std::u32string_view::npos; };
+    if (c < 0x80 && c != '`' && c != '"') return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+    if (is_one_of(U"`\"\u00b4\u02bc\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb")) return '\'';
+    if (c >= 0x2010 && c <= 0x2015) return '-';
+    if (is_one_of(U"\u00a0\u202f\u3000") || (c >= 0x2000 && c <= 0x200a)) return ' ';
+    // These blocks of Latin, Greek, Cyrillic and Armenian are old, and Unicode never changes a folding.
+    const bool is_stable = c < 0x590 || (c >= 0x1e00 && c < 0x1f00);
+    return is_stable ? static_cast<char32_t>(u_foldCase(static_cast<UChar32>(c), U_FOLD_CASE_DEFAULT)) : c;
+}
 
 bool all_digits(std::string_view text) {
     return text.find_first_not_of("0123456789") == std::string_view::npos;
@@ -119,6 +134,53 @@ record::Problem Book::problem() const {
     return problem_with_isbn(isbn);
 }
 
+std::string spelling_key(std::string_view text) {
+    std::string key;
+    while (!text.empty()) {
+        const auto code_point = base::take_code_point(text);
+        if (!code_point) return key.append(text);
+        const char32_t c = plain_character(*code_point);
+        if (c == ' ' && (key.empty() || key.back() == ' ')) continue;
+        std::array<std::uint8_t, U8_MAX_LENGTH> bytes{};
+        std::size_t size = 0;
+        U8_APPEND_UNSAFE(bytes, size, c);
+        key.append(bytes.data(), bytes.data() + size);
+    }
+    if (key.ends_with(' ')) key.pop_back();
+    return key;
+}
+
+std::string author_key(std::string_view name) {
+    std::string key(name);
+    if (const std::size_t comma = key.find(','); comma != std::string::npos && comma == key.rfind(','))
+        key = key.substr(comma + 1) + " " + key.substr(0, comma);
+    std::ranges::replace(key, '.', ' ');
+    return spelling_key(key);
+}
+
+std::string title_spelling(std::string_view title) {
+    std::string key = spelling_key(title);
+    for (const char* joint : {" & ", " und ", " et "})
+        boost::replace_all(key, joint, " and ");
+    const std::size_t end = std::min({key.find(':'), key.find(" ("), key.size()}),
+                      comma = key.rfind(", ", end);
+    if (comma == std::string::npos || comma + 2 > end) return key;
+    const std::string last = key.substr(comma + 2, end - comma - 2);
+    constexpr std::array articles{"the",  "a",  "an", "der", "die", "das", "ein",
+                                  "eine", "le", "la", "les", "l'",  "un",  "une"};
+    if (std::find(articles.begin(), articles.end(), last) == articles.end()) return key;
+    return last + (last == "l'" ? "" : " ") + key.erase(comma, end - comma);
+}
+
+TakenCodes::Clash TakenCodes::take(const Book& book, std::optional<std::size_t> known_variants) {
+    if (!book.sku.empty() && skus_.try_emplace(spelling_key(book.sku), book.id).first->second != book.id)
+        return Clash::sku;
+    if (book.isbn.empty()) return Clash::none;
+    if (std::exchange(editions_[book.isbn + edition_of(book)].first, true)) return Clash::edition;
+    const bool is_full = known_variants && *known_variants + editions_[book.isbn].second++ >= variants_max;
+    return is_full ? Clash::variants : Clash::none;
+}
+
 std::string edition_of(const Book& book) {
     if (book.condition.empty()) return book.variant;
     return book.variant + '\n' + spelling_key(book.condition) + '\n' + spelling_key(book.sku);
@@ -129,14 +191,14 @@ std::string edition_label(const Book& book) {
 }
 
 bool is_special_copy(const Book& book) {
-    static constexpr auto beginnings = std::to_array<std::string_view>(
-        {" used", " second hand", " secondhand", " pre owned", " damaged", " signed", " autograph",
-         " inscribed", " ex lib", " gebraucht", " antiquari", " mängel", " beschädigt", " signiert",
-         " handsigniert", " occasion", " dédicac", " signé", " abîmé"});
+    // The back office reads the same file: one text with the beginnings of words, between bars.
+    constexpr std::string_view beginnings =
+#include "shop/special_copies.json"
+        ;
     std::string words = " " + spelling_key(book.variant);
     std::ranges::replace_if(words, [](char c) { return c > ' ' && c < '0'; }, ' ');
-    return !book.condition.empty() || std::ranges::any_of(beginnings, [&](std::string_view word) {
-        return words.find(word) != std::string::npos;
+    return !book.condition.empty() || std::ranges::any_of(std::views::split(beginnings, '|'), [&](auto word) {
+        return words.find(' ' + std::string(word.begin(), word.end())) != std::string::npos;
     });
 }
 

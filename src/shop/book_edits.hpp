@@ -37,8 +37,23 @@ Edited edited(const StoredBook& stored, const record::Patch<Values>& patch) {
     return edit;
 }
 
+/// Only the `members` of `book`.
+inline record::Patch<Book> patch_of(const Book& book, std::vector<std::string> members) {
+    record::Patch<Book> patch{book, std::move(members)}, part{{}, patch.members};
+    patch.apply_to(part.values);
+    return part;
+}
+
+/// Whether `given` would take the book out of waiting orders. No file does that, because it cannot be undone.
+inline bool ends_waiting(const Book& book, const Book& given) {
+    return book.waiting > 0 && given.arrives == arrives_never;
+}
+
 /// The entry that has last set the book's stock after an import; 0: there is none.
 EntryNumber last_count(const Catalog& catalog, ItemId item);
+
+/// Sums of these depend only on the copies of each book, and not on rows or batches.
+std::uint32_t delivery_checksum(const StockDelta& copies);
 
 /// `moves`: the entry gets a delta, which may be 0.
 void publish_edit(Catalog& catalog, const StoredBook& stored, Edited edit, bool moves, Entry entry);

@@ -7,8 +7,6 @@
 
 #include <bookstore/shop/quoted_key.hpp>
 
-#include <bookstore/shop/spelling.hpp>
-
 #include "shop/holdings.hpp"
 #include "shop/inventory.hpp"
 #include "shop/journal.hpp"
@@ -48,6 +46,25 @@ struct CountedBook {
     EntryNumber entry{};
     static constexpr auto fields() {
         return list(field("id", &CountedBook::id), field("entry", &CountedBook::entry));
+    }
+};
+
+/// The changes to a book that stayed when their imports were undone. Undoing a later import completes that.
+struct KeptChanges {
+    static constexpr std::size_t count_max = 10; ///< then the oldest is forgotten
+
+    struct Change {
+        EntryNumber entry{}, undone_after{};
+        record::Patch<Book> imported, former; ///< without the description
+        static constexpr auto fields() {
+            return list(field("entry", &Change::entry), field("undone_after", &Change::undone_after),
+                        field("imported", &Change::imported), field("former", &Change::former));
+        }
+    };
+    ItemId id{};
+    std::vector<Change> changes = {}; ///< the newest first
+    static constexpr auto fields() {
+        return list(field("id", &KeptChanges::id), field("changes", &KeptChanges::changes));
     }
 };
 
@@ -116,6 +133,7 @@ struct Catalog {
                                                  {plain_tariff_table, "plain_tariff", release_0_3_level}};
     record::Table<CountedBook> counted_books{tables,
                                              {counted_books_table, "counted_books", release_0_3_level}};
+    record::Table<KeptChanges> kept_changes{tables, {kept_changes_table, "kept_changes", release_0_3_level}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
     ServeQueues touched;      ///< the awaited books that the present command has changed
 };

@@ -9,7 +9,7 @@
 #include <bookstore/shop/quoted_key.hpp>
 
 #include "shop/accounts.hpp"
-#include "shop/catalog.hpp"
+#include "shop/book_edits.hpp"
 
 namespace bookstore::shop {
 namespace {
@@ -126,8 +126,10 @@ CatalogOutcome decide(Catalog& catalog, const PackOrders& command) {
     if (record::check(command)) return InvalidCommand{};
     if (!catalog.file_tariff.empty()) catalog.file_tariff.erase(EntryNumber{1});
     if (command.plain_tariff) catalog.file_tariff.put({EntryNumber{1}, *command.plain_tariff});
-    if (!catalog.holdings.packs_orders())
-        catalog.shop.packed_from = EntryNumber{number(catalog.journal.head().number) + 1};
+    if (catalog.holdings.packs_orders()) return Done{};
+    catalog.shop.packed_from = EntryNumber{number(catalog.journal.head().number) + 1};
+    if (!catalog.imports.empty())
+        catalog.shop.conditions_from = catalog.inventory.next_free().value_or(ItemId{});
     return Done{};
 }
 
@@ -284,19 +286,12 @@ CatalogOutcome decide(Catalog& catalog, const ContinueOrders& orders) {
 CatalogOutcome decide(Catalog& catalog, const LoadCatalog& load) {
     if (catalog.is_open() || load.part != catalog.shop.parts) return Done{};
     std::set<ItemId> ids;
-    std::map<std::string_view, std::set<std::string>> editions; // by ISBN
-    std::set<std::string> skus;
+    TakenCodes codes;
     for (const Book& book : load.books) {
         const bool is_new = catalog.inventory.find(book.id) == nullptr && ids.insert(book.id).second;
         if (!is_new || number(book.id) == 0 || record::check(book)) return InvalidCommand{};
-        if (!book.sku.empty() &&
-            (catalog.inventory.with_sku(book.sku) != nullptr || !skus.insert(spelling_key(book.sku)).second))
-            return InvalidCommand{};
-        if (book.isbn.empty()) continue;
-        const std::size_t variants =
-            catalog.inventory.with_isbn(book.isbn).size() + editions[book.isbn].size();
-        if (variants >= variants_max || catalog.inventory.find(book.isbn, edition_of(book)) != nullptr ||
-            !editions[book.isbn].insert(edition_of(book)).second)
+        if (isbn_conflict(catalog, book) ||
+            codes.take(book, catalog.inventory.with_isbn(book.isbn).size()) != TakenCodes::Clash::none)
             return InvalidCommand{};
     }
     for (const Book& book : load.books)

@@ -18,6 +18,7 @@ enum class Likeness : std::uint8_t {
     isbn,     ///< the row has no variant
     name,     ///< title, authors and variant
     title,    ///< the authors or the variant are not given
+    stripped, ///< an earlier release may have imported the row without its condition or its volume
 };
 
 struct Candidate {
@@ -40,6 +41,7 @@ struct Spelling {
     std::string of(std::string_view text) const {
         return is_any ? spelling_key(text) : base::lower_ascii(text);
     }
+    std::string title(std::string_view text) const { return is_any ? title_spelling(text) : of(text); }
     std::string authors(const Book& book) const {
         std::string text;
         for (const std::string& author : book.authors)
@@ -51,13 +53,13 @@ struct Spelling {
     }
     /// An empty text is unknown, and contradicts nothing.
     bool contradicts(const std::string& one, const std::string& other) const {
-        return !one.empty() && !other.empty() && of(one) != of(other);
+        return !one.empty() && !other.empty() && title(one) != title(other);
     }
     std::string identity(const Book& book) const {
         if (!book.isbn.empty()) return book.isbn + (is_any ? of(edition_of(book)) : edition_of(book));
         if (!book.sku.empty()) return '\t' + of(book.sku);
         if (book.title.empty()) return {};
-        return '\n' + of(book.title) + '\n' + of(edition_of(book)) + '\n' + of(book.publisher) + '\n' +
+        return '\n' + title(book.title) + '\n' + of(edition_of(book)) + '\n' + title(book.publisher) + '\n' +
                year_of(book) + authors(book);
     }
     /// Used copies differ from new ones, and from each other by their condition or their SKU.
@@ -154,6 +156,26 @@ std::vector<Candidate> editions_for(const Inventory& inventory, const record::Pa
     return found.empty() && row.title.empty() ? special : found;
 }
 
+/// The price tells such a book from a new copy beside a used one.
+std::vector<Candidate> stripped_copies_of(const Catalog& catalog, const Book& row) {
+    std::vector<Candidate> found;
+    const Spelling spelling;
+    for (const StoredBook* stored : row.isbn.empty() ? catalog.inventory.with_spelling(row.title)
+                                                     : catalog.inventory.with_isbn(row.isbn)) {
+        if (stored->id >= catalog.shop.conditions_from || stored->cost != row.cost) continue;
+        const Book book = stored->book();
+        const bool adds_volume =
+            row.variant.starts_with(book.variant + (book.variant.empty() ? "Vol. " : ", Vol. "));
+        if (book.condition.empty() && book.sku.empty() && book.isbn == row.isbn &&
+            (adds_volume || book.variant == row.variant) &&
+            !spelling.contradicts(year_of(book), year_of(row)) &&
+            !spelling.contradicts(book.publisher, row.publisher) &&
+            !spelling.contradicts(spelling.authors(book), spelling.authors(row)))
+            found.push_back({stored, Likeness::stripped});
+    }
+    return found;
+}
+
 std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patch<ImportedBook>& given,
                                       const Book& row, std::optional<ItemId> chosen) {
     const Inventory& inventory = catalog.inventory;
@@ -173,6 +195,8 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patc
         found.front() = {found.front().book, Likeness::isbn, true};
     if (found.empty() && row.id == ItemId{} && !row.title.empty())
         found = namesakes_of(inventory, given, row, spelling);
+    if (found.empty() && row.id == ItemId{} && !edition_of(row).empty())
+        found = stripped_copies_of(catalog, row);
     // The staff may have completed a book before its import was undone.
     const bool names_edition = !row.isbn.empty() || !row.publisher.empty() || !row.published.empty();
     if (!names_edition && found.size() == 1 && found.front().likeness == Likeness::name &&
@@ -211,6 +235,7 @@ RowMatch claim_book(std::size_t row, const std::vector<Candidate>& candidates, L
         if (one.likeness != likeness) continue;
         if (const auto claim = claimed.find(one.book->id); claim != claimed.end() && !asks) {
             const auto [how, holder] = claim->second;
+            if (likeness == Likeness::stripped) continue; // a further copy or volume
             if (adds_up || how == likeness || likeness <= Likeness::identity) match.repeats = holder;
         } else {
             match.books.push_back(one.book);
@@ -230,6 +255,10 @@ std::string identity_of(const Book& book) {
 }
 
 bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Book& book, bool takes_title) {
+    if (!catalog.has_release_0_3()) // old logs: only an id from another system counts
+        return row.id == book.id && (book.isbn.empty() || row.isbn.empty()
+                                         ? !row.title.empty() && row.title != book.title && !takes_title
+                                         : row.isbn != book.isbn && row.title != book.title);
     const Spelling spelling;
     const bool by_id = row.id == book.id, renames = spelling.contradicts(book.title, row.title);
     const auto is_known = [&](const std::string& name) {
@@ -254,7 +283,7 @@ Book with_defaults(const ImportBooks& import, const record::Patch<ImportedBook>&
     return book;
 }
 
-std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& import) {
+std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& import, bool adds_up) {
     const std::size_t count = import.books.size();
     std::vector<std::optional<ItemId>> chosen(count);
     for (const ChosenMatch& choice : import.matches)
@@ -273,9 +302,8 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
         candidates[i] = candidates_for(catalog, import.books[i], row, chosen[i]);
     }
     ClaimedBooks claimed;
-    const bool adds_up = lists_quantities(parse_purpose(import.purpose).value_or(Purpose::catalogue));
     for (const Likeness likeness : {Likeness::chosen, Likeness::id, Likeness::identity, Likeness::isbn,
-                                    Likeness::name, Likeness::title})
+                                    Likeness::name, Likeness::title, Likeness::stripped})
         for (std::size_t i = 0; i < count; ++i)
             if (matches[i].books.empty() && !matches[i].repeats)
                 matches[i] = claim_book(i, candidates[i], likeness, claimed, adds_up);

@@ -17,7 +17,8 @@ struct RowMatch {
 Book with_defaults(const ImportBooks& import, const record::Patch<ImportedBook>& row);
 
 /// One match for each row. A book goes to the row that names it most exactly, and among equals to the first.
-std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& import);
+/// `adds_up`: the rows are quantities.
+std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& import, bool adds_up);
 
 /// The rule below release_0_2_level, for old logs and during an upgrade.
 RowMatch match_before_release_0_2(const Inventory& inventory, const Book& row);

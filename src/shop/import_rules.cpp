@@ -34,13 +34,13 @@ RowDecision refuse_repeated_row() {
     return refuse_row("repeated", "another row is about the same book");
 }
 
-RowDecision refuse_other_book(const StoredBook& book) {
-    return refuse_row("other_book",
-                      "the shop has another book with the id " + std::to_string(number(book.id)), book.id);
-}
-
 Purpose purpose_of(const ImportBooks& import) {
     return parse_purpose(import.purpose).value_or(Purpose::catalogue);
+}
+
+/// Sales lower these members, and a file does not know of them.
+bool counts_copies(std::string_view member) {
+    return member == "stock" || member == "orderable";
 }
 
 /// As tills write titles.
@@ -94,7 +94,7 @@ public:
     std::vector<RowDecision> plan() {
         for (const ImportRow& row : import_.books)
             named_ids_.insert(row.values.id);
-        const std::vector<RowMatch> matches = match_rows(catalog_, import_);
+        const std::vector<RowMatch> matches = match_rows(catalog_, import_, lists_quantities(purpose_));
         std::vector<RowDecision> decisions(matches.size());
         for (std::size_t i = 0; i < matches.size(); ++i) {
             if (matches[i].repeats) continue;
@@ -139,8 +139,7 @@ private:
             import_.planned && adds_books() && catalog_.withdrawn_books.find(book.id) != nullptr &&
             row.values.listed &&
             (book.sold + book.reserved == 0 || row.values.id != book.id || row.values.title == book.title);
-        return returns ? decide_new(row, &book)
-                       : decide_known(row, book, chosen, purpose_ == Purpose::delivery);
+        return returns ? decide_new(row, &book) : decide_known(row, book, chosen);
     }
 
     bool adds_books() const { return purpose_ == Purpose::catalogue || import_.add_new; }
@@ -149,7 +148,7 @@ private:
     }
     bool takes(std::string_view member) const {
         if (!only_.empty()) return std::ranges::count(only_, member) > 0;
-        return member == "stock" ? import_.update_stock : import_.update;
+        return counts_copies(member) ? import_.update_stock : import_.update;
     }
 
     /// A further row about a book applies on top of `first`. Clients that import a file leave such rows out.
@@ -165,7 +164,7 @@ private:
         if (purpose_ == Purpose::count)
             row.values.stock = counts_.try_emplace(book.id, first_row.values.stock).first->second +=
                 row.values.stock;
-        RowDecision decision = decide_known(std::move(row), book, false, purpose_ == Purpose::delivery);
+        RowDecision decision = decide_known(std::move(row), book, false);
         if (lists_quantities(purpose_) && decision.writes()) decision.result.stock = decision.edit.book.stock;
         for (const char* member : {"isbn", "variant", "sku", "condition"})
             if (decision.edit.changes(member)) {
@@ -194,6 +193,12 @@ private:
         return is_counted() ? std::max<std::int64_t>(copies - held_copies(catalog_, book), 0) : copies;
     }
 
+    std::optional<RowDecision> refuse_invalid(const Book& book, ItemId item = {}) const {
+        if (auto problem = record::check(book)) return refuse_row("invalid", std::move(*problem), item);
+        const auto taken = isbn_conflict(catalog_, book);
+        return taken ? std::optional(refuse_row("isbn_taken", taken->refusal().detail, item)) : std::nullopt;
+    }
+
     /// `withdrawn`, if not null, becomes the new book, and keeps the details that the row lacks.
     RowDecision decide_new(const ImportRow& row, const StoredBook* withdrawn) {
         for (const auto& [member, name] :
@@ -208,9 +213,7 @@ private:
         if (book.id == ItemId{}) book.id = free_id(row.values.new_id);
         if (book.id == ItemId{})
             return refuse_row("needs_id", "there is no id above the highest one; give the book an id");
-        if (auto problem = record::check(book)) return refuse_row("invalid", std::move(*problem));
-        if (const auto taken = isbn_conflict(catalog_, book))
-            return refuse_row("isbn_taken", taken->refusal().detail);
+        if (auto refusal = refuse_invalid(book)) return std::move(*refusal);
         new_ids_.insert(book.id);
         return {{std::string(import_result::added), book.id}, {std::move(book), {}}};
     }
@@ -221,6 +224,8 @@ private:
             if (!F::rules.read_only && (row.has(F::name) || import_.defaults.has(F::name)))
                 patch.members.emplace_back(F::name);
         });
+        if (ends_waiting(book.book(), patch.values))
+            return refuse_row("invalid", "arrives cannot become never by a file while orders wait", book.id);
         // Deliveries since the undone import stay, and the file knows nothing of the sales.
         std::int64_t& stock = patch.values.stock;
         const WithdrawnBook& withdrawn = *catalog_.withdrawn_books.find(book.id);
@@ -235,9 +240,7 @@ private:
             stock = std::max(book.stock, stock + (withdrawn.staying < 0 ? -book.sold - book.reserved
                                                                         : book.stock - withdrawn.staying));
         Edited edit = edited(book, patch);
-        if (auto problem = record::check(edit.book)) return refuse_row("invalid", std::move(*problem));
-        if (const auto taken = isbn_conflict(catalog_, edit.book))
-            return refuse_row("isbn_taken", taken->refusal().detail);
+        if (auto refusal = refuse_invalid(edit.book)) return std::move(*refusal);
         return {{std::string(import_result::added), book.id}, std::move(edit)};
     }
 
@@ -258,7 +261,7 @@ private:
             if (given.exported > 0 || !only_.empty() || !takes(member)) continue;
             // A row that has only a name has found the book in spite of its spelling.
             keep(member,
-                 !by_id && given.isbn.empty() && spelling_key(given.*text) == spelling_key(book.*text));
+                 !by_id && given.isbn.empty() && title_spelling(given.*text) == title_spelling(book.*text));
             has_capitals |= keep(member, is_in_capitals(given.*text) && !is_in_capitals(book.*text) &&
                                              !(book.*text).empty());
         }
@@ -266,22 +269,26 @@ private:
                             std::ranges::equal(given.authors, book.authors, {}, author_key, author_key));
         std::vector<std::string> surprises;
         if (has_capitals) surprises.emplace_back(surprise::capitals);
+        if (keep("arrives", takes("arrives") && ends_waiting(book, given)))
+            surprises.emplace_back(surprise::awaited);
         return surprises;
     }
 
-    /// `adds`: the row's copies join the stock. Clients save each row as `chosen` for the book that the
-    /// preview has found, so that only lifts refusals.
-    RowDecision decide_known(ImportRow row, const StoredBook& book, bool chosen, bool adds) const {
+    /// Clients save each row as `chosen` for the book of its preview, so that only lifts refusals.
+    RowDecision decide_known(ImportRow row, const StoredBook& book, bool chosen) const {
+        const bool adds = purpose_ == Purpose::delivery;
         const bool protects = catalog_.has_release_0_3() || !only_.empty();
-        if (protects && !chosen &&
-            names_other_book(catalog_, row.values, book.book(),
-                             takes("title") || (only_.empty() && row.values.id == book.id)))
-            return refuse_other_book(book);
+        const bool takes_title = takes("title") || (protects && only_.empty() && row.values.id == book.id);
+        if (!chosen && names_other_book(catalog_, row.values, book.book(), takes_title))
+            return refuse_row("other_book",
+                              "the shop has another book with the id " + std::to_string(number(book.id)),
+                              book.id);
         std::vector<std::string> surprises;
         if (protects) surprises = protect(row, book.book());
-        if (!takes("stock")) std::erase(row.members, "stock");
         if (row.values.keeps_cost) std::erase(row.members, "cost");
-        if (!only_.empty()) std::erase_if(row.members, [&](const std::string& name) { return !takes(name); });
+        std::erase_if(row.members, [&](const std::string& name) {
+            return !takes(name) && (counts_copies(name) || !only_.empty());
+        });
         if (const std::int64_t held = held_copies(catalog_, book);
             purpose_ == Purpose::count && row.values.stock < held)
             return refuse_row("invalid", "open orders and reservations hold " + std::to_string(held) +
@@ -297,10 +304,10 @@ private:
                                   " has changed since this row was exported",
                               book.id);
         if (is_outdated && !only_.empty()) {
-            std::erase(row.members, "stock");
+            std::erase_if(row.members, counts_copies);
             surprises.emplace_back(surprise::outdated);
         }
-        RowDecision decision = decide_edit(row, book, chosen || protects);
+        RowDecision decision = decide_edit(row, book);
         if (decision.result.result == import_result::refused) return decision;
         decision.counts = protects && !adds && row.has("stock") &&
                           (purpose_ == Purpose::count || decision.edit.changes("stock"));
@@ -309,43 +316,29 @@ private:
         return decision;
     }
 
-    RowDecision decide_edit(ImportRow row, const StoredBook& book, bool is_confirmed) const {
+    RowDecision decide_edit(ImportRow row, const StoredBook& book) const {
         Edited edit = edited(book, row);
-        // An id from another system must not turn a book into another one.
-        const bool both_have_isbns = book.isbn != 0 && !row.values.isbn.empty();
-        const bool same_title = row.has("title") && !edit.changes("title");
-        const bool other_book =
-            both_have_isbns ? edit.changes("isbn") && !same_title : edit.changes("title") && !import_.update;
-        if (row.values.id == book.id && other_book && !is_confirmed) return refuse_other_book(book);
         ImportResult result{std::string(edit.changed.empty() ? import_result::same : import_result::differs),
                             book.id, edit.changed};
         if (!import_.update && only_.empty()) {
-            std::erase_if(row.members, [](const std::string& name) { return name != "stock"; });
+            std::erase_if(row.members, std::not_fn(counts_copies));
             edit = edited(book, row);
         }
         if (edit.changed.empty()) return {std::move(result), std::move(edit)};
-        if (auto problem = record::check(edit.book))
-            return refuse_row("invalid", std::move(*problem), book.id);
-        if (const auto taken = isbn_conflict(catalog_, edit.book))
-            return refuse_row("isbn_taken", taken->refusal().detail, book.id);
+        if (auto refusal = refuse_invalid(edit.book, book.id)) return std::move(*refusal);
         return {{std::string(import_result::updated), book.id, edit.changed}, std::move(edit)};
     }
 
     /// Refuses the row if earlier rows have taken its SKU, its ISBN and edition, or the ISBN's last place.
     void reserve_codes(RowDecision& decision) {
         const Book& book = decision.edit.book;
-        if (!book.sku.empty() &&
-            skus_.try_emplace(spelling_key(book.sku), book.id).first->second != book.id) {
-            decision = refuse_row("isbn_taken", "another row has this SKU");
-            return;
-        }
-        if (book.isbn.empty()) return;
+        using enum TakenCodes::Clash;
         const bool joins = catalog_.inventory.find(book.id) == nullptr || decision.edit.changes("isbn");
-        if (!editions_.insert(book.isbn + edition_of(book)).second)
-            decision = refuse_repeated_row();
-        else if (joins &&
-                 catalog_.inventory.with_isbn(book.isbn).size() + joined_[book.isbn]++ >= variants_max)
-            decision = refuse_row("isbn_taken", IsbnTaken{.full = true}.refusal().detail);
+        const auto clash = codes_.take(
+            book, joins ? std::optional(catalog_.inventory.with_isbn(book.isbn).size()) : std::nullopt);
+        if (clash == sku) decision = refuse_row("isbn_taken", "another row has this SKU");
+        if (clash == edition) decision = refuse_repeated_row();
+        if (clash == variants) decision = refuse_row("isbn_taken", IsbnTaken{.full = true}.refusal().detail);
     }
 
     /// An earlier release may have imported the same row without its condition or its volume.
@@ -390,13 +383,11 @@ private:
     const Catalog& catalog_;
     const ImportBooks& import_;
     Purpose purpose_;
-    std::vector<std::string> only_; ///< ImportBooks::only, or the members of the purpose
-    std::map<std::string, ItemId> skus_;
+    std::vector<std::string> only_;         ///< ImportBooks::only, or the members of the purpose
     std::map<ItemId, std::int64_t> counts_; ///< of the books that several rows count
     std::set<ItemId> named_ids_, new_ids_;
     std::map<ItemId, StoredBook> repeated_books_;
-    std::set<std::string> editions_;            ///< ISBN and edition of the planned books
-    std::map<std::string, std::size_t> joined_; ///< the number of books that get each ISBN
+    TakenCodes codes_;
 };
 
 /// `entry` has the mark of the import, unless it cannot be undone.
@@ -409,12 +400,10 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
         mark.added = decision.result.result == import_result::added;
         if (decision.counts) mark.former_count = last_count(catalog, decision.result.item);
         if (old != nullptr && !mark.added) {
-            record::Patch<Book> before{old->book(), decision.edit.changed};
-            std::erase(before.members, "stock");
-            if (std::erase(before.members, "description") > 0)
-                mark.description_version = old->description_key;
-            before.apply_to(mark.former.values);
-            mark.former.members = std::move(before.members);
+            std::vector<std::string> members = decision.edit.changed;
+            std::erase(members, "stock");
+            if (std::erase(members, "description") > 0) mark.description_version = old->description_key;
+            mark.former = patch_of(old->book(), std::move(members));
         }
     }
     if (old == nullptr) return publish_addition(catalog, std::move(decision.edit.book), std::move(entry));
@@ -507,6 +496,9 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
     else
         for (const ImportRow& row : import.books)
             imported.results.push_back(ImportPlanner(catalog, import).decide_alone(row).result);
+    for (std::size_t i = 0; i < import.books.size() && purpose_of(import) == Purpose::delivery; ++i)
+        if (imported.results[i].result != import_result::refused)
+            imported.checksum += delivery_checksum({imported.results[i].item, import.books[i].values.stock});
     for (ImportResult& result : imported.results)
         if (result.result == import_result::added || catalog.inventory.find(result.item) == nullptr)
             result.item = {};
@@ -514,9 +506,10 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
 }
 
 void fit_before_release_0_3(record::Patch<ImportedBook>& row) {
-    std::erase(row.members, "sku");
-    std::erase(row.members, "exported");
-    row.values.sku.clear();
+    for (const char* member : {"sku", "exported", "arrives"})
+        std::erase(row.members, member);
+    if (row.values.orderable == 0) std::erase(row.members, "orderable");
+    row.values.sku = row.values.arrives = "";
     row.values.exported = 0;
 }
 

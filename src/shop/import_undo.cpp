@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <bookstore/base/hash.hpp>
+
 #include "shop/book_edits.hpp"
 
 namespace bookstore::shop {
@@ -16,6 +18,41 @@ void set_pending(ImportRecord& import, EntryNumber pending) {
     import.undone = pending < import.id;
 }
 
+std::uint32_t checksum_of(const Entry& entry, const ImportMark& mark) {
+    const bool delivers = parse_purpose(mark.purpose) == Purpose::delivery && !entry.stock.empty();
+    return delivers ? delivery_checksum(entry.stock.front()) : 0;
+}
+
+/// The values before `made`, or before an earlier import that has set them and was undone since.
+record::Patch<Book> values_before(const Catalog& catalog, const ImportedChange& made) {
+    record::Patch<Book> former = made.mark.former;
+    const KeptChanges* kept = catalog.kept_changes.find(made.stock.item);
+    if (kept == nullptr) return former;
+    for (KeptChanges::Change earlier : kept->changes) {
+        if (earlier.entry >= made.entry || earlier.undone_after < made.entry) continue;
+        for (const std::string& corrected : record::differences(earlier.imported.values, former.values))
+            std::erase(earlier.former.members, corrected);
+        earlier.former.apply_to(former.values);
+    }
+    return former;
+}
+
+/// Notes the members of `made` that are not `reverted`, if a later import may have replaced them.
+void note_kept(Catalog& catalog, const ImportedChange& made, const record::Patch<Book>& reverted) {
+    std::vector<std::string> members = made.mark.former.members;
+    std::erase_if(members,
+                  [&](const std::string& name) { return reverted.has(name) || name == "description"; });
+    if (members.empty() || !catalog.has_release_0_3() || catalog.imports.back().id == made.mark.id) return;
+    const KeptChanges* known = catalog.kept_changes.find(made.stock.item);
+    KeptChanges kept = known != nullptr ? *known : KeptChanges{made.stock.item};
+    kept.changes.push_back({made.entry, catalog.journal.head().number,
+                            patch_of(made.imported.values, members),
+                            patch_of(values_before(catalog, made).values, members)});
+    std::ranges::stable_sort(kept.changes, std::greater(), &KeptChanges::Change::entry);
+    if (kept.changes.size() > KeptChanges::count_max) kept.changes.pop_back();
+    catalog.kept_changes.put(std::move(kept));
+}
+
 /// The former values of those members that still have the imported ones.
 record::Patch<Book> members_to_revert(const Catalog& catalog, const StoredBook& book,
                                       const ImportedChange& made) {
@@ -24,9 +61,15 @@ record::Patch<Book> members_to_revert(const Catalog& catalog, const StoredBook& 
         unlisting.values.listed = false;
         return unlisting;
     }
-    record::Patch<Book> patch = made.mark.former;
+    record::Patch<Book> patch = values_before(catalog, made);
+    // Customers may have ordered some of the imported `orderable`, which is no correction.
+    const Book now = book.book();
+    const std::int64_t ordered = made.imported.values.orderable - now.orderable;
+    patch.values.orderable = std::max<std::int64_t>(patch.values.orderable - ordered, 0);
     for (const std::string& corrected : edited(book, made.imported).changed)
-        std::erase(patch.members, corrected);
+        if (corrected != "orderable" || ordered < 0 || now.orderable == 0)
+            std::erase(patch.members, corrected);
+    if (ends_waiting(now, patch.values)) std::erase(patch.members, "arrives");
     if (isbn_conflict(catalog, edited(book, patch).book))
         std::erase_if(patch.members, [](const std::string& name) {
             return name == "isbn" || name == "variant" || name == "sku" || name == "condition";
@@ -39,6 +82,7 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     const StoredBook* book = catalog.inventory.find(made.stock.item);
     if (book == nullptr) return false; // lost in a recovery
     record::Patch<Book> patch = members_to_revert(catalog, *book, made);
+    note_kept(catalog, made, patch);
     const bool is_counted = last_count(catalog, book->id) > made.entry;
     const bool keeps = (!made.mark.added && patch.members.size() < made.imported.members.size()) ||
                        (is_counted && made.stock.delta != 0) ||
@@ -81,6 +125,11 @@ void ImportedChange::restore_description(std::string text) {
     mark.former.members.emplace_back("description");
 }
 
+std::uint32_t delivery_checksum(const StockDelta& copies) {
+    return static_cast<std::uint32_t>((base::hash64(std::to_string(number(copies.item))) | 1) *
+                                      static_cast<std::uint64_t>(copies.delta));
+}
+
 EntryNumber last_count(const Catalog& catalog, ItemId item) {
     const CountedBook* counted = catalog.counted_books.find(item);
     return counted == nullptr ? EntryNumber{} : counted->entry;
@@ -107,6 +156,7 @@ void enact_import(Catalog& catalog, const Entry& entry) {
     }
     catalog.imports.change(mark.id, [&](ImportRecord& import) {
         ++(undoes ? import.reverted : mark.added ? import.added : import.updated);
+        import.checksum += checksum_of(entry, mark);
         if (!undoes) import.last = entry.number;
         set_pending(import, undoes ? entry_before(mark.undoes) : entry.number);
     });
@@ -118,6 +168,7 @@ void take_back_import(Catalog& catalog, const Entry& entry) {
     const bool undoes = mark.undoes != EntryNumber{};
     const ImportRecord& left = catalog.imports.change(mark.id, [&](ImportRecord& import) {
         --(undoes ? import.reverted : mark.added ? import.added : import.updated);
+        import.checksum -= checksum_of(entry, mark);
         if (!undoes) import.last = entry_before(entry.number);
         set_pending(import, undoes ? mark.undoes : import.last);
     });

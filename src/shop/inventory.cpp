@@ -8,7 +8,6 @@
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/text.hpp>
-#include <bookstore/shop/spelling.hpp>
 
 namespace bookstore::shop {
 namespace {
@@ -103,10 +102,10 @@ const StoredBook* Inventory::with_sku(std::string_view sku) const {
 }
 
 Inventory::Books Inventory::with_spelling(std::string_view title) const {
-    const std::string key = spelling_key(title);
+    const std::string key = title_spelling(title);
     Books books = with_title(key);
     for (const StoredBook* book : books_at(by_spelling_, base::hash64(key), 0, namesakes_max - books.size()))
-        if (spelling_key(book->title) == key) books.push_back(book);
+        if (title_spelling(book->title) == key) books.push_back(book);
     return books;
 }
 
@@ -244,7 +243,7 @@ void Inventory::index(const StoredBook& stored, const Book& book) {
     if (book.listed) add_to(topics_[book.topic]);
     if (!book.isbn.empty()) by_isbn_.emplace(isbn_key(book.isbn, edition_of(book)), book.id);
     if (!book.sku.empty()) by_sku_.emplace(base::hash64(spelling_key(book.sku)), book.id);
-    if (const std::string key = spelling_key(book.title); key != base::lower_ascii(book.title))
+    if (const std::string key = title_spelling(book.title); key != base::lower_ascii(book.title))
         by_spelling_.emplace(base::hash64(key), book.id);
     by_name_.emplace(name_key(book, !book.isbn.empty()), book.id);
     if (observer_ != nullptr) observer_->book_added(stored);
@@ -260,7 +259,7 @@ void Inventory::leave_indexes(const StoredBook& stored) {
     }
     by_isbn_.erase(std::pair(isbn_key(book.isbn, edition_of(book)), book.id));
     by_sku_.erase(std::pair(base::hash64(spelling_key(book.sku)), book.id));
-    by_spelling_.erase(std::pair(base::hash64(spelling_key(book.title)), book.id));
+    by_spelling_.erase(std::pair(base::hash64(title_spelling(book.title)), book.id));
     by_name_.erase(std::pair(name_key(book, !book.isbn.empty()), book.id));
     if (observer_ != nullptr) observer_->book_removed(stored);
 }

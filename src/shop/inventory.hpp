@@ -73,7 +73,7 @@ public:
     /// A few of the books with this title; two or more if there are that many. Ignores the case of ASCII
     /// letters.
     Books with_title(std::string_view title, std::size_t limit = namesakes_max) const;
-    /// The same for all titles with the same spelling_key().
+    /// The same for all titles with the same title_spelling().
     Books with_spelling(std::string_view title) const;
     /// The same for the title, authors and variant of `book`, among the books with an ISBN or those without.
     Books with_name(const Book& book, bool has_isbn) const;
@@ -123,7 +123,7 @@ private:
     ById listed_, unlisted_;
     std::map<std::string, ById, std::less<>> topics_; ///< listed books
     ByKey by_isbn_, by_name_, by_sku_;
-    ByKey by_spelling_; ///< only the books that `by_name_` does not have under their spelling_key()
+    ByKey by_spelling_; ///< only the books that `by_name_` does not have under their title_spelling()
 };
 
 } // namespace bookstore::shop

@@ -59,6 +59,7 @@ struct ShopRow {
     std::int64_t invoice_year = 0, invoice_count = 0;
     bool invoices_by_year = false;
     EntryNumber packed_from{};
+    ItemId conditions_from{};
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -85,7 +86,8 @@ struct ShopRow {
             field("invoice_year", &S::invoice_year, counter),
             field("invoice_count", &S::invoice_count, counter),
             field("invoices_by_year", &S::invoices_by_year, flag),
-            field("packed_from", &S::packed_from, counter));
+            field("packed_from", &S::packed_from, counter),
+            field("conditions_from", &S::conditions_from, item_rules));
     }
 
     std::uint64_t memory_max() const { return memory == 0 ? 1u << 30 : memory; }

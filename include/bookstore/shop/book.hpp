@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include <bookstore/base/limits.hpp>
@@ -136,6 +137,27 @@ std::string edition_of(const Book& book);
 std::string edition_label(const Book& book);
 /// A used, signed or damaged copy. An ISBN alone does not name it.
 bool is_special_copy(const Book& book);
+
+/// Makes the spellings of a text equal: lower case, plain quotes and hyphens, and single blanks. The text is
+/// in normalisation form C. No result depends on the version of ICU, so state machines may use it.
+std::string spelling_key(std::string_view text);
+/// The same for a person: "Test, J.K." and "J. K. Test" are equal.
+std::string author_key(std::string_view name);
+/// The same for a title: "Sea & Sky, The" and "The Sea and Sky" are equal.
+std::string title_spelling(std::string_view title);
+
+/// The SKUs, ISBNs and editions of books that are saved together.
+class TakenCodes {
+public:
+    enum class Clash : std::uint8_t { none, sku, edition, variants };
+    /// `known_variants`: the shop's books with this ISBN; nothing if the book is one of them.
+    Clash take(const Book& book, std::optional<std::size_t> known_variants);
+
+private:
+    std::unordered_map<std::string, ItemId> skus_;
+    /// Whether an ISBN with an edition is taken, and under a bare ISBN the number of its new books.
+    std::unordered_map<std::string, std::pair<bool, std::uint32_t>> editions_;
+};
 
 /// A book with the members that the original routes show.
 struct OriginalBook : Book {

@@ -55,6 +55,7 @@ enum CatalogTable : std::uint8_t {
     packed_orders_table,
     plain_tariff_table,
     counted_books_table,
+    kept_changes_table,
 };
 
 /// A limit of the whole shop refuses requests when `used` reaches `max`. A `max` of 0 means no limit.
@@ -110,6 +111,7 @@ struct Catalog;
 ///       descriptions_digest   the part of the digest that the table `descriptions` has
 ///       invoices_by_year   1 after CountInvoicesByYear
 ///       packed_from   the first entry after PackOrders
+///       conditions_from   books below this id may have been imported without their condition or volume
 ///       invoice_restore   the last shop.restored before the last invoice
 ///       invoice_year, invoice_count   the last series from before CountInvoicesByYear, and its last number
 ///       dropped   the last entry of any row that has left the next three tables
@@ -123,12 +125,14 @@ struct Catalog;
 ///       at most one row, with the key 1: PackOrders::plain_tariff
 ///   stray_payments(id, at, payment_id, amount, currency, status, reason, refund, entry)
 ///       payments without an order: the unmatched ones, and the last 1,000 others
-///   imports(id, at, by, added, updated, reverted, kept, last, pending, undone, purpose)
+///   imports(id, at, by, added, updated, reverted, kept, last, pending, undone, purpose, checksum)
 ///       the last 1,000 imports
 ///   withdrawn_books(id, import, staying)
 ///       books that are unlisted because their import was undone
 ///   counted_books(id, entry)
 ///       the last count of each book, which no undoing of an earlier import reverses
+///   kept_changes(id, changes)
+///       values of undone imports that a later import had replaced
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)

@@ -199,7 +199,7 @@ struct ImportedBook : Book {
 /// Removes the members of release_0_2_level from a row, and a cost that `update` must not take.
 void fit_before_release_0_2(record::Patch<ImportedBook>& row, bool update);
 
-/// Removes the members of release_0_3_level that a row can do without: all but the condition.
+/// Removes the members of release_0_3_level that a row can do without: all but `condition` and `orderable`.
 void fit_before_release_0_3(record::Patch<ImportedBook>& row);
 
 /// Says which book a row means.

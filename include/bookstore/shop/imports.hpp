@@ -9,7 +9,7 @@
 
 namespace bookstore::shop {
 
-/// What a file is for.
+/// The purpose of a file decides the meaning of its columns, and the members that it may change.
 enum class Purpose : std::uint8_t { catalogue, prices, delivery, count };
 /// The names of Purpose. In JSON, a catalogue has no `purpose`.
 inline constexpr std::array<std::string_view, 4> purpose_names{"catalogue", "prices", "delivery", "count"};
@@ -58,13 +58,14 @@ struct ImportRecord {
     EntryNumber pending{};               ///< the entries above this one are undone
     bool undone = false;                 ///< all of them
     std::string purpose = {};
+    std::uint32_t checksum = 0; ///< of a delivery: the sum of delivery_checksum() of its entries
     static constexpr auto fields() {
         using R = ImportRecord;
         return list(field("id", &R::id, {.min = 1}), field("at", &R::at),
                     field("by", &R::by, {.optional = true, .free_text = true}), field("added", &R::added),
                     field("updated", &R::updated), field("reverted", &R::reverted), field("kept", &R::kept),
                     field("last", &R::last), field("pending", &R::pending), field("undone", &R::undone),
-                    field("purpose", &R::purpose, rules_0_3));
+                    field("purpose", &R::purpose, rules_0_3), field("checksum", &R::checksum, rules_0_3));
     }
     bool operator==(const ImportRecord&) const = default;
 };

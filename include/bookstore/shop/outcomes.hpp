@@ -251,6 +251,7 @@ inline constexpr std::string_view other_variant = "other_variant"; ///< a new bo
 inline constexpr std::string_view held_copies = "held_copies";     ///< the stock may disregard open orders
 inline constexpr std::string_view outdated = "outdated";           ///< the book has changed since its export
 inline constexpr std::string_view capitals = "capitals";           ///< a text in capitals was not taken
+inline constexpr std::string_view awaited = "awaited";             ///< orders wait, so "never" was not taken
 } // namespace surprise
 
 struct ImportResult {
@@ -281,11 +282,13 @@ struct Imported {
     bool planned = false; ///< ImportBooks::planned
     EntryNumber import{}; ///< 0: nothing was changed so far
     std::vector<PutAside> put_aside = {};
+    std::uint32_t checksum = 0; ///< in the preview of a delivery: this batch's part of ImportRecord::checksum
     static constexpr auto fields() {
         constexpr record::Rules added{.since = release_0_2_level, .optional = true};
         return list(field("results", &Imported::results), field("planned", &Imported::planned, added),
                     field("import", &Imported::import, added),
-                    field("put_aside", &Imported::put_aside, rules_0_3));
+                    field("put_aside", &Imported::put_aside, rules_0_3),
+                    field("checksum", &Imported::checksum, rules_0_3));
     }
     bool operator==(const Imported&) const = default;
 };

@@ -9,7 +9,6 @@
 #include <boost/algorithm/string.hpp>
 
 #include <bookstore/base/text.hpp>
-#include <bookstore/shop/spelling.hpp>
 
 #include "roles/catalog/relevance.hpp"
 

@@ -6,7 +6,6 @@
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/money.hpp>
 #include <bookstore/shop/book.hpp>
-#include <bookstore/shop/spelling.hpp>
 
 namespace bookstore::roles::catalog {
 namespace {
@@ -99,12 +98,11 @@ std::optional<shop::Book> CatalogLoader::read_book() {
         reject(file_, to_string(row->problems.front()) +
                           "; `bookstorectl import --dry-run --first-id=1 FILE` lists all problems");
     const shop::Book& book = row->book;
-    if (!book.isbn.empty() && !editions_.insert(book.isbn + edition_of(book)).second)
-        reject(file_, "line " + std::to_string(row->line) + ": an earlier book has the ISBN " + book.isbn +
-                          ", too; remove one, or give them different variants");
-    if (!book.sku.empty() && !editions_.insert('\n' + shop::spelling_key(book.sku)).second)
-        reject(file_,
-               "line " + std::to_string(row->line) + ": an earlier book has the SKU " + book.sku + ", too");
+    using enum shop::TakenCodes::Clash;
+    if (const auto clash = codes_.take(book, 0); clash != none)
+        reject(file_, "line " + std::to_string(row->line) + ": an earlier book has the " +
+                          (clash == sku ? "SKU " + book.sku : "ISBN " + book.isbn) + ", too; remove one" +
+                          (clash == edition ? ", or give them different variants" : ""));
     return std::move(row->book);
 }
 

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_set>
 #include <vector>
 
 #include <bookstore/import/catalog_file.hpp>
@@ -34,9 +33,9 @@ private:
 
     std::string file_;
     std::optional<shop::CatalogFile> rows_;
-    std::vector<shop::Book> defaults_;         ///< of the default catalogue, in reverse
-    std::optional<shop::Book> ahead_;          ///< read already, to know whether a part is the last
-    std::unordered_set<std::string> editions_; ///< ISBN and edition of the books so far, and their SKUs
+    std::vector<shop::Book> defaults_; ///< of the default catalogue, in reverse
+    std::optional<shop::Book> ahead_;  ///< read already, to know whether a part is the last
+    shop::TakenCodes codes_;
     std::uint64_t number_ = 0;
     bool finished_ = false;
 };

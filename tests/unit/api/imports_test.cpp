@@ -1,5 +1,6 @@
 // Which book a row means, what a preview promises, and the undoing of an import.
 #include <random>
+#include <set>
 
 #include <catch2/catch.hpp>
 
@@ -297,6 +298,11 @@ TEST_CASE("spellings make no second book, and codes and conditions tell copies a
         {"title,authors,price\nD’été,Ann Roe,9", "title,authors,price\nd'ÉTÉ,ann roe,9", "same 1"},
         {"title,authors,price\nВойна и мир,L. N. Roe,9", "title,authors,price\nВОЙНА  И МИР,L.N. Roe,8",
          "updated 1"},
+        {"title,price\nThe Hobbit,9", "title,price\n\"Hobbit, The\",9", "same 1"},
+        {"title,price\n\"Sea & Sky, A: Odes\",9", "title,price\nA Sea and Sky: Odes,9", "same 1"},
+        {"title,price\nL’Été (Folio),9", "title,price\n\"Été, L' (Folio)\",9", "same 1"},
+        {"title,price\nEbbe und Flut,9", "title,price\nEbbe & Flut,9", "same 1"},
+        {"title,price\nThe Hobbit,9", "title,price\n\"Hobbit, A\",9", "added 2"},
         {"title,price\nA - B,9", "title,price\nA – B,9", "same 1"},
         {"isbn,title,variant,price\n#,Tides,Cloth,9", "isbn,variant,price\n#,cloth,9", "updated 1"},
         {"title,price\nEte,9", "title,price\nÉté,9", "added 2"},
@@ -456,6 +462,73 @@ TEST_CASE("random files of each purpose: the preview is the result, and undoing 
     }
 }
 
+TEST_CASE("price lists are undone in any order", "[api][import]") {
+    std::array<std::size_t, 3> order{0, 1, 2};
+    do {
+        PresentCatalog catalog("title,price\nTides,9");
+        std::vector<shop::UndoImport> steps;
+        const auto reprice = [&](const std::string& price) {
+            catalog.import(file("id,price\n1," + price, "prices"));
+            steps.push_back(catalog.undoing());
+        };
+        for (const char* price : {"10", "11", "12"})
+            reprice(price);
+        std::set<std::int64_t> standing{900, 1000, 1100, 1200};
+        for (const std::size_t i : order) {
+            catalog.state.apply(steps[i]);
+            standing.erase(1000 + 100 * static_cast<std::int64_t>(i));
+            CHECK(catalog.book(1).cost == *standing.rbegin());
+        }
+        // The price of an undone list is a price like any other.
+        for (const char* price : {"10", "11"})
+            reprice(price);
+        catalog.state.apply(steps.back());
+        CHECK(catalog.book(1).cost == 1000);
+    } while (std::ranges::next_permutation(order).found);
+}
+
+TEST_CASE("a book remembers ten undone values below a later one", "[api][import][limits]") {
+    PresentCatalog catalog("title,price\nTides,9");
+    std::vector<shop::UndoImport> steps;
+    for (int price = 10; price <= 21; ++price) {
+        catalog.import(file("id,price\n1," + std::to_string(price), "prices"));
+        steps.push_back(catalog.undoing());
+    }
+    std::reverse(steps.begin(), steps.end() - 1);
+    for (const shop::UndoImport& step : steps)
+        catalog.state.apply(step);
+    CHECK(catalog.book(1).cost == 1000);
+}
+
+TEST_CASE("a delivery has the checksum of one with the same copies, in any rows", "[api][import]") {
+    PresentCatalog catalog("isbn,title,price\n#,Tides,9");
+    ImportBooks note = file("isbn,title,rrp,quantity\n#,Tides,9,3\n%,Odes,7,4", "delivery");
+    note.add_new = true;
+    catalog.import(note);
+    const auto checksum = [&](const char* csv) {
+        return std::get<shop::Imported>(catalog.state.preview(file(csv, "delivery"))).checksum;
+    };
+    const std::uint32_t booked = catalog.state.imports().at(0).checksum;
+    CHECK(checksum("id,qty\n2,4\n1,1\n1,2") == booked);
+    CHECK(checksum("isbn,qty\n%,4") + checksum("title,qty\nTides,3\nMaps,0") == booked);
+    CHECK(checksum("id,qty\n2,3\n1,4") != booked);
+}
+
+TEST_CASE("a file that release 0.2.0 took without conditions and volumes finds its books", "[api][import]") {
+    Catalog catalog;
+    catalog.import(file("isbn,title,price\n#,Tides,18\n,Annals,40\n%,Odes,9"));
+    catalog.state.apply(shop::PackOrders{});
+    ImportBooks again =
+        file("sku,isbn,title,condition,volume,price\nA1,#,Tides,Fine,,18\nA2,#,Tides,Poor,,18\n"
+             ",,Annals,,1,40\n,,Annals,,2,40\nA3,%,Odes,Good,,4");
+    again.update = false;
+    CHECK(summary_of(catalog.import(again)) ==
+          "differs 1; added 4 other_variant; differs 2; added 5 other_variant; added 6 other_variant");
+    again.update = true;
+    CHECK(summary_of(catalog.import(again)) == "updated 1; same 4; updated 2; same 5; same 6");
+    CHECK(summary_of(catalog.import(again)) == "same 1; same 4; same 2; same 5; same 6");
+}
+
 TEST_CASE("a SKU names its book, and an order's line has the condition", "[api][import]") {
     Shop shop({.settings = pay_later});
     shop.guest.get("/v1/books?sku=u-7").expect(200, R"({"books": []})");
@@ -520,6 +593,36 @@ TEST_CASE("undoing keeps later sales and corrections, and the corrected file lis
     staff.get("/v1/imports")
         .expect(200,
                 R"({"imports": [{"added": 1, "undone": false}, {"added": 1, "updated": 2, "by": "alice"}]})");
+}
+
+TEST_CASE("an undoing below a later import outlasts a restart", "[api][import]") {
+    Shop shop;
+    const auto import = [&](int cost, const char* publisher) {
+        return undo_path(shop.staff.post("/v1/book-batches", filled(R"({"update": true, "books": [
+            {"id": 1, "cost": $, "publisher": $}]})",
+                                                                    cost, publisher)));
+    };
+    const std::string first = import(110, "Gull"), second = import(120, "Tern");
+    shop.staff.post(first).expect(200, R"({"kept": 1})");
+    shop.restart_all();
+    shop.staff.post(second).expect(200);
+    shop.staff.get("/v1/books/1").expect(200, R"({"cost": 100, "publisher": null})");
+}
+
+TEST_CASE("files and their undoing respect the orders that wait for a book", "[api][import]") {
+    Shop shop({.settings = pay_later});
+    const auto import = [&](const char* option, const char* arrives) {
+        return shop.staff.post("/v1/book-batches", filled(R"({"update": true, $: true, "books": [
+            {"id": 1, "orderable": 10, "arrives": $}]})",
+                                                          option, arrives));
+    };
+    shop.staff.patch("/v1/books/1", R"({"stock": 0, "arrives": "never"})").expect(200);
+    const Answer first = import("update_stock", "2-4");
+    check_out(shop, cart(R"({"lines": [{"item": 1, "quantity": 3, "wait": true}]})")).expect(201);
+    import("counted", "never").expect(200, R"({"results": [{"result": "same", "surprises": ["awaited"]}]})");
+    shop.staff.get("/v1/books/1").expect(200, R"({"orderable": 7, "waiting": 3})");
+    shop.staff.post(undo_path(first)).expect(200, R"({"kept": 1})");
+    shop.staff.get("/v1/books/1").expect(200, R"({"orderable": null, "arrives": "2-4", "waiting": 3})");
 }
 
 TEST_CASE("long descriptions return in several steps", "[api][import][limits]") {

@@ -57,6 +57,13 @@ TEST_CASE("without a file the shop opens with the default catalogue", "[roles][c
     CHECK_FALSE(loader.next());
 }
 
+TEST_CASE("an ISBN has a limited number of variants in a catalogue file", "[roles][catalog_loader]") {
+    std::string rows = "isbn,title,topic,price,variant\n";
+    for (std::size_t i = 0; i <= shop::variants_max; ++i)
+        rows += "9780141439587,Emma,t,1,copy " + std::to_string(i) + "\n";
+    check_rejected(rows, "line 12: an earlier book has the ISBN");
+}
+
 TEST_CASE("a shop that starts empty opens without books, unless it has a file", "[roles][catalog_loader]") {
     const auto stock = CatalogLoader({}, "USD", true).next();
     REQUIRE(stock);
