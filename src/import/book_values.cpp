@@ -7,7 +7,6 @@
 
 #include "import/cells.hpp"
 #include "import/columns.hpp"
-#include "import/purposes.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -93,7 +92,7 @@ BookValues::BookValues(const CatalogFileOptions& options, Notes& notes) : option
     take_values(raw, row);
     if (!row.problems.empty()) throw std::invalid_argument("invalid default: " + row.problems.front().reason);
     defaults_ = {std::move(row.book), std::move(row.members)};
-    for (const Field field : {"published", "cover"})
+    for (const Field field : {"published", "cover", "arrives"})
         if (raw.has(field) && !defaults_.has(field))
             throw std::invalid_argument("invalid default: " + std::string(field) + " " +
                                         shown(raw.text(field)));
@@ -341,9 +340,18 @@ std::optional<std::string> BookValues::text_of(const RawBook& raw, Field field, 
                      why + " and is left out", raw.text(field));
         return std::nullopt;
     };
+    const DateOrder known_order = date_orders_.size() == 1 ? *date_orders_.begin() : DateOrder::unknown;
+    if (field == "arrives") {
+        const std::string date = parse_date_cell(unwrapped(text), known_order).date;
+        std::string days = replaced(replaced(lower_ascii(unwrapped(text)), "\u2013", "-"), " to ", "-");
+        for (const char* unit : {" ", "days", "day", "tage", "jours"})
+            days = replaced(days, unit, "");
+        for (const std::string& value : {days, date})
+            if (!value.empty() && !problem_with_detail(&Book::arrives, value)) return value;
+        return leave_out("the arrival is neither a day such as 2027-04-15 nor days such as 2-4,");
+    }
     if (field == "published") {
-        const auto [date, ambiguous, order] = parse_date_cell(
-            unwrapped(text), date_orders_.size() == 1 ? *date_orders_.begin() : DateOrder::unknown);
+        const auto [date, ambiguous, order] = parse_date_cell(unwrapped(text), known_order);
         if (date.empty()) return leave_out("the date of publication is not like 1988, 1988-04 or 1988-04-30");
         if (ambiguous)
             notes_.count("date-year-only", raw.line,
@@ -353,6 +361,10 @@ std::optional<std::string> BookValues::text_of(const RawBook& raw, Field field, 
     if (field == "cover" && (text.size() > bytes_max || problem_with_detail(&Book::cover, text)))
         return leave_out("the cover is no http or https address of at most " + std::to_string(bytes_max) +
                          " bytes");
+    if (field == "cover" && text.starts_with("http") && options_.purpose == Purpose::catalogue)
+        notes_.count("cover-origin", raw.line,
+                     "a cover is shown only if the setting cover_origins names its site",
+                     text.substr(0, text.find('/', text.find("//") + 2)));
     if (field == "condition" &&
         (is_among(key_of(text), "new brandnew neu neuware verlagsneu neuf neuve nuevo nuovo novo nieuw") ||
          (!raw.is_own && means_no_code(text))))

@@ -10,7 +10,6 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
-#include "import/purposes.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -57,6 +56,12 @@ constexpr auto column_names = std::to_array<Names>({
     {System::square, "archived", "archived"},
 
     {System::wix, "topic", "collection"},
+    {System::wix, "handle", "handleid"},
+    {System::wix, "type", "fieldtype"},
+    {System::wix, "option", "productoptiondescription"},
+    {System::wix, "surcharge", "surcharge"},
+    {System::wix, "sale", "discountvalue"},
+    {System::wix, "cover", "productimageurl"},
 
     {System::own, "version", "version"},
 
@@ -235,7 +240,7 @@ System system_of(const std::vector<ColumnName>& names) {
     if (has("handleid ribbon") && has("fieldtype collection")) return System::wix;
     const bool is_ours =
         has("id") && has("version") && std::ranges::all_of(names, [](const ColumnName& name) {
-            return !field_named(name.key).empty() || is_among(name.key, "version reserved");
+            return !field_named(name.key).empty() || is_among(name.key, "version reserved waiting");
         });
     return is_ours || has("listed") || (has("taxclass") && has("topic")) ? System::own : System::unknown;
 }
@@ -463,7 +468,7 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
                                !has_any_part(key_of(stock->name), "available verfuegbar disponible");
     for (std::size_t i = 0; i < names.size(); ++i) {
         const std::string name = folded(names[i].text);
-        const bool is_read_only = is_among(name, "version reserved"); // in responses of this shop
+        const bool is_read_only = is_among(name, "version reserved waiting"); // in responses of this shop
         if (!is_taken[i] && !name.empty() && !is_read_only) columns.ignored.push_back(names[i].text);
     }
     return columns;

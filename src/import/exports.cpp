@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "import/book_csv.hpp"
 #include "import/cells.hpp"
 #include "import/html_text.hpp"
 
@@ -34,7 +35,7 @@ void set_cell(RawBook& book, Field field, std::string text) {
 
 } // namespace
 
-std::optional<RawBook> RowMapper::book_of(const TextRecord& row) {
+std::optional<RawBook> RowMapper::book_of(const TextRecord& row, const TextRecord* next) {
     RawBook book = columns_.empty_book(row.line);
     for (const Column& column : columns_.taken)
         if (column.index < row.cells.size()) take_cell(column, row.cells[column.index], book);
@@ -47,6 +48,7 @@ std::optional<RawBook> RowMapper::book_of(const TextRecord& row) {
         take_shop_values(row, book);
     if (system == System::shopify && !complete_shopify(row, book)) return std::nullopt;
     if (system == System::woocommerce && !complete_woocommerce(row, book)) return std::nullopt;
+    if (system == System::wix && !complete_wix(row, next, book)) return std::nullopt;
     if (system == System::square) complete_square(row, book);
     if (const auto code = parse_count(book.text("condition"), 0); code && system == System::amazon)
         book.cells["condition"] = {*code == 11 ? "new"
@@ -67,13 +69,14 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
         return book.refuse("formula", field,
                            name + " is " + shown(cell.text) + ", a formula without a result",
                            excerpt(cell.text));
-    if (cell.kind == Cell::Kind::date && field != "published" && field != "status")
+    if (cell.kind == Cell::Kind::date && !is_among(field, "published status arrives"))
         return book.refuse("became-date", field,
                            name + " is the date " + cell.text + "; the spreadsheet has converted it. " +
                                "Format the cell as text and type it again",
                            excerpt(cell.text));
     // A time or a percentage is no price or stock.
-    const bool is_number = is_among(field, "id price cost stock location isbn barcode sku published listed");
+    const bool is_number = is_among(
+        field, "id price cost stock location isbn barcode sku published listed orderable arrives surcharge");
     if (!cell.display.empty() && (!is_number || !cell.decimals)) cell = {cell.display};
     const bool is_own = columns_.system == System::own;
     const bool has_apostrophes = is_own || columns_.system == System::woocommerce;
@@ -197,6 +200,36 @@ void RowMapper::keep_product(const RawBook& product, const std::vector<std::stri
             "too-large");
     for (const std::string& key : keys)
         if (!key.empty()) products_[key] = kept;
+}
+
+/// Variants follow their product, and cost its price plus their surcharge.
+bool RowMapper::complete_wix(const TextRecord& row, const TextRecord* next, RawBook& book) {
+    const auto is_variant = [&](const TextRecord& one) {
+        return key_of(join(texts_of(one, "type"), "")) == "variant";
+    };
+    const std::string cover(split(book.text("cover"), ";").front());
+    const bool is_name = !cover.empty() && cover.find('/') == std::string::npos;
+    set_cell(book, "cover", is_name ? "https://static.wixstatic.com/media/" + cover : cover);
+    if (book.text("sale").find_first_of("123456789") != std::string_view::npos)
+        notes_.count("sale-price", book.line, "the regular price is taken, not the sale price");
+    if (!is_variant(row)) {
+        latest_product_ = book;
+        return next == nullptr || !is_variant(*next) || texts_of(*next, "handle") != texts_of(row, "handle");
+    }
+    std::vector<std::string> options = texts_of(row, "option");
+    for (std::string& option : options)
+        if (option.starts_with('#') && option.find(':') == 7) option.erase(0, 8); // "#000000:Black"
+    book.put("variant", {join(options, " / ")});
+    if (book.text("handle") != latest_product_.text("handle")) return true;
+    inherit(book, latest_product_);
+    constexpr int decimals = 4; // no currency has more
+    const auto price = parse_grouped(latest_product_.text("price"), decimals, 0),
+               surcharge = parse_grouped(book.has("surcharge") ? book.text("surcharge") : "0", decimals, 0);
+    if (std::int64_t sum = 0; price && surcharge && !__builtin_add_overflow(*price, *surcharge, &sum))
+        book.put("price", {csv_price(sum, decimals), Cell::Kind::number});
+    else if (!book.has("price"))
+        book.refuse("invalid", "price", "the product's price or the surcharge is no amount such as 12.50");
+    return true;
 }
 
 void RowMapper::complete_square(const TextRecord& row, RawBook& book) {

@@ -20,7 +20,8 @@ public:
     RowMapper(const Columns& columns, Notes& notes) : columns_(columns), notes_(notes) {}
 
     /// Nothing for a row that is no book, such as a further picture. Throws NotUtf8 and CatalogFileError.
-    std::optional<RawBook> book_of(const TextRecord& row);
+    /// `next` is the following row or null; only Wix needs it.
+    std::optional<RawBook> book_of(const TextRecord& row, const TextRecord* next);
 
 private:
     void take_cell(const Column& column, Cell cell, RawBook& book) const;
@@ -28,12 +29,13 @@ private:
     void take_shop_values(const TextRecord& row, RawBook& book);
     bool complete_shopify(const TextRecord& row, RawBook& book);
     bool complete_woocommerce(const TextRecord& row, RawBook& book);
+    bool complete_wix(const TextRecord& row, const TextRecord* next, RawBook& book);
     void complete_square(const TextRecord& row, RawBook& book);
     void keep_product(const RawBook& product, const std::vector<std::string>& keys);
 
     const Columns& columns_;
     Notes& notes_;
-    RawBook latest_product_;                                                   ///< of Shopify
+    RawBook latest_product_;                                                   ///< of Shopify and Wix
     std::unordered_map<std::string, std::shared_ptr<const RawBook>> products_; ///< of WooCommerce
     std::size_t products_bytes_ = 0;
 };

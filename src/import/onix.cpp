@@ -8,7 +8,6 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
-#include "import/formats.hpp"
 #include "import/html_text.hpp"
 #include "import/onix_supply.hpp"
 
@@ -357,6 +356,9 @@ private:
         take_authors(block("descriptivedetail"), book);
         take_collateral(product, book);
         take_publishing(block("publishingdetail"), book);
+        if (const std::string day = parse_date_cell(book.text("published")).date;
+            day.size() == options_.today.size() && day > options_.today)
+            book.put("arrives", {day});
         const std::string_view form = block("descriptivedetail").value("productform");
         book.form = form_name(form, options_.locale);
         if (is_among(form, ebook_forms) || is_among(form, audio_file_forms))

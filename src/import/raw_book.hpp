@@ -94,4 +94,20 @@ private:
     std::vector<std::string> ignored_;
 };
 
+// The readers of the formats. Each reads the file's beginning and throws CatalogFileError if that is
+// unusable. The arguments must outlive the result.
+RawBooks read_csv(TextReader& text, const CatalogFileOptions& options, Notes& notes);
+RawBooks read_xlsx(TextReader& bytes, const CatalogFileOptions& options, Notes& notes);
+RawBooks read_json(TextReader& text, const CatalogFileOptions& options, Notes& notes);
+RawBooks read_onix(TextReader& text, const CatalogFileOptions& options, Notes& notes);
+
+/// `key` is a status, a remark or a heading, as key_of() writes it.
+bool says_not_delivered(const std::string& key);
+
+/// Whether a flaw in this field or role costs only its value, and not the row.
+bool is_detail(Field field, const CatalogFileOptions& options);
+
+/// Removes the fields that the options leave out, and turns a status into copies and `listed`.
+void apply_purpose(RawBook& book, const CatalogFileOptions& options, Notes& notes);
+
 } // namespace bookstore::shop::files

@@ -11,8 +11,6 @@
 
 #include "import/cells.hpp"
 #include "import/exports.hpp"
-#include "import/formats.hpp"
-#include "import/purposes.hpp"
 #include "import/workbook.hpp"
 
 namespace bookstore::shop::files {
@@ -226,6 +224,7 @@ public:
             after_totals_ =
                 row.problem.empty() && (looks_like_totals(row) || (after_totals_ && is_remark(row)));
             if (after_totals_) {
+                compare_total(row);
                 notes_.count("skipped-row", row.line, "a row of totals, or a remark below it, is skipped",
                              text_at(row, 0));
                 continue;
@@ -235,6 +234,7 @@ public:
                              "a repeated header, or a row without a book, is skipped", text_at(row, 0));
                 continue;
             }
+            copies_ += copies_in(row).value_or(0);
             std::string problem = row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
             if (!problem.empty()) {
                 RawBook refused;
@@ -245,9 +245,12 @@ public:
                 return refused;
             }
             fill_merged_cells(row);
-            if (auto book = mapper_.book_of(row)) {
+            if (ahead_.empty() && columns_.system == System::wix) read_ahead();
+            if (auto book = mapper_.book_of(row, ahead_.empty() ? nullptr : &ahead_.front())) {
                 book->from_spreadsheet = true;
                 if (lists_missing_) book->cells["status"] = {"backorder"};
+                if (says_not_delivered(key_of(book->text("status"))))
+                    missing_copies_ += copies_in(row).value_or(0);
                 return book;
             }
         }
@@ -259,6 +262,26 @@ private:
         auto row = rows_();
         if (row) ahead_.push_back(std::move(*row));
         return row.has_value();
+    }
+
+    std::optional<std::int64_t> copies_in(const TextRecord& row) const {
+        const Column* stock = columns_.find("stock");
+        const std::string_view text = stock == nullptr ? "" : text_at(row, stock->index);
+        for (const char sign : {'.', ','})
+            if (const auto copies = parse_count(text, sign))
+                return std::clamp(*copies, -amount_max, amount_max);
+        return std::nullopt;
+    }
+
+    /// A total covers all rows above it, those that came, or those since the last total.
+    void compare_total(const TextRecord& row) {
+        const auto total = copies_in(row);
+        if (!total) return;
+        const std::int64_t part = copies_ - std::exchange(totalled_copies_, copies_);
+        if (*total != part && *total != copies_ && *total != copies_ - missing_copies_)
+            notes_.count("wrong-total", row.line,
+                         "the total is not the sum of the copies above it; a row may be missing or wrong",
+                         std::to_string(*total) + " \u2260 " + std::to_string(part == 0 ? copies_ : part));
     }
 
     /// A merged cell holds for each of its rows, but its copies exist only once.
@@ -444,6 +467,7 @@ private:
     std::vector<Cell> names_;
     Columns columns_;
     RowMapper mapper_;
+    std::int64_t copies_ = 0, missing_copies_ = 0, totalled_copies_ = 0; ///< in the rows so far
     bool after_totals_ = false;
     bool lists_missing_ = false; ///< the rows stand under a heading such as "To follow:"
 };

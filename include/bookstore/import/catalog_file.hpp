@@ -143,6 +143,9 @@ struct BookRow {
     std::uint64_t exported = 0; ///< the column "version" of the shop's own export
 };
 
+/// The problem "repeated".
+RowProblem repetition_of(const BookRow& row);
+
 /// The row for shop::ImportBooks: its `members`, and a numbered id as `new_id`.
 record::Patch<ImportedBook> to_patch(const BookRow& row);
 

@@ -98,6 +98,17 @@ constexpr const char* onix2_short = R"(
  <b081>Penguin</b081><b003>200206</b003><supplydetail><price><j151>5.99</j151></price></supplydetail>
 </product></ONIXmessage>)";
 
+TEST_CASE("a day of publication in the future is the book's arrival", "[import]") {
+    CatalogFileOptions options = shop_in("GBP");
+    options.today = "2027-01-10";
+    for (const auto& [published, arrives] :
+         {std::pair("20270415", "2027-04-15"), {"20270110", ""}, {"202704", ""}}) {
+        const Book book = contents(onix_titled("Emma", tag("b003", published)), options).books.at(0);
+        CHECK(book.arrives == arrives);
+        CHECK(book.orderable == 0);
+    }
+}
+
 TEST_CASE("all versions of ONIX and both kinds of tags give the same book", "[import][onix]") {
     const std::string file =
         GENERATE(as<std::string>{}, onix3_reference, onix3_short, onix2_reference, onix2_short);

@@ -156,7 +156,7 @@ TEST_CASE("copies differ by SKU, condition and volume", "[import]") {
 TEST_CASE("only the shop's export has versions", "[import]") {
     Book book{ItemId{7}, "Emma", "t", 5, 1, 31};
     book.sku = "9780141439587";
-    CHECK_THAT(book_csv_header(), Catch::EndsWith(",sku,condition,version\r\n"));
+    CHECK_THAT(book_csv_header(), Catch::EndsWith(",sku,condition,orderable,arrives,version\r\n"));
     for (const std::string& file :
          Texts{book_csv_header() + book_csv_line(book, 2), "id,price,version\n7,5,31",
                R"({"id":7,"title":"Emma","cost":5,"version":31,"sku":"9780141439587"})"}) {
@@ -206,6 +206,45 @@ TEST_CASE("Wix has words for its stock", "[import]") {
     CHECK(each(&Book::stock, read) == Copies{1, 0, 6});
     CHECK(read.lines.at(0) == ",Emma,Novels,5.00,1,true,Wit,,,,,,,");
     CHECK_THAT(read.notes, Contains("no number of copies") && !Contains("invoice"));
+}
+
+TEST_CASE("each variant of Wix is a book, with its surcharge", "[import]") {
+    const std::string header = "handleId,fieldType,name,productImageUrl,price,surcharge,visible,inventory,"
+                               "productOptionDescription1,productOptionDescription2\n";
+    const Contents read =
+        all_of(header + "a,Product,Emma,1.jpg;2.jpg,9.5,,true,7,Cloth;Paper,Red\n"
+                        "a,Variant,,,,3.25,true,3,Cloth,Red\na,Variant,,,,-1.0,false,4,Paper,\n"
+                        "b,Product,Kim,,5.0,,true,6,Wrapped;Plain,");
+    CHECK(each(&Book::variant, read) == Texts{"Cloth / Red", "Paper", ""});
+    CHECK(each(&Book::cost, read) == Copies{1275, 850, 500});
+    CHECK(read.lines.at(1) ==
+          ",Emma,books,8.50,4,false,,,,Paper,,,https://static.wixstatic.com/media/1.jpg,");
+    CHECK_THAT(read.notes, Contains("('https://static.wixstatic.com') and 1 more: a cover is shown only if"));
+    CHECK_THAT(contents(header + "a,Product,Emma,,9,,,1,,\na,Variant,,,,some,,1,Cloth,", shop_in("EUR"))
+                   .problems.at(0),
+               Contains("surcharge"));
+}
+
+TEST_CASE("a total that is not the sum of its rows gives a note", "[import]") {
+    const auto notes = [](const std::string& rows) {
+        return all_of("ISBN,Qty,Status\n#,4,\n" + rows, meant_as(Purpose::delivery)).notes;
+    };
+    for (const char* right :
+         {"@,2,\nTotal,6,", "Subtotal,4,\n@,2,\nSubtotal,2,\nTotal,6,", "Total,,", "@,2,Cancelled\nTotal,4,"})
+        CHECK_THAT(notes(right), !Contains("not the sum"));
+    CHECK_THAT(notes("@,2,\nTotal,9,"), Contains("Line 4 ('9 ≠ 6'): the total is not the sum"));
+    CHECK_THAT(notes("Summe,4,\n@,2,\nSumme,3,"), Contains("Line 5 ('3 ≠ 2')"));
+}
+
+TEST_CASE("a book's arrival is a day or a number of days", "[import]") {
+    const Contents read = all_of("Title,Price,Orderable,Arrives\nA,1,5,15.04.2027\nB,1,0,2–4 "
+                                 "days\nC,1,,3\nD,1,yes,soon\nE,1,,4/5/2027");
+    CHECK(each(&Book::orderable, read) == Copies{5, 0, 0, 0, 0});
+    CHECK(each(&Book::arrives, read) == Texts{"2027-04-15", "2-4", "3", "", ""});
+    CHECK_THAT(read.notes, Contains("Line 5 ('soon') and 1 more") && Contains("Line 5 ('yes')"));
+    CHECK_THAT(book_csv_line(read.books.at(1), 2), Contains("'2-4"));
+    for (const Book& book : read.books)
+        CHECK(all_of(book_csv_header() + book_csv_line(book, 2)).books.at(0) == book);
 }
 
 TEST_CASE("a flaw in a detail costs only that detail", "[import]") {
