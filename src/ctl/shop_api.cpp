@@ -50,6 +50,9 @@ std::string show_book(const Book& book, int decimals, const Style& style) {
         {"price", amount(book.cost, decimals)},
         {"tax_class", printable(book.tax_class)},
         {"stock", show_stock(book.stock, style)},
+        {"orderable", book.orderable > 0 ? std::to_string(book.orderable) : ""},
+        {"waiting", book.waiting > 0 ? std::to_string(book.waiting) : ""},
+        {"arrives", printable(book.arrives)},
         {"listed", book.listed ? "" : style.red("no")},
         {"cover", printable(book.cover)},
     };

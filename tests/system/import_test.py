@@ -3,8 +3,10 @@ import json
 import subprocess
 import tempfile
 import unittest
+import uuid
 from pathlib import Path
 
+from support.following import CHECKOUT, customer
 from support.shop import BIN, TIMEOUT_S, Shop
 
 
@@ -17,11 +19,11 @@ class Import(unittest.TestCase):
         cls.shop = cls.enterClassContext(Shop(catalogs=2, orders=2, frontends=1, arguments=[f'--catalog-file={first}']))
         cls.shop.start()
 
-    def ctl(self, *arguments, status=0, **options):
+    def ctl(self, *arguments, status=0, warnings=False, **options):
         done = subprocess.run([str(BIN / 'bookstorectl'), f'--endpoints={self.shop["frontend", 0].address}', *map(str, arguments)],
                               capture_output=True, timeout=TIMEOUT_S, **options)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
-        return (done.stdout + (done.stderr if status else b'')).decode()
+        return (done.stdout + (done.stderr if status or warnings else b'')).decode()
 
     def write(self, name, content):
         file = self.folder / name
@@ -126,6 +128,8 @@ class Import(unittest.TestCase):
         self.assertIn('line 503: the shop does not have', self.ctl('count', '--file=-', input=rows + b'M-X,1\n', status=1))
         self.assertEqual(0, self.book('M-0')[3])
         self.assertIn('1002 copies of 501 books counted', self.ctl('count', '--file=-', '--match=503=skip', input=rows + b'M-X,1\n'))
+        self.ctl('count', '--file=-', input=rows.replace(b'counted', b'counted,title') + b',3,Map 0\n')
+        self.assertEqual(5, self.book('M-0')[3])
 
     def test_the_preview_holds_across_batches_and_a_doubt_is_a_question(self):
         file = self.write('odes.csv', 'title,authors,topic,price\nOdes,,verse,9\nOdes,Keats,verse,8\nOdes,Pindar,verse,7\n')
@@ -137,8 +141,34 @@ class Import(unittest.TestCase):
         self.assertIn('--match=2=new', self.ctl('import', dear, '--update', status=1))
         self.assertIn('1 book added', self.ctl('import', dear, '--update', '--match=2=new'))
         both = self.write('both.csv', 'isbn,title,authors,topic,price\n9780262033848,Odes,Keats,verse,9\n,Odes,Keats,verse,8\n')
-        self.assertIn('0 books added, 2 rows refused', self.ctl('import', both, '--clients=1', '--update', status=1))
-        self.assertIn('1 book added, 1 was there', self.ctl('import', both, '--clients=1', '--update', '--match=2=new'))
+        for size in (1, 2):
+            self.assertIn('1 book could be added, 1 is there', self.ctl('import', both, f'--clients={size}', '--update', '--dry-run'))
+        self.assertIn('1 book added, 1 was there', self.ctl('import', both, '--clients=1', '--update'))
+
+    def test_the_same_delivery_again_gives_a_warning_and_a_sku_is_bought(self):
+        self.ctl('import', '-', input=b'sku,title,topic,price\nbox12,Crate,wood,9\n')
+
+        def warnings(*options):
+            return self.ctl('restock', '--file=-', *options, input=b'sku,qty\nbox12,4\n', warnings=True)
+        for _ in range(2):
+            self.assertNotIn('same copies', warnings('--key=crates'))
+        self.assertIn('do not book it again', warnings('--dry-run'))
+        self.assertRegex(warnings(), r'same copies.*import --undo \d+')
+        self.ctl('buy', 'box12')
+        self.ctl('buy', 'BOX12x2')
+        self.assertEqual(5, self.book('box12')[3])
+
+    def test_a_delivery_names_the_orders_that_waited(self):
+        with Shop(1, 1, 1, CHECKOUT) as self.shop:
+            self.shop.start()
+            self.ctl('set', 2, 'stock=0', 'orderable=5', 'arrives=2-4')
+            order = {'lines': [{'item': 2, 'quantity': 3, 'wait': True}], 'delivery': 'post', 'payment': 'later', 'customer': customer('ann')}
+            self.assertEqual(201, self.shop.post('/v1/checkouts', order, headers={'Idempotency-Key': str(uuid.uuid4())}).status)
+            self.assertEqual([",,RPCs for Dummies,,,,'2-4,3"], self.ctl('export', 'waiting').splitlines()[1:])
+            self.assertIn('put aside 1 of item 2 "RPCs for Dummies" for order 1, ann', self.ctl('restock', 2, 1))
+            self.assertIn('put aside 2 of item 2 "RPCs for Dummies" for order 1, ann', self.ctl('restock', '--file=-', input=b'id,qty\n2,6\n'))
+            self.assertIn('has booked the same copies', self.ctl('restock', '--file=-', '--dry-run', input=b'id,qty\n2,6\n', warnings=True))
+            self.assertEqual(4, self.book(2)[3])
 
     def test_copies_on_hand_include_reserved_ones(self):
         self.ctl('import', '-', input=b'id,title,topic,price,stock\n800,Buoys,sea,20,1\n')

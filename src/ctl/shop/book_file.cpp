@@ -7,12 +7,17 @@
 #include <system_error>
 #include <utility>
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <fcntl.h>
 #include <unistd.h>
+
+#include <bookstore/base/money.hpp>
+
+#include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl {
 
@@ -127,8 +132,28 @@ shop::ByteSource RepeatableInput::open() {
     };
 }
 
-bool gives(const shop::BookRow& row, std::string_view field) {
-    return std::ranges::find(row.members, field) != row.members.end();
+boost::asio::awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions& into) {
+    if (const auto given = context.options.setting("currency")) {
+        into.currency = boost::to_upper_copy(*given, std::locale::classic());
+        if (!context.options.has("dry-run") || !base::is_currency(into.currency))
+            throw UsageError("--currency=" + into.currency +
+                             ": allowed is a code of ISO 4217, e.g. JPY, with --dry-run");
+        into.decimals = base::decimals_of(into.currency);
+        co_return std::string();
+    }
+    try {
+        into.decimals = co_await fetch_decimals(context.shop);
+        auto request = request_to(http::Verb::get, "/v1/shop");
+        const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
+        if (response.status == 200) {
+            const auto settings = parse<roles::json::Shop>(response);
+            into.currency = settings.currency;
+            into.locale = settings.locale;
+        }
+    } catch (const CommandFailed& e) {
+        co_return std::string(e.what());
+    }
+    co_return std::string();
 }
 
 } // namespace bookstore::ctl

@@ -19,6 +19,10 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
 /// --columns, --defaults, --encoding and --first-id. Throws UsageError.
 shop::CatalogFileOptions file_options(const Options& options);
 
+/// Sets the locale, the currency and its decimals. Returns why the shop could not be asked; the decimals are
+/// then a guess.
+boost::asio::awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions& into);
+
 /// Throws UsageError and CatalogFileError.
 shop::CatalogFile open_rows(shop::ByteSource source, shop::CatalogFileOptions options);
 
@@ -47,8 +51,5 @@ private:
     std::uint64_t mb_max_;
     std::shared_ptr<Copy> copy_;
 };
-
-/// Whether the row itself has a value for the field.
-bool gives(const shop::BookRow& row, std::string_view field);
 
 } // namespace bookstore::ctl

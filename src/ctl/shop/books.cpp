@@ -14,7 +14,7 @@ using boost::asio::awaitable;
 /// True when a frontend of an earlier release does not know the route, a parameter or a member.
 bool is_too_new(const http::Response& response, bool is_post) {
     if (response.status == 404) return is_post && response.body.find("unknown-item") == std::string::npos;
-    if (response.status != 400) return false;
+    if (response.status != 400) return response.status == 503; // see ShopClient::wait_for_level()
     const std::string problem = problem_text(response);
     return problem.starts_with("There is no query parameter") || problem.starts_with("there is no member");
 }
@@ -98,6 +98,34 @@ awaitable<ItemId> find_item(ShopClient& shop, std::string argument) {
     if (usual.size() == 1) co_return usual.front();
     throw CommandFailed("several books, or a special copy, have the ISBN " + *isbn + ": " + names +
                         "; name one by its number or its SKU");
+}
+
+awaitable<std::string> show_put_aside(ShopClient& shop, std::vector<shop::PutAside> lines,
+                                      const std::vector<Book>& books) {
+    std::string text;
+    bool has_names = true;
+    for (const shop::PutAside& line : lines) {
+        const auto book = std::ranges::find(books, line.item, &Book::id);
+        text += "put aside " + std::to_string(line.quantity) + " of item " + decimal(line.item) +
+                (book == books.end() ? "" : " \"" + printable(book->title) + '"') + " for order " +
+                decimal(line.order);
+        try {
+            if (has_names) {
+                const http::Response order = co_await fetch(shop, "/v1/orders/" + decimal(line.order));
+                text += with_json(order, [](const boost::json::value& json) {
+                    boost::system::error_code missing;
+                    const auto* name = json.find_pointer("/customer/name", missing);
+                    return name == nullptr ? "" : ", " + printable(std::string(name->as_string()));
+                });
+            }
+        } catch (const CommandFailed&) {
+            has_names = false; // the copies are booked, so the command must not fail
+        }
+        text += '\n';
+    }
+    if (std::cmp_greater_equal(lines.size(), shop::PutAside::count_max))
+        text += "further orders may have got copies; see `bookstorectl journal`\n";
+    co_return text;
 }
 
 std::string quantity_of(std::uint64_t number, std::string_view one, std::string_view many) {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/shop/imports.hpp>
+#include <bookstore/shop/outcomes.hpp>
 
 #include "ctl/shop_api.hpp"
 
@@ -25,9 +25,9 @@ boost::asio::awaitable<std::string> upload_image(ShopClient& shop, std::string b
 /// CommandFailed.
 boost::asio::awaitable<int> import_file(Context& context, std::string file, shop::Purpose purpose);
 
-/// `import --list` and `import --undo`.
-boost::asio::awaitable<int> list_imports(Context& context);
-boost::asio::awaitable<int> undo_import(Context& context);
+/// One line for each order that has got copies of `books`, with its customer if the shop tells the name.
+boost::asio::awaitable<std::string> show_put_aside(ShopClient& shop, std::vector<shop::PutAside> lines,
+                                                   const std::vector<Book>& books);
 
 /// The shop refuses a request because some of its processes are of an earlier release.
 class NotUpgraded : public CommandFailed {

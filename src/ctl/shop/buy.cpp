@@ -1,23 +1,35 @@
 #include <bookstore/base/limits.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "ctl/shop/books.hpp"
 
 namespace bookstore::ctl {
 namespace {
 
-/// "3" or "3x2". Throws UsageError.
-Line parse_line(const std::string& text) {
-    const std::size_t times = text.find('x');
-    if (times == std::string::npos) return {parse_item(text), 1};
-    const auto quantity_max = static_cast<std::int64_t>(base::limits::quantity_max);
-    return {parse_item(text.substr(0, times)),
-            parse_integer("quantity", text.substr(times + 1), 1, quantity_max)};
+/// "3", "3x2", or the same with an ISBN or a SKU. Throws UsageError and CommandFailed.
+boost::asio::awaitable<Line> find_line(ShopClient& shop, std::string text) {
+    std::size_t times = shop::parse_isbn(text) ? std::string::npos : text.rfind('x');
+    const bool has_letters = text.find_first_not_of("0123456789+-xX") != std::string::npos;
+    if (has_letters && times != std::string::npos) { // the SKU "box12" is not 12 copies of "bo"
+        const std::vector<Book> books =
+            co_await find_by_code(shop, text.substr(text.starts_with("sku:") ? 4 : 0));
+        if (!books.empty()) times = std::string::npos;
+    }
+    const std::string name = text.substr(0, times);
+    Line line;
+    if (times != std::string::npos)
+        line.quantity = parse_integer("quantity", text.substr(times + 1), 1,
+                                      static_cast<std::int64_t>(base::limits::quantity_max));
+    if (!has_letters && name.find_first_of("xX+") != std::string::npos && !shop::parse_isbn(name))
+        line.item = parse_item(name);
+    else
+        line.item = co_await find_item(shop, name);
+    co_return line;
 }
 
 boost::asio::awaitable<int> buy(Context& context) {
     std::vector<Line> lines;
     for (const std::string& argument : context.options.arguments)
-        lines.push_back(parse_line(argument));
+        lines.push_back(co_await find_line(context.shop, argument));
     std::string key = purchase_key(context);
     const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await send_purchase(context.shop, std::move(lines), std::move(key));
@@ -36,6 +48,7 @@ const Command buy_command{
     .synopsis = "ITEM[xN]... [--key=K]",
     .summary = "Buys books: all of them, or none.",
     .details = "`buy 3` buys a copy of book 3, `buy 3x2 5` two of book 3 and one of book 5, as one order.\n"
+               "An ISBN or a SKU also names a book: `buy U-204x2`.\n"
                "The purchase carries a random key, or the one given, so it is executed only once even if it\n"
                "is sent to several frontends. If the outcome cannot be established, the command prints the\n"
                "key: repeating the command with it is always safe. `order NUMBER --key=K` shows the order\n"

@@ -2,6 +2,7 @@
 #include <deque>
 #include <utility>
 
+#include <boost/algorithm/string/join.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/serialize.hpp>
 
@@ -11,6 +12,7 @@
 
 #include "ctl/shop/books.hpp"
 #include "ctl/shop/export_ledger.hpp"
+#include "import/book_csv.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -99,13 +101,40 @@ private:
     std::size_t next_ = 0; ///< index of the first book that no task has taken
 };
 
-awaitable<int> export_books(Context& context) {
+/// For a list of books. Throws UsageError.
+bool wants_csv(const Context& context) {
     if (context.options.setting("from") || context.options.setting("to"))
         throw UsageError("--from and --to are allowed only for the ledger and the invoices");
     const std::string format = context.options.setting("format").value_or(context.json() ? "jsonl" : "csv");
     if (format != "csv" && format != "jsonl")
         throw UsageError("--format=" + format + ": allowed is csv or jsonl");
-    const bool csv = format == "csv";
+    return format == "csv";
+}
+
+awaitable<int> export_waiting(Context& context) {
+    const bool csv = wants_csv(context);
+    for (std::string after;;) {
+        const http::Response response =
+            co_await fetch_from_upgraded(context.shop, "/v1/books?waiting=true" + after);
+        const Page page = parse<Page>(response);
+        if (csv && after.empty())
+            context.out << shop::csv_byte_order_mark
+                        << "isbn,sku,title,variant,authors,publisher,arrives,quantity\r\n";
+        for (const Book& book : page.books) {
+            std::string line = book.isbn.empty() ? "," : std::string(book.isbn).insert(3, "-") + ',';
+            for (const std::string& text : {book.sku, book.title, book.variant,
+                                            boost::join(book.authors, "; "), book.publisher, book.arrives})
+                line += shop::csv_text(text) + ',';
+            context.out << (csv ? line + std::to_string(book.waiting) + "\r\n"
+                                : record::to_json(book) + "\n");
+        }
+        if (!page.next) co_return 0;
+        after = "&after=" + decimal(*page.next);
+    }
+}
+
+awaitable<int> export_books(Context& context) {
+    const bool csv = wants_csv(context);
     const int decimals = co_await fetch_decimals(context.shop);
     Progress progress(context.err, false, context.scheduler.now());
     BookPages pages(context);
@@ -125,8 +154,9 @@ awaitable<int> export_books(Context& context) {
 
 awaitable<int> export_subject(Context& context) {
     const std::string& subject = context.options.arguments.front();
+    if (subject == "waiting") co_return co_await export_waiting(context);
     if (subject != "books" && subject != "ledger" && subject != "invoices")
-        throw UsageError("'" + subject + "': allowed is books, ledger or invoices");
+        throw UsageError("'" + subject + "': allowed is books, waiting, ledger or invoices");
     auto task = subject == "books"    ? export_books(context)
                 : subject == "ledger" ? export_ledger(context)
                                       : export_invoices(context);
@@ -144,12 +174,13 @@ constexpr CommandOption export_options[] = {
 
 const Command export_command{
     .name = "export",
-    .synopsis = "books|ledger|invoices",
-    .summary = "Writes all books, the ledger, or the invoices.",
+    .synopsis = "books|waiting|ledger|invoices",
+    .summary = "Writes books, the ledger, or the invoices.",
     .details =
         "Writes every book with all its details, unlisted ones too, by rising id. `import` reads the\n"
         "output back unchanged. The shop stays open meanwhile, so the books are not all of one moment;\n"
         "`backup` makes such a copy. Needs the admin credential when the shop has one.\n"
+        "\n`export waiting` writes the copies that orders wait for: the list for the supplier.\n"
         "\n`export ledger` writes the postings of every charge, payment and refund. Days are those of the\n"
         "shop's time zone. The output has no personal data.\n"
         "\n`export invoices` writes invoices and credit notes with their recipients, a line for each rate.\n",

@@ -1,15 +1,16 @@
+// Sends a file of any purpose to the shop: a preview of all its batches, and then those that change
+// something.
+
 #include <algorithm>
 #include <deque>
 #include <span>
 #include <utility>
 
-#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/unordered/unordered_flat_set.hpp>
+#include <boost/unordered/unordered_flat_map.hpp>
 
-#include <bookstore/base/money.hpp>
 #include <bookstore/protocol/import_protocol.hpp>
 
 #include "ctl/shop/book_file.hpp"
@@ -100,22 +101,37 @@ public:
         co_await run(rows, total);
     }
 
-    /// True if rows of different batches have meant the same book. The preview then has to be repeated with a
-    /// new report, and asks about these rows.
+    /// True if rows of different batches have found the same book. The preview then has to be repeated with a
+    /// new report. It sends these rows together, so that the shop decides between them.
     bool forget_contested_preview() {
-        if (contested_.empty()) return false;
-        plan_.clear();
-        matched_.clear();
-        return true;
+        groups_rows_ = has_split_group_;
+        if (groups_rows_) plan_.clear();
+        first_rows_.clear();
+        return groups_rows_;
+    }
+
+    /// After the preview: reads the imports that may have had the same key, or the same copies.
+    awaitable<void> read_earlier() {
+        if (!context_.options.has("key") && checksum_ == 0) co_return;
+        const http::Response response = co_await fetch(context_.shop, "/v1/imports");
+        earlier_ = parse<roles::FoundImports>(response).imports;
+    }
+
+    /// Says nothing if the key has kept the delivery from counting twice.
+    void warn_of_same_delivery() const {
+        for (const shop::ImportRecord& one : earlier_)
+            if (checksum_ != 0 && one.checksum == checksum_ && !one.undone)
+                return context_.warn(
+                    "delivery " + decimal(one.id) + " of " + utc_text(one.at) +
+                    " has booked the same copies of the same books; if this is the same note, " +
+                    (saving_ ? "run `bookstorectl import --undo " + decimal(report_.import) + "`"
+                             : "do not book it again"));
     }
 
     /// `rows`: the same file again.
     awaitable<void> save(CatalogFile rows, std::uint64_t total) {
         if (plan_.empty()) co_return;
-        if (context_.options.has("key")) {
-            const http::Response response = co_await fetch(context_.shop, "/v1/imports");
-            earlier_ = parse<roles::FoundImports>(response).imports;
-        }
+        std::ranges::sort(plan_, {}, &Planned::number);
         saving_ = true;
         report_.added = 0;
         report_.updated = {};
@@ -160,6 +176,7 @@ public:
 private:
     static constexpr const char* changed_file = "the file has changed during the import";
     static constexpr std::size_t match_bytes_max = 40, closing_bytes_max = 100; ///< in a request
+    static constexpr std::size_t sharing_rows_max = 1'000; ///< further repeats are refused
 
     struct Waiting {
         BookRow row;
@@ -178,15 +195,21 @@ private:
     awaitable<void> run(CatalogFile& rows, std::uint64_t total) {
         Progress progress = progress_of(context_);
         report_.answered = std::min(skip_, total);
+        std::map<ItemId, std::vector<Waiting>> groups;
         while (auto row = rows.next()) {
             const std::uint64_t number = row->number;
             auto wanted = saving_ ? select_planned(std::move(*row)) : select_valid(std::move(*row));
-            if (wanted) co_await take(std::move(*wanted));
+            if (wanted && groups_rows_ && (!saving_ || quantities_) && sharing_rows_.contains(number))
+                groups[sharing_rows_[number]].push_back(std::move(*wanted));
+            else if (wanted)
+                co_await take(std::move(*wanted));
             if (number % std::min<std::uint64_t>(rows_between_signals, batch_books_) != 0) continue;
             progress.show(context_.scheduler.now(), saving_ ? "rows" : "rows compared", number, total);
             co_await check_interruption(context_);
         }
         co_await flush();
+        for (const auto& group : groups)
+            co_await send(group.second);
         report_.answered = total;
     }
 
@@ -239,7 +262,7 @@ private:
         if (report_.kind != ImportKind::check) co_await send(batch_);
         if (report_.kind == ImportKind::check) // send() may have found that the shop gives no preview
             for (const Waiting& one : batch_)
-                count_new(one.row);
+                report_.count_new(one.row);
         report_.answered = batch_.back().row.number;
         batch_.clear();
         batch_bytes_ = 0;
@@ -303,7 +326,8 @@ private:
         // One book can make the whole batch invalid, and a proxy can have a lower limit than the shop.
         if (response->status == 400 || response->status == 413) {
             if (batch.size() == 1) {
-                refuse(batch.front().row, "", problem_text(*response));
+                report_.refuse(batch.front().row,
+                               shop::ImportResult{.result = {}, .problem = problem_text(*response)});
             } else {
                 co_await send(batch.first(batch.size() / 2));
                 co_await check_interruption(context_);
@@ -339,6 +363,9 @@ private:
         }
         const bool was_undone = report_.import != shop::EntryNumber{} && answer.import != report_.import;
         report_.import = answer.import;
+        report_.put_aside.insert(report_.put_aside.end(), answer.put_aside.begin(), answer.put_aside.end());
+        checksum_ += answer.checksum;
+        ++answers_;
         for (std::size_t i = 0; i < batch.size(); ++i)
             co_await count(batch[i], answer.results[i]);
         if (quantities_ && saving_ && report_.refused > 0)
@@ -348,50 +375,40 @@ private:
         if (was_undone) throw CommandFailed("the import was undone while it ran; see `import --list`");
     }
 
-    awaitable<void> count(const Waiting& one, const shop::ImportResult& result) {
+    /// Notes the rows that share a book. True if the first of them was in another batch.
+    bool repeats_other_batch(const BookRow& row, const shop::ImportResult& result) {
+        if (saving_ || result.item == ItemId{} || report_.purpose == shop::Purpose::delivery) return false;
+        const auto [first, is_first] =
+            first_rows_.try_emplace(number(result.item), std::pair(row.number, answers_));
+        if (is_first) return false;
+        if (!groups_rows_ && sharing_rows_.size() < sharing_rows_max)
+            sharing_rows_[row.number] = sharing_rows_[first->second.first] = result.item;
+        const bool is_apart = first->second.second != answers_ || !shop_plans_;
+        has_split_group_ = has_split_group_ || is_apart;
+        return is_apart;
+    }
+
+    awaitable<void> count(const Waiting& one, shop::ImportResult result) {
         namespace is = shop::import_result;
         const BookRow& row = one.row;
-        const bool taken = result.result == is::updated;
-        const bool known = taken || result.result == is::same || result.result == is::differs;
         if (result.reason == "other_row") co_return;
-        if (quantities_ && (known || result.result == is::added)) co_return count_copies(one, result);
-        if (known && !one.match && row.book.id != result.item && contested_.contains(number(result.item))) {
-            refuse(row, "",
-                   "another row may mean item " + decimal(result.item) + ", too; " +
-                       match_advice(row, result.item));
-            co_return;
-        }
-        if (result.reason == "repeated" ||
-            (known && !saving_ && !matched_.insert(number(result.item)).second)) {
-            if (known) contested_.insert(number(result.item));
-            refuse_repeated(row);
-            co_return;
-        }
-        if (!saving_ && (taken || result.result == is::added))
+        if (result.result != is::refused &&
+            (repeats_other_batch(row, result) || (result.reason == "repeated" && !quantities_)))
+            result = {.result = std::string(is::refused), .reason = "repeated"};
+        const bool taken = result.result == is::updated;
+        if (!saving_ && (taken || result.result == is::added || quantities_))
             plan_.push_back({row.number, std::hash<std::string>()(one.json), result.item});
         if (!saving_) report_.note_surprises(row, result);
-        if (result.result == is::added) {
-            count_new(row);
+        if (result.reason == "unknown" && !quantities_) {
+            ++report_.unknown;
+        } else if (result.result == is::refused) {
+            report_.refuse(row, result);
+        } else if (quantities_) {
+            report_.count_copies(row, result);
+        } else if (result.result == is::added) {
+            report_.count_new(row);
         } else if (result.result == is::same) {
             ++report_.same;
-        } else if (!result.candidates.empty()) {
-            refuse(row, "", result.problem + ", or " + match_advice(row, result.candidates.front()));
-        } else if (result.reason == "unknown" && !quantities_) {
-            ++report_.unknown;
-        } else if (result.reason == "outdated") {
-            refuse(row, "",
-                   result.problem + "; export it again, name the fields to take with --fields, or " +
-                       match_advice(row, result.item));
-        } else if (result.reason == "other_book" && !gives(row, "id")) {
-            refuse(row, "",
-                   "item " + decimal(result.item) + " has this code, but is another book; " +
-                       match_advice(row, result.item));
-        } else if (!known) {
-            refuse(row, gives(row, "id") && result.item == row.book.id ? "id" : "",
-                   result.reason != "other_book"
-                       ? result.problem
-                       : result.problem + "; --columns=id= ignores the file's ids, or " +
-                             match_advice(row, result.item));
         } else {
             (taken ? report_.updated : report_.kept).add(result.changed);
             if ((taken && !is_dry()) || report_.differences.size() == ImportReport::differences_max)
@@ -400,64 +417,6 @@ private:
             report_.differences.push_back({row.line, parse<Book>(old), row.book, result.changed, taken});
             report_.differences.back().in_file.stock = result.stock.value_or(row.book.stock);
         }
-    }
-
-    /// For a row of a delivery or a count that is not refused.
-    void count_copies(const Waiting& one, const shop::ImportResult& result) {
-        const bool is_new = result.result == shop::import_result::added;
-        const bool is_missing = report_.purpose == shop::Purpose::delivery && one.row.book.stock == 0;
-        const bool is_further = !is_missing && result.item != ItemId{} && !saving_ &&
-                                !matched_.insert(number(result.item)).second;
-        // Rows add up only within a batch, and a later batch would replace the count.
-        if (is_further && result.reason != "repeated" && report_.purpose == shop::Purpose::count)
-            return refuse_repeated(one.row);
-        if (!saving_) plan_.push_back({one.row.number, std::hash<std::string>()(one.json), result.item});
-        if (!saving_) report_.note_surprises(one.row, result);
-        if (is_missing) return;
-        report_.copies += static_cast<std::uint64_t>(one.row.book.stock);
-        if (is_new) ++report_.added;
-        if (result.result == shop::import_result::updated) ++report_.updated.count;
-        if (result.reason == "repeated") {
-            const auto first =
-                std::ranges::find(report_.booked.rbegin(), report_.booked.rend(), result.item, &Book::id);
-            if (first != report_.booked.rend()) first->stock = result.stock.value_or(first->stock);
-            return;
-        }
-        Book& book = report_.booked.emplace_back(one.row.book);
-        book.id = result.item;
-        book.description.clear();
-        book.stock = result.stock.value_or(result.changed.empty() && !is_new ? result.former.values.stock
-                                                                             : book.stock);
-    }
-
-    static std::string match_advice(const BookRow& row, ItemId item) {
-        const std::string option = "--match=" + std::to_string(row.line) + "=";
-        return "decide with " + option + decimal(item) + " or " + option + "new";
-    }
-
-    void refuse_repeated(const BookRow& row) {
-        ++report_.repeated;
-        refuse(row, "",
-               std::string("repeats the book of an earlier row; if it is another book, give it ") +
-                   (row.book.isbn.empty() ? "an id, an ISBN, authors or a variant" : "a variant"));
-    }
-
-    void count_new(const BookRow& row) {
-        if (++report_.added > ImportReport::books_max) return;
-        Book& book = report_.first_added.emplace_back(row.book);
-        if (book.variant.empty()) book.variant = row.form;
-    }
-
-    void refuse(const BookRow& row, std::string field, std::string reason) {
-        if (reason.starts_with("the shop has another book") && reason.find(';') == std::string::npos)
-            reason += "; --columns=id= ignores the file's ids";
-        if (reason.ends_with("has this SKU already."))
-            reason += " --columns=sku= ignores a supplier's numbers";
-        if (reason == "the shop does not have this book") reason += "; --add-new adds it";
-        // With --update the reader cannot know which books are new, so the shop asks for these values.
-        if (reason.ends_with("needs a topic")) reason += "; --defaults=topic=books gives it one";
-        if (reason.ends_with("needs a price")) reason += "; --defaults=price=AMOUNT gives it one";
-        report_.refuse(row, {{row.line, std::move(field), std::move(reason)}});
     }
 
     Context& context_;
@@ -472,38 +431,16 @@ private:
     std::string opening_; ///< of each request's body, up to its first book
     std::vector<Waiting> batch_;
     std::size_t batch_bytes_ = 0;
-    boost::unordered_flat_set<std::uint64_t> matched_;   ///< the ids of the known books that rows mean
-    boost::unordered_flat_set<std::uint64_t> contested_; ///< those that several rows mean
+    /// For each known book, the numbers of its first row and of the answer about that row.
+    boost::unordered_flat_map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>> first_rows_;
+    std::map<std::uint64_t, ItemId> sharing_rows_; ///< by their number
+    std::uint64_t answers_ = 0;
+    std::uint32_t checksum_ = 0; ///< of a delivery
     std::deque<Planned> plan_;
-    std::vector<shop::ImportRecord> earlier_; ///< one of them may have the key that the user gave
+    std::vector<shop::ImportRecord> earlier_;
     bool is_before_0_3_ = false, counted_ = false, saving_ = false;
+    bool has_split_group_ = false, groups_rows_ = false;
 };
-
-/// Sets the locale, the currency and its decimals. Returns why the shop could not be asked; the decimals are
-/// then a guess.
-awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions& into) {
-    if (const auto given = context.options.setting("currency")) {
-        into.currency = boost::to_upper_copy(*given, std::locale::classic());
-        if (!context.options.has("dry-run") || !base::is_currency(into.currency))
-            throw UsageError("--currency=" + into.currency +
-                             ": allowed is a code of ISO 4217, e.g. JPY, with --dry-run");
-        into.decimals = base::decimals_of(into.currency);
-        co_return std::string();
-    }
-    try {
-        into.decimals = co_await fetch_decimals(context.shop);
-        auto request = request_to(http::Verb::get, "/v1/shop");
-        const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
-        if (response.status == 200) {
-            const auto settings = parse<roles::json::Shop>(response);
-            into.currency = settings.currency;
-            into.locale = settings.locale;
-        }
-    } catch (const CommandFailed& e) {
-        co_return std::string(e.what());
-    }
-    co_return std::string();
-}
 
 /// The result of reading a file to its end.
 struct FileSurvey {
@@ -573,6 +510,7 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     if (quantities && report.refused > 0)
         throw CommandFailed("nothing was changed, because of these rows:\n" + report.problems_text() +
                             "--match=LINE=skip leaves a row out");
+    co_await importer.read_earlier();
     std::string failure;
     bool is_open = false;
     try {
@@ -587,39 +525,17 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     context.out << (context.json() ? boost::json::serialize(report.json()) + "\n"
                                    : report.text(context.style))
                 << std::flush;
+    importer.warn_of_same_delivery();
+    if (!context.json()) {
+        const std::string put_aside = co_await show_put_aside(context.shop, report.put_aside, report.booked);
+        context.out << put_aside;
+    }
     if (!failure.empty()) throw CommandFailed(failure + importer.remedy(is_open));
     if (report.refused > 0 && !dry)
         throw CommandFailed("some rows were refused; correct them and import the file again, which adds only "
                             "missing books");
     co_return report.refused > 0 ? 1 : 0;
 }
-
-awaitable<int> import_books(Context& context) {
-    if (context.options.has("list")) co_return co_await list_imports(context);
-    if (context.options.has("undo")) co_return co_await undo_import(context);
-    if (context.options.arguments.empty())
-        throw UsageError("import: an argument is missing; usage: bookstorectl import " +
-                         std::string(context.options.definition->synopsis));
-    const std::string file = context.options.arguments.front();
-    co_return co_await import_file(context, file, shop::Purpose::catalogue);
-}
-
-constexpr CommandOption import_options[] = {
-    {"dry-run", "", "Only shows what would change."},
-    {"update", "", "Known books take the file's prices and details."},
-    {"update-stock", "", "As --update, and they also take the file's stock."},
-    {"fields", "FIELD,...", "Known books take only these fields, e.g. price,stock."},
-    {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new,9=skip."},
-    {"undo", "", "Undoes the last import, or the one with the given ID."},
-    {"list", "", "Lists the last imports."},
-    {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ntitle=Titel,stock=Bestand."},
-    {"defaults", "FIELD=TEXT,...", "Values that new books lack, e.g.\ntopic=books,price=9.90,stock=1."},
-    {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
-    {"first-id", "N", "Numbers new books without an id: N, N + 1 and so on."},
-    {"currency", "CODE", "For --dry-run without a shop, e.g. JPY."},
-    {"skip", "N", "Begins after the first N books."},
-    {"clients", "N", "Sends N books at a time: 500."},
-};
 
 } // namespace
 
@@ -639,29 +555,5 @@ awaitable<int> import_file(Context& context, std::string file, shop::Purpose pur
         throw CommandFailed(file + ": " + e.what());
     }
 }
-
-const Command import_command{
-    .name = "import",
-    .synopsis = "FILE | --undo [ID]",
-    .summary = "Adds the books in a file, or updates them.",
-    .details =
-        "FILE is CSV, xlsx, JSON or ONIX; - is the standard input. Usual names of columns and the exports\n"
-        "of Shopify, WooCommerce, Square and Goodreads need no options. A new book needs a title, a topic\n"
-        "and a price. A file that cannot be read to its end imports nothing. Rows that cannot be imported\n"
-        "are listed with line and reason, at most 1,000 problems of them; all others are imported.\n"
-        "\n"
-        "The shop recognises a book by its id or SKU, else by ISBN and variant, else by title and authors,\n"
-        "so a second import adds only missing books. Known books keep their values, and the command names\n"
-        "those that differ. With --update they take the file's, and a list of ISBNs and prices is enough.\n"
-        "Empty cells change nothing. Needs the admin credential when the shop has one.\n"
-        "\n"
-        "Surprises, such as a price of 0, come first, as warnings. --undo gives books their former values,\n"
-        "takes the imported copies away and unlists new books. Later sales, counts and corrections stay.\n"
-        "\n"
-        "Exit status: 0 all books are in the shop; 1 some are not; 2 bad usage.\n",
-    .options = import_options,
-    .arguments_max = 1,
-    .run = &import_books,
-};
 
 } // namespace bookstore::ctl

@@ -33,8 +33,8 @@ std::string show_value(const Book& book, const std::string& member, int decimals
     constexpr std::size_t bytes_max = 80;
     if (member == "cost") return amount(book.cost, decimals);
     if (member == "listed") return book.listed ? "yes" : "no";
-    if (member == "stock") return std::to_string(book.stock);
     const boost::json::value value = value_in(book, member);
+    if (value.is_number()) return boost::json::serialize(value);
     const std::string text = member == "authors" ? boost::join(book.authors, "; ")
                              : value.is_string() ? std::string(value.get_string())
                                                  : boost::json::serialize(value);
@@ -118,6 +118,8 @@ std::string show_surprise(const std::string& surprise, const Book& row, const sh
     if (surprise == is::capitals)
         return book + " keeps its texts, which the file has in capitals; --fields=title takes them";
     if (surprise == is::outdated) return book + " has changed since the export, and keeps its stock";
+    if (surprise == is::awaited)
+        return book + " has waiting orders, and keeps its date; `set ITEM arrives=never` ends them";
     return book + ": " + surprise;
 }
 
@@ -157,6 +159,55 @@ void ImportReport::refuse(const shop::BookRow& row, std::vector<shop::RowProblem
         else
             ++problems_not_shown;
     }
+}
+
+void ImportReport::refuse(const shop::BookRow& row, const shop::ImportResult& result) {
+    const std::string option = "--match=" + std::to_string(row.line) + "=";
+    const std::string item = decimal(result.candidates.empty() ? result.item : result.candidates.front());
+    const std::string choice = "decide with " + option + item + " or " + option + "new";
+    const bool has_id = std::ranges::count(row.members, "id") > 0;
+    std::string text = result.problem;
+    if (result.reason == "repeated") {
+        ++repeated;
+        return refuse(row, std::vector{shop::repetition_of(row)});
+    }
+    // Shops of earlier releases give only the text. With --update, only the shop knows which books are new.
+    if (text.starts_with("the shop has another book")) text += "; --columns=id= ignores the file's ids";
+    if (text.ends_with("has this SKU already.")) text += " --columns=sku= ignores a supplier's numbers";
+    if (text.ends_with("needs a topic")) text += "; --defaults=topic=books gives it one";
+    if (text.ends_with("needs a price")) text += "; --defaults=price=AMOUNT gives it one";
+    if (result.reason == "unknown") text += "; --add-new adds it";
+    if (result.reason == "outdated") text += "; export it again, name the fields to take with --fields";
+    if (result.reason == "other_book" && !has_id)
+        text = "item " + item + " has this code, but is another book; " + choice;
+    else if (!result.candidates.empty() || result.reason == "outdated" || result.reason == "other_book")
+        text += ", or " + choice;
+    refuse(row,
+           std::vector<shop::RowProblem>{{row.line, has_id && result.item == row.book.id ? "id" : "", text}});
+}
+
+void ImportReport::count_new(const shop::BookRow& row) {
+    if (++added > books_max) return;
+    Book& book = first_added.emplace_back(row.book);
+    if (book.variant.empty()) book.variant = row.form;
+}
+
+void ImportReport::count_copies(const shop::BookRow& row, const shop::ImportResult& result) {
+    if (purpose == shop::Purpose::delivery && row.book.stock == 0) return;
+    const bool is_new = result.result == shop::import_result::added;
+    copies += static_cast<std::uint64_t>(row.book.stock);
+    if (is_new) ++added;
+    if (result.result == shop::import_result::updated) ++updated.count;
+    if (result.reason == "repeated") {
+        const auto first = std::ranges::find(booked.rbegin(), booked.rend(), result.item, &Book::id);
+        if (first != booked.rend()) first->stock = result.stock.value_or(first->stock);
+        return;
+    }
+    Book& book = booked.emplace_back(row.book);
+    book.id = result.item;
+    book.description.clear();
+    book.stock =
+        result.stock.value_or(result.changed.empty() && !is_new ? result.former.values.stock : book.stock);
 }
 
 std::uint64_t ImportReport::done() const {
@@ -222,6 +273,7 @@ boost::json::object ImportReport::json() const {
         out["surprises"].as_array().push_back(boost::json::object{
             {"line", surprise.line}, {"kind", surprise.field}, {"reason", surprise.reason}});
     if (import != shop::EntryNumber{}) out["import"] = number(import);
+    if (!put_aside.empty()) out["put_aside"] = boost::json::parse(record::to_json(put_aside));
     if (purpose == shop::Purpose::prices) out["unknown"] = unknown;
     if (lists_quantities(purpose)) {
         out["books"] = boost::json::parse(record::to_json(booked));

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// The outcome of an import or of its preview, as text and as JSON. No I/O. Only `booked` grows with the
-/// rows.
+/// The outcome of an import or of its preview, as text and as JSON. No I/O. Only `booked` and
+/// `put_aside` grow with the rows.
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -12,6 +12,7 @@
 #include <boost/json/object.hpp>
 
 #include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/outcomes.hpp>
 
 #include "ctl/output.hpp"
 
@@ -52,6 +53,7 @@ struct ImportReport {
     std::uint64_t unknown = 0;      ///< books of a price list that the shop does not have
     std::uint64_t copies = 0;       ///< of a delivery or a count
     std::vector<shop::Book> booked; ///< its books, with their stock afterwards
+    std::vector<shop::PutAside> put_aside;
     ChangedBooks updated, kept;
     std::uint64_t answered = 0; ///< all rows up to this one have an outcome
     std::uint64_t first_refused = std::numeric_limits<std::uint64_t>::max();
@@ -69,6 +71,11 @@ struct ImportReport {
     /// One line for each surprise.
     std::vector<std::string> warnings() const;
     void refuse(const shop::BookRow& row, std::vector<shop::RowProblem> reasons);
+    /// Adds the option that helps to the shop's reason.
+    void refuse(const shop::BookRow& row, const shop::ImportResult& result);
+    void count_new(const shop::BookRow& row);
+    /// For a row of a delivery or a count that is not refused.
+    void count_copies(const shop::BookRow& row, const shop::ImportResult& result);
     /// The number of rows, from the beginning of the file, that are all in the shop.
     std::uint64_t done() const;
 

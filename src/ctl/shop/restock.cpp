@@ -62,14 +62,27 @@ awaitable<int> change_stock_before_release_0_3(Context& context, std::string nam
 
 awaitable<int> change_stock_by_file(Context& context, std::string name, StockMember member) {
     const auto purpose = member == &StockChange::delta ? shop::Purpose::delivery : shop::Purpose::count;
+    const Options& options = context.options;
+    const bool has_old_way = !options.has("dry-run") && !options.has("add-new") && !options.has("match") &&
+                             std::filesystem::is_regular_file(name);
+    if (has_old_way) context.shop.wait_for_level(base::seconds(1)); // a new shop is just raising its level
     try {
         co_return co_await import_file(context, name, purpose);
     } catch (const NotUpgraded&) {
-        for (const char* option : {"dry-run", "add-new", "match"})
-            if (context.options.has(option) || !std::filesystem::is_regular_file(name)) throw;
+        if (!has_old_way) throw;
     }
     context.warn("the shop's upgrade is not finished, so this cannot be undone");
     co_return co_await change_stock_before_release_0_3(context, std::move(name), purpose, member);
+}
+
+/// False also in a shop that cannot tell.
+awaitable<bool> is_awaited(ShopClient shop, ItemId item) {
+    shop.wait_for_level({});
+    auto request = request_to(http::Verb::get,
+                              "/v1/books?waiting=true&limit=1" +
+                                  (number(item) > 1 ? "&after=" + std::to_string(number(item) - 1) : ""));
+    const http::Response response = co_await shop.send(std::move(request), Repeat::always);
+    co_return response.status == 200 && std::ranges::count(parse<Page>(response).books, item, &Book::id) > 0;
 }
 
 awaitable<int> change_stock_of_book(Context& context, StockMember member) {
@@ -80,7 +93,10 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
     const ItemId item = co_await find_item(context.shop, options.arguments[0]);
     const int decimals = co_await shown_decimals(context);
     http::Response response;
-    if (is_delta && !options.has("reason")) { // works at every feature level
+    shop::StockChanged changed;
+    bool patches = is_delta && !options.has("reason"); // works at every feature level, but names no orders
+    if (patches && copies > 0) patches = !co_await is_awaited(context.shop, item);
+    if (patches) {
         response = co_await change_book(context, item, "delta", copies);
     } else {
         ChangeStock change = change_with_reason(options, member);
@@ -90,11 +106,13 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
                              "` before trying again";
         response =
             co_await send_stock_changes(context, std::move(change), context.random.uuid(), std::move(advice));
-        const std::vector<Book> books = parse<Page>(response).books;
-        if (books.size() != 1) fail_shape("it has not one book");
-        response.body = record::to_json(books.front());
+        changed = parse<shop::StockChanged>(response);
+        if (changed.books.size() != 1) fail_shape("it has not one book");
+        response.body = record::to_json(changed.books.front());
     }
     print_book(context, response, decimals);
+    const std::string put_aside = co_await show_put_aside(context.shop, changed.put_aside, changed.books);
+    (context.json() ? context.err : context.out) << put_aside;
     co_return 0;
 }
 
@@ -132,7 +150,7 @@ const Command restock_command{
     .summary = "Books a delivery, or takes copies away.",
     .details =
         "ITEM is the book's number, ISBN or SKU. DELTA is a whole number: 10 adds ten copies, -2 takes two\n"
-        "away, if there are two.\n"
+        "away, if there are two. The command says which copies to put aside for waiting orders.\n"
         "\n"
         "The file has a line of column names, and rows that name a book and a quantity. Rows about one book\n"
         "add up. One refused row stops the whole file. `import --undo` takes a file back. If the outcome\n"

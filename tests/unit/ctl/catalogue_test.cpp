@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/shop/book.hpp>
 
 #include "unit/ctl/fake_shop.hpp"
@@ -124,6 +125,16 @@ TEST_CASE("a shop of an earlier release gets a delivery or a count as one stock 
     CHECK(changes[0].body == R"({"reason":"note 47","changes":[{"isbn":")" + dracula_isbn +
                                  R"(","variant":"signed","delta":1},{"item":3,"delta":5}]})");
     CHECK_THAT(changes[1].body, Contains(R"({"item":3,"counted":5})"));
+}
+
+TEST_CASE("a delivery does not wait for the end of an upgrade", "[ctl][catalogue]") {
+    const FakeShop shop([](const http::Request& request) {
+        return request.path == "/v1/book-batches" ? roles::feature_level_response(shop::release_0_3_level)
+                                                  : three_editions(request);
+    });
+    const TempFile file("id,quantity\n3,1\n");
+    CHECK(at(shop.address(), {"restock", "--file=" + file.path(), "--timeout=60"}).status == 0);
+    CHECK(shop.requests().size() < 15);
 }
 
 TEST_CASE("a delivery with an unknown outcome names its key", "[ctl][catalogue]") {

@@ -169,6 +169,18 @@ TEST_CASE("an import that no row could survive ends at once, and says how to go 
     CHECK(ran.status == 1);
 }
 
+TEST_CASE("up to 1,000 rows that share a book are previewed together", "[ctl][import][limits]") {
+    ctl::FakeShop shop([](const http::Request& request) {
+        std::string all;
+        for (std::size_t i = books_in(request).size(); i > 0; --i)
+            (all += all.empty() ? "" : ",") += R"({"result":"same","item":1})";
+        return http::json_response(R"({"planned":true,"results":[)" + all + "]}");
+    });
+    const ctl::TempFile file(".csv", rows_titled(1'010));
+    CHECK(ctl::at(shop.address(), {"import", file.path(), "--dry-run"}).status == 1);
+    CHECK(books_in(shop.requests().back()).size() == 1'000);
+}
+
 TEST_CASE("a file that changes after its preview is not imported", "[ctl][import]") {
     const ctl::TempFile file(".csv", rows_titled(2));
     ctl::FakeShop shop([&](const http::Request& request) {

@@ -1,4 +1,4 @@
-// `import --list` and `import --undo`.
+// The command `import`, with its list and its undoing. import.cpp sends the files.
 
 #include <bookstore/protocol/import_protocol.hpp>
 
@@ -50,8 +50,6 @@ awaitable<void> require_recent(Context& context, const shop::ImportRecord& impor
                             ", name it: bookstorectl import --undo " + decimal(import.id));
 }
 
-} // namespace
-
 awaitable<int> list_imports(Context& context) {
     const http::Response response = co_await fetch(context.shop, "/v1/imports");
     const auto found = parse<roles::FoundImports>(response);
@@ -87,5 +85,58 @@ awaitable<int> undo_import(Context& context) {
                     << quantity_of(static_cast<std::uint64_t>(import.kept), "book", "books") << "\n";
     co_return 0;
 }
+
+awaitable<int> import_books(Context& context) {
+    if (context.options.has("list")) co_return co_await list_imports(context);
+    if (context.options.has("undo")) co_return co_await undo_import(context);
+    if (context.options.arguments.empty())
+        throw UsageError("import: an argument is missing; usage: bookstorectl import " +
+                         std::string(context.options.definition->synopsis));
+    const std::string file = context.options.arguments.front();
+    co_return co_await import_file(context, file, shop::Purpose::catalogue);
+}
+
+constexpr CommandOption import_options[] = {
+    {"dry-run", "", "Only shows what would change."},
+    {"update", "", "Known books take the file's prices and details."},
+    {"update-stock", "", "As --update, and they also take the file's stock."},
+    {"fields", "FIELD,...", "Known books take only these fields, e.g. price,stock."},
+    {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new,9=skip."},
+    {"undo", "", "Undoes the last import, or the one with the given ID."},
+    {"list", "", "Lists the last imports."},
+    {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ntitle=Titel,stock=Bestand."},
+    {"defaults", "FIELD=TEXT,...", "Values that new books lack, e.g.\ntopic=books,price=9.90,stock=1."},
+    {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
+    {"first-id", "N", "Numbers new books without an id: N, N + 1 and so on."},
+    {"currency", "CODE", "For --dry-run without a shop, e.g. JPY."},
+    {"skip", "N", "Begins after the first N books."},
+    {"clients", "N", "Sends N books at a time: 500."},
+};
+
+} // namespace
+
+const Command import_command{
+    .name = "import",
+    .synopsis = "FILE | --undo [ID]",
+    .summary = "Adds the books in a file, or updates them.",
+    .details =
+        "FILE is CSV, xlsx, JSON or ONIX; - is the standard input. Usual names of columns and the exports\n"
+        "of Shopify, WooCommerce, Square and Goodreads need no options. A new book needs a title, a topic\n"
+        "and a price. A file that cannot be read to its end imports nothing. Rows that cannot be imported\n"
+        "are listed with line and reason, at most 1,000 problems of them; all others are imported.\n"
+        "\n"
+        "The shop recognises a book by its id or SKU, else by ISBN and variant, else by title and authors,\n"
+        "so a second import adds only missing books. Known books keep their values, and the command names\n"
+        "those that differ. With --update they take the file's, and a list of ISBNs and prices is enough.\n"
+        "Empty cells change nothing. Needs the admin credential when the shop has one.\n"
+        "\n"
+        "Surprises, such as a price of 0, come first, as warnings. --undo gives books their former values,\n"
+        "takes the imported copies away and unlists new books. Later sales, counts and corrections stay.\n"
+        "\n"
+        "Exit status: 0 all books are in the shop; 1 some are not; 2 bad usage.\n",
+    .options = import_options,
+    .arguments_max = 1,
+    .run = &import_books,
+};
 
 } // namespace bookstore::ctl
