@@ -396,6 +396,18 @@ class BackOffice(unittest.TestCase):
         office.find('.notice', 'Changed books: 1.')
         self.assertEqual([7, 10], [self.now(book)['stock'] for book in (one, two)])
 
+    def test_the_same_delivery_again_is_a_question(self):
+        office, book = self.office, self.add('Ensign')
+        self.staff('post', '/v1/book-batches', {'purpose': 'delivery', 'books': [{'id': book['id'], 'stock': 3}]})
+        self.upload(f'ISBN,Title,Qty\n{book["isbn"]},,1\n,Ensign,2\nTotal,,4\n', purpose='delivery')
+        office.find('.notice', 'is booked already')
+        office.find('.notice', 'not the sum of its rows')
+        self.assertFalse(office.find('.confirm button', 'Book the delivery').is_enabled())
+        office.click('[name=book-again]')
+        office.click('.confirm button', 'Book the delivery')
+        office.find('.notice', 'Changed books')
+        self.assertEqual(16, self.now(book)['stock'])
+
     def test_a_catalogue_changes_the_chosen_fields_and_a_price_list_the_price(self):
         office, book = self.office, self.add('Fathom')
         text = 'isbn,title,topic,publisher,price,stock\n' + book['isbn'] + ',Fathoms,Depths,Quay Press,{},3\n'

@@ -1,4 +1,5 @@
 /** Finds books by what a scanner reads: an ISBN, or the shop's own code, the SKU. */
+import beginnings from '../../shop/special_copies.json';
 import type {Book} from '../common/api';
 import {Options} from '../common/request';
 import {byte_count, sku_bytes_max} from './fields';
@@ -11,8 +12,7 @@ export async function books_with_sku(sku: string, options?: Options) {
     return found ? [...found.books] : [];
 }
 
-const special_words = new RegExp('(^|[ -/])(used|second.?hand|pre.owned|damaged|signed|autograph|inscribed|ex.lib|'
-    + 'gebraucht|antiquari|mängel|beschädigt|(hand)?signiert|occasion|dédicac|signé|abîmé)', 'i');
+const special_words = new RegExp(`(^| )(${beginnings})`.replaceAll(' ', '[ -/]'), 'i');
 
 /** A used or signed copy, as is_special_copy() in the shop. The ISBN on its cover may as well be that of a new copy. */
 export const is_special_copy = ({condition, variant = ''}: Book) => Boolean(condition) || special_words.test(variant);

@@ -1,6 +1,6 @@
 /** The import of a file. The shop reads it into rows and judges them in a dry run. The rows that change something are then
  *  sent in batches, each with a key of its own, to the books that the dry run has found. */
-import type {Book, Problem} from '../common/api';
+import type {Book, Import, Problem} from '../common/api';
 import {Refusal} from '../common/request';
 import {signal} from '../common/signal';
 import {Answers, Contents, Unreadable, field_label, lists_quantities, read_as_remembered, sentence_of} from './book_file';
@@ -19,7 +19,7 @@ interface Result {
     former?: Partial<Book>;
     stock?: number;
 }
-interface Imported { results: Result[]; planned?: boolean; import?: number }
+interface Imported { results: Result[]; planned?: boolean; import?: number; checksum?: number }
 /** `match`: the book that the row means; 0: a new one. */
 export interface Row extends Partial<Result> { line: number; book: Contents['rows'][0]['book']; match?: number }
 export interface Refused { line: number; reason: string; title?: string }
@@ -40,6 +40,7 @@ export interface Preview {
     refused: Refused[];
     refused_count: number; ///< the shop names only the first rows
     contents: Contents;
+    same_delivery?: Import; ///< it has booked the same copies of the same books
 }
 
 export type Step =
@@ -56,15 +57,23 @@ export const file_bytes_max = Number(document.documentElement.dataset['uploadByt
 /** The shop takes 500 books and 512 KiB, but a large batch holds up checkouts on a narrow link between its hosts. */
 const batch_books_max = 500, batch_bytes_max = 64 << 10;
 
+/** The rows that have found one book are a group. */
+function by_book(rows: Row[]) {
+    const groups = new Map<number | Row, Row[]>();
+    for (const row of rows) groups.set(row.item ?? row, [...groups.get(row.item ?? row) ?? [], row]);
+    return [...groups.values()];
+}
+
+/** Keeps each group in one batch, because only the shop knows how its rows combine. */
 function* batches(rows: Row[]) {
     let batch: Row[] = [], bytes = 0;
-    for (const row of rows) {
-        const size = byte_count(JSON.stringify(row.book)) + 1;
-        if (batch.length === batch_books_max || (batch.length > 0 && bytes + size > batch_bytes_max)) {
+    for (const group of by_book(rows)) {
+        const size = byte_count(JSON.stringify(group.map(row => row.book)));
+        if (batch.length > 0 && (batch.length + group.length > batch_books_max || bytes + size > batch_bytes_max)) {
             yield batch;
             [batch, bytes] = [[], 0];
         }
-        batch.push(row);
+        batch.push(...group);
         bytes += size;
     }
     if (batch.length > 0) yield batch;
@@ -85,19 +94,10 @@ export const has_doubtful_id = (row: Row) => row.reason === 'other_book' || row.
 
 type Level = Pick<Preview, 'planned' | 'takes_fields'>;
 
-/** The shop sees one batch at a time. Rows of different batches may name one book in different ways, and only the staff can
- *  tell which of them means it. Afterwards the first one counts, except in a delivery, whose lines add up. */
-function checked_across_batches(judged: Row[], {purpose}: Answers, {planned}: Level) {
-    const rows_of = new Map<number | undefined, number>(), taken = new Set<number>();
-    for (const {item, reason} of judged) if (item && reason !== 'repeated') rows_of.set(item, (rows_of.get(item) ?? 0) + 1);
-    return judged.map((row): Row => {
-        const is_contested = planned && row.match === undefined && row.book.id !== row.item && (rows_of.get(row.item) ?? 0) > 1;
-        if (has_doubtful_id(row) || row.reason === 'outdated' || is_contested) return {...row, result: 'refused', candidates: row.candidates ?? [row.item!]};
-        if (row.result === 'refused' || purpose === 'delivery') return row;
-        if (row.reason === 'repeated' || taken.has(row.item ?? 0)) return {...row, result: 'refused', reason: 'repeated'};
-        if (row.item) taken.add(row.item);
-        return row;
-    });
+/** The staff decides about a doubtful id and an outdated row. Of the rows about one book, only quantities all count. */
+function as_shown(row: Row, {purpose}: Answers): Row {
+    if (has_doubtful_id(row) || row.reason === 'outdated') return {...row, result: 'refused', candidates: row.candidates ?? [row.item!]};
+    return row.reason === 'repeated' && !lists_quantities(purpose) ? {...row, result: 'refused'} : row;
 }
 
 function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matches): Preview {
@@ -143,14 +143,27 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
         const contents = read ?? await read_as_remembered(file, answers);
         // The staff's answer replaces what the row says about its book's id and version.
         const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined, exported: undefined}, match: matches[row.line]} : row);
-        const judged: Row[] = [];
-        for (const batch of batches(ids_first(rows))) {
-            if (upload.value?.answers !== answers) return;
-            show({name: 'comparing', done: judged.length, total: rows.length});
-            const {results} = await persist(() => dry_run({...body_of(batch, contents, answers, level), ...is_catalogue && {update: true, update_stock: true}}));
-            judged.push(...batch.map((row, index) => ({...row, ...results[index]})));
-        }
-        show({name: 'preview', preview: preview_of(contents, checked_across_batches(judged, answers, level).sort(by_line), level, matches)});
+        const judge = async (given: Row[]) => {
+            const judged: Row[] = [];
+            let checksum = 0;
+            for (const batch of batches(given)) {
+                if (upload.value?.answers !== answers) break;
+                show({name: 'comparing', done: judged.length, total: given.length});
+                const answer = await persist(() => dry_run({...body_of(batch, contents, answers, level), ...is_catalogue && {update: true, update_stock: true}}));
+                judged.push(...batch.map(({line, book, match}, index) => ({line, book, match, ...answer.results[index]})));
+                checksum = (checksum + (answer.checksum ?? 0)) % 2 ** 32;
+            }
+            return {groups: by_book(judged), checksum};
+        };
+        // The shop sees one batch at a time, so it gets the rows that share a book again, together.
+        const {groups, checksum} = await judge(ids_first(rows)), shared = await judge(groups.filter(group => group.length > 1).flat());
+        const judged = by_book([...groups.filter(group => group.length === 1), ...shared.groups].flat()).flatMap(group => {
+            const holder = group.find(row => row.reason === undefined); // a row that has lost one book may have found a taken one
+            return group.map(row => as_shown(row === holder ? row : {reason: 'repeated', ...row}, answers));
+        });
+        const {imports} = checksum === 0 ? {imports: []} : await persist(() => staff_request<{imports: Import[]}>('v1/imports'));
+        const same_delivery = imports.find(one => one.checksum === checksum && !one.undone);
+        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), same_delivery}});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});
     }

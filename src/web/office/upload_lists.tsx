@@ -13,7 +13,7 @@ import {make, new_key, staff_request} from './session';
 import {t} from './texts';
 import {Matches, Preview, Row, by_line, examine, has_doubtful_id, name_of, upload} from './upload';
 
-const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
+export const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
 
 export function Surprises({preview: {differing, added, same}}: {preview: Preview}) {
     const draw = ({line, book, former, surprises = []}: Row) => (

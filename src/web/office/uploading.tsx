@@ -11,7 +11,7 @@ import {count_text} from './numbers';
 import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from './parts';
 import {t} from './texts';
 import {Matches, Preview, Refused, Row, Step, examine, file_bytes_max, name_of, option_for, rows_to_save, save_upload, upload} from './upload';
-import {EarlierImports, OpenRows, Quantities, Surprises, Undo} from './upload_lists';
+import {EarlierImports, OpenRows, Quantities, Surprises, Undo, times} from './upload_lists';
 
 function PurposeQuestion({purpose}: {purpose?: Purpose}) {
     return (
@@ -220,12 +220,15 @@ function UnknownBooks({preview: {unknown, matches, contents}}: {preview: Preview
 /** A delivery or a count without some of its rows is wrong, so the staff has to say that these are left out. */
 function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
     const {answers} = upload.value!, {purpose} = answers, rows = rows_to_save(preview, answers, chosen);
-    const [leaves_out, setLeavesOut] = useState(false);
-    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = asks && !leaves_out;
+    const [leaves_out, setLeavesOut] = useState(false), [books_again, setBooksAgain] = useState(false), {same_delivery} = preview;
+    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = (asks && !leaves_out) || (same_delivery && !books_again);
     const copies = rows.reduce((sum, row) => sum + (row.book.stock ?? 0), 0);
     return (
         <>
-            {lists_quantities(purpose) && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(rows.length)}</span></p>}
+            {lists_quantities(purpose) && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(new Set(rows.map(row => row.item ?? row)).size)}</span></p>}
+            {preview.contents.coded_notes?.filter(({code}) => code === 'wrong-total').map(note => <Notice key={note.code} kind="warn">{note_text(note)}</Notice>)}
+            {same_delivery && <Notice kind="warn">{t.imports.same_delivery(times.format(new Date(same_delivery.at)))}</Notice>}
+            {same_delivery && <Switch name="book-again" label={t.imports.book_again} hint="" checked={books_again} change={setBooksAgain} />}
             {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={setLeavesOut} />}
             <div class="buttons confirm">
                 <span class="soft">{rows.length > 0 ? t.nothing_saved_yet : t.nothing_to_save}</span>
@@ -242,7 +245,7 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
 function Previewed({preview}: {preview: Preview}) {
     const {purpose, add_new} = upload.value!.answers;
     const {added, differing, same, refused, refused_count, contents: {defaults, coded_notes = [], lacks_titles}} = preview;
-    const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices'].includes(code)).map(note_text); // <Columns> shows these
+    const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', 'wrong-total'].includes(code)).map(note_text); // these are shown above
     const empty = [...empty_fields(preview.contents), ...add_new ? preview.lacking : []];
     // During an upgrade the shop does not ask about ids that may be another system's.
     const renames = !preview.planned && differing.some(row => row.book.id && row.changed?.includes('title'));
@@ -308,7 +311,7 @@ function StepView({step, purpose}: {step: Step; purpose: Purpose}) {
                     {!step.stopped ? t.imported : purpose === 'delivery' ? t.delivery_stopped : t.import_stopped} {t.import_counts(count_text(step.added), count_text(step.updated))}
                 </Notice>
                 <Explained problem={step.problem} />
-                <div class="buttons"><a class="button main" href={location.pathname}>{t.to_books}</a>{step.id && <Undo id={step.id} />}</div>
+                <div class="buttons"><a class="button main" href="?books">{t.to_books}</a>{step.id && <Undo id={step.id} />}</div>
                 <RefusedRows rows={step.refused} />
             </>
         );
