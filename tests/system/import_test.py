@@ -142,8 +142,8 @@ class Import(unittest.TestCase):
         self.assertIn('1 book added', self.ctl('import', dear, '--update', '--match=2=new'))
         both = self.write('both.csv', 'isbn,title,authors,topic,price\n9780262033848,Odes,Keats,verse,9\n,Odes,Keats,verse,8\n')
         for size in (1, 2):
-            self.assertIn('1 book could be added, 1 is there', self.ctl('import', both, f'--clients={size}', '--update', '--dry-run'))
-        self.assertIn('1 book added, 1 was there', self.ctl('import', both, '--clients=1', '--update'))
+            self.assertIn('1 updated, 1 is there', self.ctl('import', both, f'--clients={size}', '--update', '--dry-run'))
+        self.assertIn('1 book added, 1 was there', self.ctl('import', both, '--clients=1', '--update', '--match=2=new'))
 
     def test_the_same_delivery_again_gives_a_warning_and_a_sku_is_bought(self):
         self.ctl('import', '-', input=b'sku,title,topic,price\nbox12,Crate,wood,9\n')
