@@ -189,6 +189,17 @@ class Day(unittest.TestCase):
         wait_until(lambda: later in noted(), what='the note of the later order')
         self.assertFalse(noted() & {sale['order'] for sale in sales})
 
+    def test_a_delivery_note_names_the_copies_to_put_aside(self) -> None:
+        office, file = self.office, self.shop.folder / 'note.csv'
+        self.order({'item': self.add('Shirley', orderable=1, isbn=isbn(3)), 'wait': True}, name='Patient Reader')
+        file.write_text(f'isbn,quantity\n{isbn(3)},2\n')
+        office.upload(file, 'delivery')
+        office.click('.confirm button', 'Book the delivery')
+        office.find('.put-aside', 'Patient Reader')
+        office.open('/office?delivery')
+        office.click('button', 'All are put aside')
+        wait_until(lambda: not office.all('.put-aside'), what='the end of the list')
+
     def test_drafts_outlive_their_tab(self) -> None:
         office = self.office
         drafts = (('new', 'title'), ('settings=notice', 'notice'), ('settings=pages', 'title'))

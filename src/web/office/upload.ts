@@ -7,6 +7,7 @@ import {Answers, Contents, Unreadable, field_label, lists_quantities, read_as_re
 import {byte_count} from './fields';
 import {make, new_key, persist, staff_request, unless_upgrading} from './session';
 import {t} from './texts';
+import {Served, remember_put_aside} from './waiting';
 
 interface Result {
     result: 'added' | 'same' | 'differs' | 'updated' | 'refused';
@@ -19,7 +20,7 @@ interface Result {
     former?: Partial<Book>;
     stock?: number;
 }
-interface Imported { results: Result[]; planned?: boolean; import?: number; checksum?: number }
+interface Imported extends Served { results: Result[]; planned?: boolean; import?: number; checksum?: number }
 /** `match`: the book that the row means; 0: a new one. */
 export interface Row extends Partial<Result> { line: number; book: Contents['rows'][0]['book']; match?: number }
 export interface Refused { line: number; reason: string; title?: string }
@@ -200,7 +201,8 @@ export async function save_upload(chosen: string[]) {
     for (const batch of batches(rows)) {
         upload.value = {file, answers, step: {name: 'saving', done: saved.length, total: rows.length}};
         const body = {...body_of(batch, preview.contents, answers, preview), ...terms_of(answers, preview, chosen, file), import: id};
-        const outcome = await make<Imported>({method: 'POST', path: 'v1/book-batches', body}, new_key(), 'results');
+        const key = new_key(), outcome = await make<Imported>({method: 'POST', path: 'v1/book-batches', body}, key, 'results');
+        if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         problem = outcome.problem;
         const results = outcome.problem ? [] : batch.map((row, index) => ({...row, ...outcome.answer.results[index]}));
         const refused = results.filter(row => row.result === 'refused' && row.reason !== 'other_row');

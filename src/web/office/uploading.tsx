@@ -12,6 +12,7 @@ import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from './part
 import {t} from './texts';
 import {Matches, Preview, Refused, Row, Step, examine, file_bytes_max, name_of, option_for, rows_to_save, save_upload, upload} from './upload';
 import {EarlierImports, OpenRows, Quantities, Surprises, Undo, times} from './upload_lists';
+import {PutAside} from './waiting';
 
 function PurposeQuestion({purpose}: {purpose?: Purpose}) {
     return (
@@ -312,6 +313,7 @@ function StepView({step, purpose}: {step: Step; purpose: Purpose}) {
                 </Notice>
                 <Explained problem={step.problem} />
                 <div class="buttons"><a class="button main" href="?books">{t.to_books}</a>{step.id && <Undo id={step.id} />}</div>
+                <PutAside />
                 <RefusedRows rows={step.refused} />
             </>
         );
