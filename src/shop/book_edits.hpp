@@ -49,6 +49,19 @@ inline bool ends_waiting(const Book& book, const Book& given) {
     return book.waiting > 0 && given.arrives == arrives_never;
 }
 
+/// Reserved copies and those of open orders stand on the shelf, too.
+inline std::int64_t held_copies(const Catalog& catalog, const StoredBook& book) {
+    return book.reserved + catalog.holdings.ordered_copies(book.id);
+}
+
+/// The stock when somebody sets it to `copies`. While orders wait that is a count, or each repetition would
+/// serve further orders with the same copies.
+inline std::int64_t stock_set_to(const Catalog& catalog, const StoredBook& book, std::int64_t copies,
+                                 bool is_count) {
+    return is_count || book.waiting > 0 ? std::max<std::int64_t>(copies - held_copies(catalog, book), 0)
+                                        : copies;
+}
+
 /// The entry that has last set the book's stock after an import; 0: there is none.
 EntryNumber last_count(const Catalog& catalog, ItemId item);
 

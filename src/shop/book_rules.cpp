@@ -51,6 +51,7 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
     if (patch.members.empty()) return updated(*book);
     if (!valid) return UpdateRefused{book->book()};
     Edited edit = edited(*book, patch);
+    if (patch.has("stock")) edit.book.stock = stock_set_to(catalog, *book, edit.book.stock, false);
     edit.book.stock += patch.values.delta.value_or(0);
     if (record::check(edit.book)) return UpdateRefused{book->book()};
     if (const auto taken = isbn_conflict(catalog, edit.book)) return *taken;
@@ -122,10 +123,8 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
         if (is_first) books.push_back(book);
         if (one.counted && catalog.has_release_0_3())
             (entry.count ? *entry.count : entry.count.emplace()).items.push_back(book->id);
-        // Reserved copies and those of open orders stand on the shelf, too.
-        stock->second = one.counted
-                            ? *one.counted - book->reserved - catalog.holdings.ordered_copies(book->id)
-                            : stock->second + one.delta.value_or(0);
+        stock->second =
+            one.counted ? *one.counted - held_copies(catalog, *book) : stock->second + one.delta.value_or(0);
     }
     StockShort shortages;
     for (const StoredBook* book : books) {

@@ -69,10 +69,6 @@ RowDecision ask_which_book(const Inventory::Books& books) {
     return decision;
 }
 
-std::int64_t held_copies(const Catalog& catalog, const StoredBook& book) {
-    return book.reserved + catalog.holdings.ordered_copies(book.id);
-}
-
 /// As far as further decisions depend on it.
 StoredBook stored_after(const StoredBook& before, const Edited& edit) {
     StoredBook after = StoredBook::of(edit.book);
@@ -188,9 +184,8 @@ private:
         return ItemId{next > item_number_max ? 0 : next};
     }
 
-    /// Reserved copies and those of open orders stand on the shelf, too.
     std::int64_t stock_for_sale(const StoredBook& book, std::int64_t copies) const {
-        return is_counted() ? std::max<std::int64_t>(copies - held_copies(catalog_, book), 0) : copies;
+        return stock_set_to(catalog_, book, copies, is_counted());
     }
 
     std::optional<RowDecision> refuse_invalid(const Book& book, ItemId item = {}) const {

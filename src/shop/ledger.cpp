@@ -253,7 +253,8 @@ std::vector<std::string> flags_of(const OrderView& order) {
                                                  (order.total > 0 || !has_copies(order))
                                            : order.returns_since_withdrawal > 0 || !has_copies(order);
     if (order.withdrawn_at && !order.is_cancelled() && !is_repaid) flags.emplace_back("withdrawn");
-    const bool is_due = order.by_totals && order.is_cancelled() && !order.lapsed;
+    const bool is_due = order.by_totals && !order.lapsed &&
+                        (order.is_cancelled() || std::ranges::any_of(order.lines, &OrderLine::unsupplied));
     if (owes && !failed) flags.emplace_back(is_due ? "refund_due" : "overpaid");
     if (!order.is_unpaid() && sum_of(ordered_prices(order)) > order.total &&
         balance_of(order) > order.unexplained)

@@ -102,9 +102,7 @@ void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order) 
     }
     if (!complete || !entry.queue) return;
     entry.queue->complete = true;
-    // A delivery is accepted before the hosts agree on the time, so its own time may be too early.
-    const base::WallTime now = std::max({entry.at, order.at, base::WallTime{catalog.shop.noted_ms}});
-    if (order.pay_seconds > 0) entry.expires_at = deadline_after_wait(order, now);
+    if (order.pay_seconds > 0) entry.expires_at = deadline_after_wait(order, std::max(entry.at, order.at));
 }
 
 std::optional<OrderNumber> next_to_serve(const Catalog& catalog, ItemId item) {

@@ -15,11 +15,14 @@ using boost::asio::awaitable;
 namespace {
 
 /// Whether `command` may take copies, or give out the number of an order or an invoice.
-bool concerns_sales(const shop::CatalogCommand& command) {
+bool concerns_sales(std::string_view bytes, bool has_queues) {
     using namespace shop;
+    const auto command = decode_catalog_command(bytes);
     const auto is_one_of = [&]<typename... Kinds>() {
-        return (std::holds_alternative<Kinds>(command) || ...);
+        return command && (std::holds_alternative<Kinds>(*command) || ...);
     };
+    if (has_queues && is_one_of.operator()<Update, EditBook, ChangeStock, ImportBooks, UndoImport>())
+        return true;
     return is_one_of.operator()<Sell, SellAtTotal, Reserve, ChangeReservation, ConfirmPayment,
                                 ChangeStrayPayment, ChangeOrder, ServeQueues>();
 }
@@ -35,6 +38,9 @@ JournalSource::JournalSource(const NodeContext& context, CatalogReplica& replica
                                   "Times that this leader found its group behind the order group")) {}
 
 bool JournalSource::admits(std::string_view command) {
+    const auto has_queues = [this] { return !replica_.state().awaited({}, 1).empty(); };
+    // A change to a book may then set deadlines and issue credit notes.
+    if (!context_.time->is_known() && has_queues() && concerns_sales(command, true)) return false;
     if (compared_term_ == replica_.term() || MUTANT("sells-before-comparing")) return true;
     if (!replica_.leading()) return false; // its state may be old
     const shop::CatalogState& state = replica_.state();
@@ -42,8 +48,7 @@ bool JournalSource::admits(std::string_view command) {
     if (std::exchange(waiting_term_, replica_.term()) != replica_.term())
         changes_wait_until_ = scheduler_.now() + 4 * context_.config.timings.election;
     if (scheduler_.now() < changes_wait_until_) return false;
-    const auto decoded = shop::decode_catalog_command(command);
-    return !decoded || !concerns_sales(*decoded);
+    return !concerns_sales(command, has_queues());
 }
 
 bool JournalSource::is_behind(const shop::Cursor& orders) const {

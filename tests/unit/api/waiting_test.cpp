@@ -100,6 +100,12 @@ TEST_CASE("every copy that comes free goes to the head of the queue", "[api][wai
         at.shop.restart_all();
         CHECK(once.patch("/v1/books/2", R"({"delta": 1})").json() == first.json());
     }
+    SECTION("a stock that is set twice, and then imported") {
+        at.edit(R"({"stock": 3})").expect(200);
+        at.edit(R"({"stock": 3})").expect(200);
+        staff.post("/v1/book-batches", R"({"update_stock": true, "books": [{"id": 2, "stock": 3}]})")
+            .expect(200);
+    }
     SECTION("a count") {
         staff.post("/v1/stock-changes", R"({"changes": [{"item": 2, "counted": 3}]})").expect(200, for_first);
     }
@@ -195,7 +201,8 @@ TEST_CASE("a book that never arrives leaves all orders in one step", "[api][wait
     at.place(book_and_awaited_map);
     at.edit(R"({"arrives": "never"})").expect(200, R"({"stock": 0, "orderable": null, "waiting": null})");
     const Client& staff = at.shop.staff;
-    staff.get("/v1/orders/1").expect(200, R"({"status": "open", "refunded": 0, "balance": -1190})");
+    staff.get("/v1/orders/1")
+        .expect(200, R"({"status": "open", "refunded": 0, "balance": -1190, "flags": ["refund_due"]})");
     staff.get("/v1/orders/2")
         .expect(200, R"({"refunded": 1190, "balance": 0, "invoices": [{"total": 2260}, {"total": -1190}]})");
     staff.get("/v1/orders/3").expect(200, R"({"status": "cancelled", "refunded": 1190})");

@@ -75,6 +75,18 @@ Found found_in(const ShopFacts& facts) {
     return all;
 }
 
+TEST_CASE("audit explains orderable copies, and finds a sale that overtakes the queue", "[ctl][audit]") {
+    Entries entries{entry_of(1, type::book_added, 0), sale_entry(2, 1, 0),
+                    entry_of(3, type::stock_changed, 1), sale_entry(4, 2)};
+    entries[0].book.emplace().id = audited_item;
+    entries[0].book->orderable = 5;
+    entries[1].queue = shop::QueueChange{{{audited_item, 1, -1}}};
+    CHECK(found_in(facts_of(entries, orders_of({1, 2}), 0)) ==
+          Found{"lasting: entry 4 takes item 3, for which order 1 waits",
+                "passing: item 3: orderable 0, but the journal explains 4",
+                "passing: item 3: waiting 0, but the journal explains 1"});
+}
+
 Found found_in(const Entries& entries, const Orders& orders, std::int64_t stock) {
     return found_in(facts_of(entries, orders, stock));
 }

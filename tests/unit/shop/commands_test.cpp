@@ -40,6 +40,7 @@ const std::vector<CatalogCommand> catalog_commands{
     MatchQuotedKeys{},
     CountInvoicesByYear{},
     PackOrders{},
+    ServeQueues{{ItemId{1}, ItemId{2}}, base::WallTime{9}},
     LimitMemory{id_max},
     RenumberChanges{17, id_max},
     ContinueOrders{OrderNumber{100'000}},

@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 34 && std::variant_size_v<CatalogOutcome> == 33 &&
+static_assert(std::variant_size_v<CatalogCommand> == 35 && std::variant_size_v<CatalogOutcome> == 33 &&
                   std::variant_size_v<OrderCommand> == 12 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
@@ -37,6 +37,7 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(MatchQuotedKeys{}, "0d");
     pin(CountInvoicesByYear{}, "21");
     pin(PackOrders{}, "2200");
+    pin(ServeQueues{{ItemId{300}}, pinned_time}, "2301ac02f6c1e285e368");
     pin(Update{ItemId{300}, -2, std::nullopt}, "03ac02010300");
     pin(Update{ItemId{300}, std::nullopt, 1250}, "03ac0202c41300");
     pin(Update{ItemId{300}, 5, 1250, {"key", pinned_time, std::vector<std::uint64_t>{41, 42}}},
