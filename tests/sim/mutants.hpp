@@ -93,6 +93,8 @@ inline constexpr std::array mutants{
     Mutant{"trusts-webhooks-alone", "shop", "nobody asks Stripe about a session whose event was lost"},
     Mutant{"refunds-at-average-rate", "shop", "a refund for some lines lowers the charges of all"},
     Mutant{"repeats-invoice-number", "shop", "a new leader gives the last invoice number again"},
+    Mutant{"overtakes-queue", "shop", "a walk-in buyer overtakes the queue"},
+    Mutant{"gives-copy-twice", "shop", "a copy is given twice after a change of leader"},
     Mutant{"keeps-later-year", "shop", "invoice numbers never go back to the year of their date"},
     Mutant{"trusts-own-clock", "shop", "each process believes the clock of its host, and every stamp"},
     Mutant{"repeats-epoch", "shop", "only a frontend's own clock tells it that its lease was interrupted"},

@@ -99,6 +99,14 @@ bool ReplicaChecker::was_restored() {
     return load<shop::CatalogState>(files_of("catalog"))->journal().restored != shop::EntryNumber{};
 }
 
+std::vector<shop::StoredBook> ReplicaChecker::books() {
+    const auto catalog = load<shop::CatalogState>(files_of("catalog"));
+    std::vector<shop::StoredBook> all;
+    for (const shop::StoredBook* book : catalog->all({}, catalog->size()))
+        all.push_back(*book);
+    return all;
+}
+
 bool ReplicaChecker::converged() {
     if (!same_version("catalog", Role::catalog) || !same_version("order", Role::order)) return false;
     const auto catalog = load<shop::CatalogState>(files_of("catalog"));

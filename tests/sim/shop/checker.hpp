@@ -40,6 +40,7 @@ public:
     bool has_journal();
     /// The journal has the entry shop.restored. Only once the replicas have converged.
     bool was_restored();
+    std::vector<shop::StoredBook> books();
     /// All replicas have stored the same version, the journal has started, and nothing is unconfirmed.
     bool converged();
     /// The highest number in the journal of any order replica.

@@ -24,14 +24,16 @@ struct Arguments {
     bool payments = false;
     bool resizing = false;
     bool wrong_clock = false;
+    bool preorders = false;
     std::string_view lasting_fault{}; ///< one of shopsim::lasting_faults, or "any"
     std::string_view mutant{};
 };
 
-constexpr auto usage = "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] "
-                       "[--payments] [--resizing | --wrong-clock | --lasting-fault NAME|any] [--trace]"
-                       " [--mutant NAME | --list-mutants]"
-                       "\n";
+constexpr auto usage =
+    "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] "
+    "[--payments | --preorders] [--resizing | --wrong-clock | --lasting-fault NAME|any] [--trace]"
+    " [--mutant NAME | --list-mutants]"
+    "\n";
 
 std::optional<Arguments> parse(int argc, char** argv) {
     Arguments arguments;
@@ -43,8 +45,8 @@ std::optional<Arguments> parse(int argc, char** argv) {
                                       : arguments.resizing) = true;
             continue;
         }
-        if (option == "--wrong-clock") {
-            arguments.wrong_clock = true;
+        if (option == "--wrong-clock" || option == "--preorders") {
+            (option == "--preorders" ? arguments.preorders : arguments.wrong_clock) = true;
             continue;
         }
         if (option == "--list-mutants") sim::list_mutants("shop");
@@ -93,7 +95,8 @@ int run(const Arguments& arguments) {
                                .payments = arguments.payments,
                                .resizing = arguments.resizing,
                                .wrong_clock = arguments.wrong_clock,
-                               .lasting_fault = lasting_fault_of(arguments.lasting_fault, seed)};
+                               .lasting_fault = lasting_fault_of(arguments.lasting_fault, seed),
+                               .preorders = arguments.preorders};
         if (arguments.trace) setup.trace = [](const std::string& line) { std::cout << line << '\n'; };
         try {
             const auto stats = shopsim::Simulation(setup).run();
@@ -104,6 +107,7 @@ int run(const Arguments& arguments) {
             std::cout << "seed " << seed << ": " << broken.what() << "\nreplay: shop_simulator --seed "
                       << seed << " --virtual-seconds " << arguments.virtual_seconds
                       << (arguments.payments ? " --payments" : "")
+                      << (arguments.preorders ? " --preorders" : "")
                       << (arguments.wrong_clock ? " --wrong-clock" : "")
                       << (arguments.lasting_fault.empty() ? "" : " --lasting-fault ")
                       << arguments.lasting_fault << (arguments.resizing ? " --resizing" : "") << " --trace"
@@ -122,8 +126,9 @@ int run(const Arguments& arguments) {
               << " with payments (" << total.checkouts << " checkouts, " << total.reservations
               << " reservations, " << total.paid_orders << " orders paid at Stripe, " << total.late_orders
               << " of them after their release, " << total.stray_payments << " payments without an order, "
-              << total.refunds << " refunds), " << total.resized << " with changing sizes (" << total.added
-              << " processes added, " << total.retired << " retired; " << total.changed_among_faults
+              << total.refunds << " refunds), " << total.allocations << " allocations to waiting orders, "
+              << total.resized << " with changing sizes (" << total.added << " processes added, "
+              << total.retired << " retired; " << total.changed_among_faults
               << " shops finished a change among the faults), " << total.compared_medians
               << " hosts timed beside a lasting fault, " << total.linearized << " histories linearized, "
               << total.undecided << " undecided, no promise broken\n";

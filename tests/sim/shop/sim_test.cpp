@@ -100,6 +100,16 @@ TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim
     CHECK(total.refunds > total.stray_payments);
 }
 
+TEST_CASE("waiting orders are served in their order among faults", "[sim]") {
+    base::log::start("shop", base::log::Level::off);
+    Stats total;
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        INFO("replay: tests/sim/simulate shop --seed " << seed << " --preorders --trace");
+        REQUIRE_NOTHROW(total += Simulation({.seed = seed, .preorders = true}).run());
+    }
+    CHECK(total.allocations > 50);
+}
+
 TEST_CASE("simulated shops grow and shrink among faults", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     Stats total;

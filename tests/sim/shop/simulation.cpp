@@ -30,28 +30,43 @@ bool matches_pattern(std::string_view pattern, std::string_view path) {
 
 Scenario scenario_for(const Options& options, base::Random& random) {
     if (options.lasting_fault) return Scenario::with(*options.lasting_fault, random);
-    return Scenario::draw(random, options.payments || options.wrong_clock || options.seed % 5 == 0,
-                          !options.wrong_clock && (options.resizing || options.seed % 10 == 9));
+    return Scenario::draw(
+        random, options.preorders || options.payments || options.wrong_clock || options.seed % 5 == 0,
+        !options.wrong_clock && (options.resizing || options.seed % 10 == 9));
 }
 
 } // namespace
 
 Stats& Stats::operator+=(const Stats& other) {
     virtual_time += other.virtual_time;
-    for (const auto count : {&Stats::events,          &Stats::purchases,
-                             &Stats::reads,           &Stats::operations,
-                             &Stats::unknown,         &Stats::journal_reads,
-                             &Stats::corrections,     &Stats::compared_reads,
-                             &Stats::linearized,      &Stats::undecided,
-                             &Stats::upgraded,        &Stats::upgraded_among_faults,
-                             &Stats::recovered,       &Stats::gaps,
-                             &Stats::with_payments,   &Stats::checkouts,
-                             &Stats::reservations,    &Stats::paid_orders,
-                             &Stats::refunds,         &Stats::late_orders,
-                             &Stats::stray_payments,  &Stats::repeated_refunds,
-                             &Stats::resized,         &Stats::added,
-                             &Stats::retired,         &Stats::changed_among_faults,
-                             &Stats::compared_medians})
+    for (const auto count : {&Stats::events,
+                             &Stats::purchases,
+                             &Stats::reads,
+                             &Stats::operations,
+                             &Stats::unknown,
+                             &Stats::journal_reads,
+                             &Stats::corrections,
+                             &Stats::compared_reads,
+                             &Stats::linearized,
+                             &Stats::undecided,
+                             &Stats::upgraded,
+                             &Stats::upgraded_among_faults,
+                             &Stats::recovered,
+                             &Stats::gaps,
+                             &Stats::with_payments,
+                             &Stats::checkouts,
+                             &Stats::reservations,
+                             &Stats::paid_orders,
+                             &Stats::refunds,
+                             &Stats::late_orders,
+                             &Stats::stray_payments,
+                             &Stats::repeated_refunds,
+                             &Stats::resized,
+                             &Stats::added,
+                             &Stats::retired,
+                             &Stats::changed_among_faults,
+                             &Stats::compared_medians,
+                             &Stats::allocations})
         this->*count += other.*count;
     for (const auto& [route, count] : other.routes)
         routes[route] += count;
@@ -151,6 +166,7 @@ Stats Simulation::run() {
     const bool upgraded_among_faults = scenario_.upgrade && uses_todays_level();
     const bool changed_among_faults = finished_a_change();
     end_faults();
+    if (options_.preorders) return check_preorders();
     read_everything();
     check_shop_id();
     const auto [orders, journal] = replica_checker_.check(seen_);
@@ -212,10 +228,14 @@ void Simulation::open_shop() {
 }
 
 void Simulation::run_with_faults(Stats& stats) {
-    for (const auto& client : clients_)
-        spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
-    if (stripe_) start_checkout_clients();
-    if (scenario_.all_routes) start_window_clients();
+    if (options_.preorders) {
+        start_preorder_clients();
+    } else {
+        for (const auto& client : clients_)
+            spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
+        if (stripe_) start_checkout_clients();
+        if (scenario_.all_routes) start_window_clients();
+    }
     watch_for_journal();
     if (scenario_.lasting_fault) return run_with_lasting_fault(*scenario_.lasting_fault, stats);
     schedule_faults();
@@ -287,7 +307,7 @@ void Simulation::end_faults() {
     clients_stopped_ = true;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout,
               "the last responses to the clients");
-    stripe_ ? settle_payments() : wait_until_converged();
+    stripe_ && !options_.preorders ? settle_payments() : wait_until_converged();
 }
 
 void Simulation::finish_upgrade() {

@@ -29,6 +29,7 @@ struct Options {
         false; ///< it has a checkout and three hosts, one with a wrong clock; otherwise every 20th seed
     /// It has three hosts, and one fault that stays instead of many that pass.
     std::optional<LastingFault> lasting_fault{};
+    bool preorders = false; ///< its clients order books that have not arrived
     /// Called for every fault, request and response, with the virtual time; may be empty.
     std::function<void(const std::string& line)> trace{};
 };
@@ -58,6 +59,7 @@ struct Stats {
     std::uint64_t late_orders = 0;      ///< paid after their release
     std::uint64_t stray_payments = 0;   ///< they became no order
     std::uint64_t repeated_refunds = 0; ///< of cancelled orders
+    std::uint64_t allocations = 0;      ///< waiting orders got copies
     /// Each route that may change something, such as "frontend POST /v1/books", with the number of its
     /// successful requests that were read back at another process.
     std::map<std::string, std::uint64_t> routes = {};
@@ -175,6 +177,10 @@ private:
     /// The rosters that `host` has heard of are those of `file`, and no change is in progress.
     static bool knows_as_settled(Host& host, Role group, const cluster::Replicas& file);
     bool finished_a_change();
+
+    // Shops whose books have not arrived: preorders.cpp.
+    void start_preorder_clients();
+    Stats check_preorders();
 
     // Shops with a checkout: payments.cpp.
     void add_stripe();
