@@ -66,8 +66,10 @@ void RequestScheduler::end_slice() {
     if (!anybody_waits()) return;
     begin_slice(now);
     Queue& buyers = queues_[static_cast<std::size_t>(Urgency::buyer)];
-    while (!buyers.empty() && scheduler_.now() < now + long_slice_time)
+    while (!buyers.empty()) {
         resume_first(buyers);
+        if (scheduler_.now() >= now + long_slice_time) break;
+    }
     const base::TimePoint end = scheduler_.now() + slice_time;
     while (!queues_[0].empty() || !queues_[1].empty()) {
         if (queues_[next_queue_].empty()) next_queue_ = 1 - next_queue_;
