@@ -1,4 +1,4 @@
-# Each simulator is a program, and a test that runs it for SIMULATION_SECONDS (environment, default 10).
+# Each simulator is a program, and a test that runs fixed seeds, and further ones for SIMULATION_SECONDS (environment).
 add_subdirectory(shop)
 add_subdirectory(raft)
 
@@ -24,5 +24,5 @@ simulator_tests(raft HUNT --seeds 50000 --virtual-seconds 1 FRESH_SEEDS 1000
 simulator_tests(shop HUNT --seeds 1000 FRESH_SEEDS 200
                 MUTANTS hits-without-lease takes-copies-again skips-entry forgets-digest ignores-expected-total
                         ignores-late-payment reads-stale-customer trusts-own-clock drops-refused-mail
-                        refunds-at-average-rate repeats-invoice-number)
+                        refunds-at-average-rate repeats-invoice-number overtakes-queue gives-copy-twice)
 set_tests_properties(sim_shop_mutants PROPERTIES COST 50)

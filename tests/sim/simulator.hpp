@@ -140,18 +140,18 @@ inline std::optional<std::uint64_t> parse_number(std::string_view text) {
     return value;
 }
 
-/// Runs `run(seed)` for seeds 1, 2, 3, ... until SIMULATION_SECONDS (environment, default 10) have passed, at
-/// least once, and returns their number. So a slow machine or a sanitizer runs fewer seeds, not longer.
+/// Runs `run(seed)` for the seeds from 1 to `count`, which are the same on every machine. Goes on until
+/// SIMULATION_SECONDS (environment, default 0) have passed, and returns the number of seeds.
 template <typename Run>
-std::uint64_t for_each_seed(Run run) {
+std::uint64_t for_each_seed(std::uint64_t count, Run run) {
     const char* const text = std::getenv("SIMULATION_SECONDS");
-    const auto seconds = text == nullptr ? std::optional<std::uint64_t>(10) : parse_number(text);
+    const auto seconds = text == nullptr ? std::optional<std::uint64_t>(0) : parse_number(text);
     if (!seconds) throw std::invalid_argument("SIMULATION_SECONDS must be a whole number");
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(*seconds);
     std::uint64_t seed = 0;
     do
         run(++seed);
-    while (std::chrono::steady_clock::now() < end);
+    while (seed < count || std::chrono::steady_clock::now() < end);
     return seed;
 }
 

@@ -6,7 +6,7 @@ using namespace bookstore::sim;
 
 TEST_CASE("the core is safe under faults, and recovers when they end", "[sim]") {
     Report total;
-    const auto seeds = for_each_seed([&](std::uint64_t seed) {
+    const auto seeds = for_each_seed(2'000, [&](std::uint64_t seed) {
         INFO("replay: tests/sim/simulate raft --seeds 1 --first-seed " << seed << " --virtual-seconds 1");
         Report report;
         REQUIRE_NOTHROW(report = Simulation({.seed = seed, .fault_time = std::chrono::seconds(1)}).run());

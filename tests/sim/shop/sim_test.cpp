@@ -11,7 +11,7 @@ using namespace bookstore::shopsim;
 TEST_CASE("the shop keeps its promises under random faults", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     Stats total;
-    const auto seeds = sim::for_each_seed([&](std::uint64_t seed) {
+    const auto seeds = sim::for_each_seed(40, [&](std::uint64_t seed) {
         INFO("replay: tests/sim/simulate shop --seed " << seed << " --trace");
         REQUIRE_NOTHROW(total += Simulation({.seed = seed}).run());
     });

@@ -321,7 +321,7 @@ TEST_CASE("a long query needs its frequent words, too", "[storage][text]") {
 }
 
 TEST_CASE("after any changes the index finds the texts that match", "[storage][text]") {
-    const auto seed = std::random_device()();
+    const auto seed = Catch::rngSeed();
     INFO("seed " << seed);
     std::mt19937 random(seed);
     const std::vector<std::string> words{

@@ -238,7 +238,7 @@ TEST_CASE_METHOD(SearchTest, "titles are sorted without regard to case, accents 
 }
 
 TEST_CASE_METHOD(SearchTest, "all filters and orders combine", "[roles][search]") {
-    const auto seed = std::random_device()();
+    const auto seed = Catch::rngSeed();
     INFO("seed " << seed);
     std::mt19937 random(seed);
     const std::vector<std::string> words{"red", "reed", "river", "Road", "encyclopaedia"};
