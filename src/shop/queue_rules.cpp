@@ -25,7 +25,10 @@ std::int64_t leaving_copies(const Entry& entry, const OrderLine& line) {
     if (entry.type == entry_type::order_allocated)
         return entry.stock.front().item == line.item ? -entry.stock.front().delta : 0;
     const auto back = std::ranges::find(entry.returned, line.item, &Line::item);
-    return back == entry.returned.end() ? 0 : std::min(back->quantity, line.waiting);
+    if (back == entry.returned.end()) return 0;
+    // Without restocking, the staff means the copies that have come, such as a damaged one.
+    return std::clamp<std::int64_t>(back->quantity - (entry.stock.empty() ? line.on_shelf() : 0), 0,
+                                    line.waiting);
 }
 
 /// The order's first deadline was the end of a day, so it moves by whole days.

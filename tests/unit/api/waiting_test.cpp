@@ -228,6 +228,15 @@ TEST_CASE("the staff can order any book, which does not become orderable by that
     at.map_is(R"({"stock": 0, "orderable": null, "waiting": 1})");
 }
 
+TEST_CASE("a damaged copy leaves an order that goes on waiting for the other", "[api][waiting]") {
+    Preorders at;
+    at.place(maps(2));
+    at.deliver(1);
+    at.post("returns", copies_of(2, 1, R"({"restock": false})"))
+        .expect(201, R"({"lines": [{"returned": 1, "waiting": 1}]})");
+    at.map_is(R"({"stock": 0, "orderable": 3, "waiting": 1})");
+}
+
 TEST_CASE("a long queue outlasts a restore, and nothing is on sale while it is served", "[api][waiting]") {
     Preorders at;
     at.edit(R"({"orderable": 30})").expect(200);
