@@ -156,7 +156,11 @@ class Day(unittest.TestCase):
         office, item = self.office, self.add('Kidnapped', stock=4, isbn=isbn(1))
         office.go('Counter')
         office.find('#scan:focus')
-        office.scan(isbn(1))
+        office.scan(isbn(99), isbn(1))
+        office.find('.summary', '€12.50')
+        office.find('.matches .notice', isbn(99))
+        self.assertEqual([], office.all(SELL))
+        office.click('.matches button', 'Remove')
         office.click(SELL, 'Cash')
         office.find('.notice', 'Sold for €12.50 (Cash).')
 
@@ -258,7 +262,7 @@ class Day(unittest.TestCase):
         self.office.go('Back orders')
         self.office.click('button', 'Download as CSV')
         text = wait_until(lambda: ''.join(file.read_text('utf-8-sig') for file in folder.glob('*.csv')))
-        return [(row['isbn'], row['quantity']) for row in csv.DictReader(text.splitlines())]
+        return [(row['isbn'].replace('-', ''), row['quantity']) for row in csv.DictReader(text.splitlines())]
 
     def test_from_the_pre_order_to_the_parcel(self) -> None:
         office, item = self.office, self.add('Spring Tide', isbn=isbn(2))

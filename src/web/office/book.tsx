@@ -5,7 +5,7 @@ import type {Book} from '../common/api';
 import {Cover, is_uploaded} from '../common/cover';
 import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
-import {DraftId, change_draft, change_stock, discard, edited_fields, give_up, save, set_listed, set_report, type_into, useDraft} from './drafts';
+import {DraftId, begin_with_isbn, change_draft,  change_stock, discard, edited_fields, give_up, save, set_listed, set_report, type_into, useDraft} from './drafts';
 import {FieldName, is_day, shown_value, text_of} from './fields';
 import {ImageButtons} from './images';
 import {Movements} from './movements';
@@ -191,7 +191,7 @@ export function NewBookPage({isbn, from}: {isbn: string | null; from?: string}) 
     const {report} = useDraft('new');
     const [earlier] = useState(report); // of a book that was added while another page was shown
     useLayoutEffect(() => {
-        if (isbn) type_into('new', undefined, 'isbn', isbn);
+        if (isbn) begin_with_isbn(isbn);
         if (from) type_into('new', undefined, 'stock', '');
         set_report('new', {});
     }, []);

@@ -21,7 +21,8 @@ interface Sale { checkout: object; total: number; method: Method; keys: [Key, Ke
 /** With both `order` and `problem`, the order is placed but not completed. */
 interface Result { order?: number; problem?: Problem; open_key?: Key }
 
-const pending = stored<Sale | null>('office-sale', null, (value): value is Sale => value instanceof Object && 'keys' in value, 'sessionStorage');
+const pending = stored<Sale | null>('office-sale', null, (value): value is Sale => value instanceof Object && 'keys' in value);
+let is_sending = false;
 const latest = signal<Sale & Result | null>(null);
 
 async function send({checkout, total, method, keys}: Sale, sent_before: boolean): Promise<Result> {
@@ -36,17 +37,20 @@ async function send({checkout, total, method, keys}: Sale, sent_before: boolean)
 async function finish(sale: Sale, sent_before: boolean) {
     pending.value = sale;
     latest.value = null;
+    is_sending = true;
     const result = await send(sale, sent_before);
-    pending.value = null;
+    is_sending = false;
+    if (pending.value?.keys[1].key === sale.keys[1].key) pending.value = null;
     latest.value = {...sale, ...result};
     ++ended.value;
     return result;
 }
 
-/** Continues a sale that had no answer before a reload. */
+/** Continues a sale that had no answer before a reload, or in another tab, which may be closed by now. */
 export function resume_sale() {
-    if (pending.value) void finish(pending.value, true);
+    if (pending.value && !is_sending) void finish(pending.value, true);
 }
+document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_sale(); });
 
 function LatestSale() {
     const sale = latest.use(), is_sent = pending.use() !== null;
@@ -64,12 +68,12 @@ function LatestSale() {
 
 function Counter({offered: {staff_payments, prices}, delivery}: {offered: CheckoutChoices; delivery: string}) {
     // A quote knows only the shop's prices, so it cannot say how much tax comes on top of a lower one.
-    const {lines, is_valid, take, card} = useLines({can_lower: staff_payments !== undefined && prices !== 'without-tax'});
+    const {lines, is_valid, has_open_scan, take, card} = useLines({can_lower: staff_payments !== undefined && prices !== 'without-tax'});
     const asked = {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery}, is_empty = lines.length === 0;
     const answer = useFresh(is_empty ? null : JSON.stringify(asked), options => staff_request<Quote>('v1/quotes', {...options, method: 'POST', body: asked}));
     const quote = is_empty ? undefined : answer.value;
     const total = quote ? quote.total - sum(quote.lines.map(({item, cost, quantity}) => (cost - (lines.find(line => line.item === item)?.cost ?? cost)) * quantity)) : 0;
-    const can_sell = pending.use() === null && is_valid && answer.current;
+    const can_sell = pending.use() === null && is_valid && !has_open_scan && answer.current;
     const methods = (['cash', 'card'] as Method[]).filter(method => staff_payments?.includes(method) ?? true);
     useLayoutEffect(focus_scanner, []);
     const sell = async (method: Method) => {

@@ -62,6 +62,12 @@ export function discard(id: DraftId) {
     set_report(id, {});
 }
 
+/** The texts that were typed for another ISBN do not belong to this one. */
+export function begin_with_isbn(isbn: string) {
+    if ((draft_of('new').typed.isbn || isbn) !== isbn) discard('new');
+    type_into('new', undefined, 'isbn', isbn);
+}
+
 export const edited_fields = ({typed, base}: Draft) => field_names.filter(name => name in typed && typed[name] !== text_of(base, name));
 
 /** Adds the new book, or sends the fields that were edited. */

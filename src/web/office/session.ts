@@ -62,6 +62,7 @@ export async function join(code: string) {
 
 /** The device forgets the token at once, also while the shop does not answer. */
 export function sign_out() {
+    stored('office-settings', null, value => value === null).value = null; // the owner's draft
     revoke(token.value);
     token.value = null;
 }

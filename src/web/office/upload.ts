@@ -146,24 +146,24 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
         const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined, exported: undefined}, match: matches[row.line]} : row);
         const judge = async (given: Row[]) => {
             const judged: Row[] = [];
-            let checksum = 0;
+            const checksums: number[] = []; // after each batch, where an earlier attempt may have ended
             for (const batch of batches(given)) {
                 if (upload.value?.answers !== answers) break;
                 show({name: 'comparing', done: judged.length, total: given.length});
                 const answer = await persist(() => dry_run({...body_of(batch, contents, answers, level), ...is_catalogue && {update: true, update_stock: true}}));
                 judged.push(...batch.map(({line, book, match}, index) => ({line, book, match, ...answer.results[index]})));
-                checksum = (checksum + (answer.checksum ?? 0)) % 2 ** 32;
+                if (answer.checksum) checksums.push(((checksums.at(-1) ?? 0) + answer.checksum) % 2 ** 32);
             }
-            return {groups: by_book(judged), checksum};
+            return {groups: by_book(judged), checksums};
         };
         // The shop sees one batch at a time, so it gets the rows that share a book again, together.
-        const {groups, checksum} = await judge(ids_first(rows)), shared = await judge(groups.filter(group => group.length > 1).flat());
+        const {groups, checksums} = await judge(ids_first(rows)), shared = await judge(groups.filter(group => group.length > 1).flat());
         const judged = by_book([...groups.filter(group => group.length === 1), ...shared.groups].flat()).flatMap(group => {
             const holder = group.find(row => row.reason === undefined); // a row that has lost one book may have found a taken one
             return group.map(row => as_shown(row === holder ? row : {reason: 'repeated', ...row}, answers));
         });
-        const {imports} = checksum === 0 ? {imports: []} : await persist(() => staff_request<{imports: Import[]}>('v1/imports'));
-        const same_delivery = imports.find(one => one.checksum === checksum && !one.undone);
+        const {imports} = checksums.length === 0 ? {imports: []} : await persist(() => staff_request<{imports: Import[]}>('v1/imports'));
+        const same_delivery = imports.find(one => checksums.includes(one.checksum ?? -1) && !one.undone);
         show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), same_delivery}});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});

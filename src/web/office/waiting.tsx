@@ -59,8 +59,8 @@ const csv_cell = (value: string | number = '') => `"${String(value).replace(/^[=
 
 function download(books: Book[]) {
     const rows = [
-        ['isbn', 'quantity', 'title', 'authors', 'publisher', 'variant', 'sku'],
-        ...books.map(book => [book.isbn, book.waiting, book.title, book.authors?.join('; '), book.publisher, edition_label(book), book.sku]),
+        ['isbn', 'sku', 'title', 'variant', 'authors', 'publisher', 'arrives', 'quantity'],
+        ...books.map(book => [book.isbn?.replace(/^.../, '$&-'), book.sku, book.title, edition_label(book), book.authors?.join('; '), book.publisher, book.arrives && `'${book.arrives}`, book.waiting]),
     ];
     save_file(new Blob(['\ufeff', ...rows.map(row => `${row.map(csv_cell).join()}\r\n`)], {type: 'text/csv'}), `${words.file}-${today()}.csv`);
 }

@@ -123,6 +123,8 @@ export const copies = (lines: Line[]) => lines.reduce((sum, line) => sum + line.
 
 export function forget_orders() {
     orders.value = [];
+    form.value = empty_form;
+    payments.value = payments.value.filter(payment => !payment.is_sent);
     const bare = prefix === '/' && read_storage('orders'); // adopt_bare_names() would bring these back
     if (Array.isArray(bare) && bare.some(is_bought)) localStorage.setItem('orders', JSON.stringify(bare.filter(order => !is_bought(order))));
 }
