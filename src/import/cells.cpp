@@ -38,6 +38,7 @@ constexpr auto currency_signs = std::to_array<std::pair<std::string_view, std::s
     {"zł", "PLN"},
     {"kč", "CZK"},
     {"ft", "HUF"},
+    {"dm", "DEM"},
     {"r", "ZAR"},
 });
 

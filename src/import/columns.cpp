@@ -112,7 +112,7 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "cover",
      "cover coverurl coverimage imageurl image images bild bilder bildurl titelbild"},
     {System::unknown, "tax_class", "taxclass steuerklasse"},
-    {System::unknown, "currency", "currency waehrung"},
+    {System::unknown, "currency", "currency waehrung currencycode pricecurrency waehrungscode devise moneda"},
 });
 
 /// The names of quantities in deliveries and counts, as stem_of() writes them.

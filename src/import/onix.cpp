@@ -27,6 +27,7 @@ constexpr std::string_view short_tags =
     "f116=mediafilelinktypecode f117=mediafilelink j148=pricetypecode j151=priceamount j152=currencycode "
     "j161=priceeffectivefrom m182=sentdate x307=sentdatetime "
     "j162=priceeffectiveuntil j260=dateformat j261=pricequalifier j263=minimumorderquantity "
+    "j266=pricestatus "
     "m185=defaultpricetypecode m186=defaultcurrencycode x310=defaultpricetype x409=titleelementlevel "
     "x410=partnumber x425=mainsubject x426=texttype x435=resourcelink x436=resourcecontenttype "
     "x448=publishingdaterole x462=pricetype x476=pricedaterole b012=productform b018=titleofseries "
@@ -349,14 +350,17 @@ private:
             return product.child(name).name.empty() ? product : product.child(name);
         };
         RawBook book;
-        book.line = product.line;
+        book.line = notes_.own_line(product.line);
         take_identifiers(product, book);
         book.put("title", {title_of(block("descriptivedetail"))});
         book.put("topic", {topic_of(block("descriptivedetail"))});
         take_authors(block("descriptivedetail"), book);
         take_collateral(product, book);
         take_publishing(block("publishingdetail"), book);
-        if (const std::string day = parse_date_cell(book.text("published")).date;
+        const XmlElement& embargo =
+            with_code(block("publishingdetail").all("publishingdate"), "publishingdaterole", "02");
+        if (const std::string day = std::max(parse_date_cell(book.text("published")).date,
+                                             parse_date_cell(embargo.value("date").substr(0, 8)).date);
             day.size() == options_.today.size() && day > options_.today)
             book.put("arrives", {day});
         const std::string_view form = block("descriptivedetail").value("productform");

@@ -99,13 +99,13 @@ struct OnixSupply::Offer {
     std::string amount;
     std::string_view currency;
     Coverage coverage = Coverage::included;
-    bool is_net = false, is_future = false, ends = false, has_ended = false;
+    bool is_net = false, is_future = false, ends = false, has_ended = false, is_provisional = false;
     std::size_t type = 0;
     int first_day = 0; ///< YYYYMMDD
 
     /// Lower is better. Of two prices in force, the later one has replaced the other.
     auto rank() const {
-        return std::tuple(coverage == Coverage::excluded, is_future, is_net, coverage, type,
+        return std::tuple(coverage == Coverage::excluded, is_future, is_net, coverage, is_provisional, type,
                           is_future ? first_day : -first_day);
     }
 };
@@ -140,6 +140,7 @@ std::optional<OnixSupply::Offer> OnixSupply::offer_of(const XmlElement& price) c
     offer.is_future = !today_.empty() && first > today_.substr(0, first.size());
     offer.has_ended = today_.substr(0, last.size()) > last;
     offer.ends = !last.empty();
+    offer.is_provisional = price.value("pricestatus") == "01";
     first.resize(8, '0');
     offer.first_day = std::stoi(first);
     return offer;

@@ -85,6 +85,11 @@ void Notes::count(std::string_view code, std::uint64_t line, const std::string& 
     if (note != nullptr && note->rows++ == 0) note->line = line;
 }
 
+std::uint64_t Notes::own_line(std::uint64_t line) {
+    if (line == last_line_) add("shared-line", "Records that share a line are counted as one line each.");
+    return last_line_ = std::max(line, last_line_ + 1);
+}
+
 void Notes::ignore_column(const std::string& name) {
     if (ignored_.size() < CatalogFile::ignored_columns_max &&
         std::ranges::find(ignored_, name) == ignored_.end())

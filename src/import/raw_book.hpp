@@ -78,6 +78,9 @@ public:
     void count(std::string_view code, std::uint64_t line, const std::string& what,
                std::string_view example = {});
     void ignore_column(const std::string& name);
+    /// The line of the next record, which begins in `line`. The staff names records by it, so no two share
+    /// one.
+    std::uint64_t own_line(std::uint64_t line);
 
     std::vector<FileNote> all() const;
     const std::vector<std::string>& ignored_columns() const { return ignored_; }
@@ -92,6 +95,7 @@ private:
 
     std::vector<FileNote> notes_; ///< their texts do not name the rows yet
     std::vector<std::string> ignored_;
+    std::uint64_t last_line_ = 0;
 };
 
 // The readers of the formats. Each reads the file's beginning and throws CatalogFileError if that is

@@ -162,6 +162,20 @@ bool is_label_of_totals(std::string_view text, bool is_title) {
     return !is_title && (is_among(words.front(), labels) || is_among(words.back(), labels));
 }
 
+bool is_other_currency(std::string_view mark, const CatalogFileOptions& options) {
+    return !options.currency.empty() && !lists_quantities(options.purpose) && is_currency_mark(mark) &&
+           !marks_currency(mark, options.currency);
+}
+
+/// "All prices in GBP". The codes of many other currencies are also words.
+void note_currency(const TextRecord& heading, const CatalogFileOptions& options, Notes& notes) {
+    for (const Cell& cell : heading.cells)
+        for (const std::string_view word : split(cell.text, " ,.:;()"))
+            if (is_among(word, "USD EUR GBP CHF CAD AUD JPY $ € £") && is_other_currency(word, options))
+                notes.count("heading-currency", heading.line,
+                            "the heading names another currency, and no price is converted", word);
+}
+
 class TableReader {
 public:
     /// `separator` is 0 for a workbook. Reads the first rows.
@@ -203,6 +217,8 @@ public:
                        "The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
                            "; the lines above it are skipped.",
                        std::to_string(ahead_[header_first_].line));
+        for (std::size_t i = 0; i < header_first_; ++i)
+            note_currency(ahead_[i], options_, notes_);
         if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
         note_columns(columns_, notes_);
         report_doubts(columns_, names_, sample, options_, notes_);
@@ -248,6 +264,9 @@ public:
             if (ahead_.empty() && columns_.system == System::wix) read_ahead();
             if (auto book = mapper_.book_of(row, ahead_.empty() ? nullptr : &ahead_.front())) {
                 book->from_spreadsheet = true;
+                if (row.is_hidden)
+                    notes_.count("filtered-row", row.line, "a hidden row is read like the others",
+                                 text_at(row, 0));
                 if (lists_missing_) book->cells["status"] = {"backorder"};
                 if (says_not_delivered(key_of(book->text("status"))))
                     missing_copies_ += copies_in(row).value_or(0);
@@ -511,9 +530,10 @@ public:
 
     std::optional<RawBook> next() {
         const auto object = objects_.next();
+        check_frame(objects_.frame());
         if (!object) return std::nullopt;
         RawBook book;
-        book.line = object->line;
+        book.line = notes_.own_line(object->line);
         if (object->problem.empty())
             take_members(object->json, book);
         else
@@ -522,6 +542,30 @@ public:
     }
 
 private:
+    void check_frame(const std::string& frame) {
+        const auto parts = split(frame, "\"");
+        for (std::size_t i = 1; i + 1 < parts.size(); ++i) {
+            if (parts[i + 1].starts_with(":[{"))
+                notes_.add("one-list", "Only the first list is read, and not " + shown(parts[i]) + ".",
+                           excerpt(parts[i]));
+            if (i + 2 < parts.size() && usual_field(parts[i]) == "currency" &&
+                is_other_currency(parts[i + 2], options_))
+                throw CatalogFileError("has prices in " + shown(parts[i + 2]) +
+                                       ", but the shop's currency is " + options_.currency);
+        }
+    }
+
+    /// A purchase price or an ordered quantity must not stand in where an object lacks the better member.
+    void require_same_choice() const {
+        for (const FileColumn& column : notes_.columns)
+            if (column.field == (lists_quantities(options_.purpose) ? "stock" : "cost") &&
+                std::ranges::count(notes_.ignored_columns(), column.name) > 0)
+                throw CatalogFileError("some objects have only " + shown(column.name) +
+                                           ", and others a better member; choose one with --columns=" +
+                                           (column.field == "cost" ? "price" : "stock") + "=NAME",
+                                       "ambiguous-columns");
+    }
+
     void take_members(const std::string& json, RawBook& book) {
         boost::json::parse_options lenient;
         lenient.allow_invalid_utf8 = true; // reported later, with the field's name
@@ -554,6 +598,10 @@ private:
     void take_member(const Column& column, const boost::json::value& value, const std::string& json,
                      RawBook& book) {
         const Field field = column.field;
+        // Some programs write false for an empty text.
+        if (value.is_bool() && !value.get_bool() &&
+            !is_among(field, "listed status available archived stock price cost"))
+            return;
         auto cell = json_cell(value);
         const auto is_text = [](const boost::json::value& element) { return element.is_string(); };
         if (field == "authors" && value.is_array() && std::ranges::all_of(value.get_array(), is_text)) {
@@ -596,6 +644,7 @@ private:
         describe_columns(columns, names, {&row}, notes_);
         report_doubts(columns, names, {&row}, options_, notes_);
         note_columns(columns, notes_);
+        require_same_choice();
         return columns;
     }
 

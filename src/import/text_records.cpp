@@ -126,9 +126,10 @@ void add_cell(TextRecord& record, std::string text) {
         record.problem = "has more than " + std::to_string(columns_max) + " columns";
 }
 
+constexpr std::size_t frame_bytes_max = 4'096;
+
 /// Whether the beginning of an object, which ends with a bracket, opens a list of books: {"count":2,"books":[
 bool opens_list_of_books(std::string_view object) {
-    constexpr std::size_t frame_bytes_max = 4'096;
     if (object.size() > frame_bytes_max) return false;
     const std::string text = lower_ascii(object);
     const auto parts = split(text, "\"");
@@ -366,6 +367,7 @@ TextRecord CsvReader::read() {
 }
 
 std::optional<TextRecord> JsonReader::next() {
+    frame_.clear();
     constexpr std::string_view between = " \t\n,[]\x1e"; // \x1e separates records in RFC 7464
     for (int c = text_.peek(); c != TextReader::end; c = text_.peek()) {
         if (between.find(static_cast<char>(c)) != std::string_view::npos) {
@@ -395,6 +397,7 @@ void JsonReader::skip_rest_of_response() {
     std::size_t depth = 1, bytes = 0;
     for (int c = text_.get(); c != TextReader::end; c = text_.get()) {
         limit_skipping(++bytes, text_.line());
+        if (frame_.size() < frame_bytes_max && !is_blank(c) && c != '\n') frame_ += static_cast<char>(c);
         if (c == '\\') text_.get();
         if (c == '"') in_string = !in_string;
         if (!in_string && c == '{') ++depth;
@@ -422,6 +425,7 @@ std::string JsonReader::read_object(std::string& object) {
         object += static_cast<char>(c);
         if (c == '[' && depth == 1 && !in_string && !in_response_ && opens_list_of_books(object)) {
             in_response_ = true;
+            if (frame_.size() < frame_bytes_max) frame_ += object;
             object.clear();
             return {};
         }

@@ -118,6 +118,7 @@ struct TextRecord {
     std::string_view code = "unreadable-row"; ///< of the problem
     /// For workbooks: the merged cells that begin in an earlier row, by column.
     std::map<std::size_t, Cell> merged;
+    bool is_hidden = false; ///< in a workbook
 };
 
 /// RFC 4180 with the extensions of spreadsheets: the separator is a comma, semicolon, tab or vertical bar,
@@ -146,6 +147,8 @@ public:
     explicit JsonReader(TextReader& text) : text_(text) {}
 
     std::optional<TextRecord> next();
+    /// The members around a response's list that next() has passed, as far as they fit into a few kilobytes.
+    const std::string& frame() const { return frame_; }
 
 private:
     std::string read_object(std::string& object);
@@ -153,6 +156,7 @@ private:
     void skip_rest_of_response();
 
     TextReader& text_;
+    std::string frame_;
     bool in_response_ = false; ///< within {"books":[
 };
 

@@ -235,6 +235,7 @@ std::optional<TextRecord> Workbook::next() {
         row_ =
             std::max<std::uint64_t>(row_ + 1, stored_number<std::uint32_t>(row->attribute("r")).value_or(0));
         record.line = row_;
+        record.is_hidden = is_among(row->attribute("hidden"), "1 true");
         std::size_t next_column = 0, bytes = 0;
         for (const XmlElement* element : row->all("c")) {
             const std::size_t column = column_index(element->attribute("r")).value_or(next_column);

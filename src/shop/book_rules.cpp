@@ -75,7 +75,8 @@ std::variant<const StoredBook*, CatalogOutcome> book_of(const Catalog& catalog, 
     if (const StoredBook* book = catalog.inventory.find(change.isbn, change.variant)) return book;
     auto variants = change.variant.empty() ? catalog.inventory.with_isbn(change.isbn) : Inventory::Books();
     const bool is_known = !variants.empty();
-    if (catalog.has_release_0_3())
+    // An ISBN has always named its only variant.
+    if (catalog.has_release_0_3() && (variants.size() != 1 || !variants.front()->book().condition.empty()))
         std::erase_if(variants, [](const StoredBook* book) { return is_special_copy(book->book()); });
     if (variants.size() == 1) return variants.front();
     return UnknownIsbn{change.isbn, is_known};

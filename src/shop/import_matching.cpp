@@ -166,12 +166,15 @@ std::vector<Candidate> stripped_copies_of(const Catalog& catalog, const Book& ro
         const Book book = stored->book();
         const bool adds_volume =
             row.variant.starts_with(book.variant + (book.variant.empty() ? "Vol. " : ", Vol. "));
+        // The book may be the first volume, or a pile of new copies.
+        const bool doubtful = adds_volume ? !row.variant.ends_with("Vol. 1")
+                                          : book.stock > std::max<std::int64_t>(row.stock, 1);
         if (book.condition.empty() && book.sku.empty() && book.isbn == row.isbn &&
             (adds_volume || book.variant == row.variant) &&
             !spelling.contradicts(year_of(book), year_of(row)) &&
             !spelling.contradicts(book.publisher, row.publisher) &&
             !spelling.contradicts(spelling.authors(book), spelling.authors(row)))
-            found.push_back({stored, Likeness::stripped});
+            found.push_back({stored, Likeness::stripped, doubtful});
     }
     return found;
 }

@@ -262,6 +262,12 @@ private:
         }
         keep("authors", !by_id && only_.empty() &&
                             std::ranges::equal(given.authors, book.authors, {}, author_key, author_key));
+        // A book that arrives on its day of publication goes on doing so.
+        if (book.arrives.size() == std::string_view("2027-04-15").size() && book.arrives == book.published &&
+            !row.has("arrives") && given.published.size() == book.arrives.size()) {
+            row.values.arrives = given.published;
+            row.members.emplace_back("arrives");
+        }
         std::vector<std::string> surprises;
         if (has_capitals) surprises.emplace_back(surprise::capitals);
         if (keep("arrives", takes("arrives") && ends_waiting(book, given)))

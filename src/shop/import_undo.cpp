@@ -67,7 +67,7 @@ record::Patch<Book> members_to_revert(const Catalog& catalog, const StoredBook& 
     const std::int64_t ordered = made.imported.values.orderable - now.orderable;
     patch.values.orderable = std::max<std::int64_t>(patch.values.orderable - ordered, 0);
     for (const std::string& corrected : edited(book, made.imported).changed)
-        if (corrected != "orderable" || ordered < 0 || now.orderable == 0)
+        if (corrected != "orderable" || ordered < 0 || ordered > now.waiting)
             std::erase(patch.members, corrected);
     if (ends_waiting(now, patch.values)) std::erase(patch.members, "arrives");
     if (isbn_conflict(catalog, edited(book, patch).book))

@@ -162,13 +162,26 @@ class Import(unittest.TestCase):
         with Shop(1, 1, 1, CHECKOUT) as self.shop:
             self.shop.start()
             self.ctl('set', 2, 'stock=0', 'orderable=5', 'arrives=2-4')
-            order = {'lines': [{'item': 2, 'quantity': 3, 'wait': True}], 'delivery': 'post', 'payment': 'later', 'customer': customer('ann')}
+            order = {'lines': [{'item': 2, 'quantity': 4, 'wait': True}], 'delivery': 'post', 'payment': 'later', 'customer': customer('ann')}
             self.assertEqual(201, self.shop.post('/v1/checkouts', order, headers={'Idempotency-Key': str(uuid.uuid4())}).status)
-            self.assertEqual([",,RPCs for Dummies,,,,'2-4,3"], self.ctl('export', 'waiting').splitlines()[1:])
+            self.assertEqual([",,RPCs for Dummies,,,,'2-4,4"], self.ctl('export', 'waiting').splitlines()[1:])
             self.assertIn('put aside 1 of item 2 "RPCs for Dummies" for order 1, ann', self.ctl('restock', 2, 1))
+            self.ctl('restock', '--file=-', input=b'id,qty\n2,1\n')
+            self.assertIn('add a new --key', self.ctl('restock', '--file=-', input=b'id,qty\n2,1\n', status=1, warnings=True))
             self.assertIn('put aside 2 of item 2 "RPCs for Dummies" for order 1, ann', self.ctl('restock', '--file=-', input=b'id,qty\n2,6\n'))
             self.assertIn('has booked the same copies', self.ctl('restock', '--file=-', '--dry-run', input=b'id,qty\n2,6\n', warnings=True))
             self.assertEqual(4, self.book(2)[3])
+
+    def test_an_interrupted_delivery_is_not_booked_again(self):
+        with Shop(1, 1, 1) as self.shop:
+            self.shop.start()
+            rows = [f'{item},Book {item},sea,5,2\n' for item in range(100, 601)]
+            part, whole = (('id,title,topic,rrp,qty\n' + ''.join(some)).encode() for some in (rows[:500], rows))
+            self.ctl('import', '-', input=whole)
+            self.ctl('restock', '--file=-', input=part, warnings=True)
+            self.assertIn('has booked its first rows', self.ctl('restock', '--file=-', input=whole, status=1, warnings=True))
+            self.ctl('restock', '--file=-', '--key=another', input=whole, warnings=True)
+            self.assertEqual([6, 4], [self.book(item)[3] for item in (100, 600)])
 
     def test_copies_on_hand_include_reserved_ones(self):
         self.ctl('import', '-', input=b'id,title,topic,price,stock\n800,Buoys,sea,20,1\n')

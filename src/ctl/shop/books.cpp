@@ -88,7 +88,7 @@ awaitable<ItemId> find_item(ShopClient& shop, std::string argument) {
     std::vector<ItemId> usual;
     std::string names;
     for (const Book& book : books) {
-        if (edition_label(book).empty()) co_return book.id;
+        if (book.condition.empty() && (book.variant.empty() || books.size() == 1)) co_return book.id;
         if (!is_special_copy(book)) usual.push_back(book.id);
         names.append(names.empty() ? "item " : ", item ")
             .append(decimal(book.id))

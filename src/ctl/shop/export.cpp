@@ -122,7 +122,7 @@ awaitable<int> export_waiting(Context& context) {
                         << "isbn,sku,title,variant,authors,publisher,arrives,quantity\r\n";
         for (const Book& book : page.books) {
             std::string line = book.isbn.empty() ? "," : std::string(book.isbn).insert(3, "-") + ',';
-            for (const std::string& text : {book.sku, book.title, book.variant,
+            for (const std::string& text : {book.sku, book.title, edition_label(book),
                                             boost::join(book.authors, "; "), book.publisher, book.arrives})
                 line += shop::csv_text(text) + ',';
             context.out << (csv ? line + std::to_string(book.waiting) + "\r\n"

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -115,6 +116,21 @@ public:
         if (!context_.options.has("key") && checksum_ == 0) co_return;
         const http::Response response = co_await fetch(context_.shop, "/v1/imports");
         earlier_ = parse<roles::FoundImports>(response).imports;
+    }
+
+    /// Throws unless --key says that a repetition is meant. No undoing takes copies from the orders that
+    /// waited.
+    awaitable<void> refuse_same_delivery() {
+        for (const shop::ImportRecord& one : earlier_) {
+            if (one.undone || !checksums_.contains(one.checksum) || context_.options.has("key")) continue;
+            const bool is_part = one.checksum != checksum_;
+            const http::Response awaited = co_await fetch(context_.shop, "/v1/books?waiting=true&limit=1");
+            if (is_part || !parse<Page>(awaited).books.empty())
+                throw CommandFailed(
+                    "delivery " + decimal(one.id) + " of " + utc_text(one.at) + " has booked " +
+                    (is_part ? "its first rows; if that was interrupted, undo it first" : "the same copies") +
+                    ". If this is another delivery, add a new --key");
+        }
     }
 
     /// Says nothing if the key has kept the delivery from counting twice.
@@ -364,7 +380,7 @@ private:
         const bool was_undone = report_.import != shop::EntryNumber{} && answer.import != report_.import;
         report_.import = answer.import;
         report_.put_aside.insert(report_.put_aside.end(), answer.put_aside.begin(), answer.put_aside.end());
-        checksum_ += answer.checksum;
+        if (answer.checksum != 0) checksums_.insert(checksum_ += answer.checksum);
         ++answers_;
         for (std::size_t i = 0; i < batch.size(); ++i)
             co_await count(batch[i], answer.results[i]);
@@ -435,7 +451,8 @@ private:
     boost::unordered_flat_map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>> first_rows_;
     std::map<std::uint64_t, ItemId> sharing_rows_; ///< by their number
     std::uint64_t answers_ = 0;
-    std::uint32_t checksum_ = 0; ///< of a delivery
+    std::uint32_t checksum_ = 0;        ///< of a delivery
+    std::set<std::uint32_t> checksums_; ///< after each of its batches
     std::deque<Planned> plan_;
     std::vector<shop::ImportRecord> earlier_;
     bool is_before_0_3_ = false, counted_ = false, saving_ = false;
@@ -511,6 +528,7 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
         throw CommandFailed("nothing was changed, because of these rows:\n" + report.problems_text() +
                             "--match=LINE=skip leaves a row out");
     co_await importer.read_earlier();
+    co_await importer.refuse_same_delivery();
     std::string failure;
     bool is_open = false;
     try {

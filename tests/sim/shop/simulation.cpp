@@ -321,7 +321,8 @@ void Simulation::wait_until_converged() {
     const auto all_reported = schedule_.now() + seconds(1); // replicas report their versions periodically
     run_until(
         [this, all_reported] { return schedule_.now() >= all_reported && replica_checker_.converged(); },
-        recovery_timeout, "all replicas to store the same version of a journal that is all confirmed");
+        (options_.preorders ? 5 : 1) * recovery_timeout, // their many mails are tried again, one by one
+        "all replicas to store the same version of a journal that is all confirmed");
 }
 
 void Simulation::read_everything() {

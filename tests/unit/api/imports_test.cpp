@@ -529,6 +529,29 @@ TEST_CASE("a file that release 0.2.0 took without conditions and volumes finds i
     CHECK(summary_of(catalog.import(again)) == "same 1; same 4; same 2; same 5; same 6");
 }
 
+TEST_CASE("a later volume or a used copy does not replace a book of release 0.2.0", "[api][import]") {
+    Catalog catalog;
+    catalog.import(file("isbn,title,price,stock\n#,Tides,18,10\n,Annals,40,1"));
+    catalog.state.apply(shop::PackOrders{});
+    const auto results =
+        catalog.import(file("isbn,title,condition,volume,price\n#,Tides,Fine,,18\n,Annals,,2,40")).results;
+    CHECK(results.at(0).reason == "ambiguous");
+    CHECK(results.at(1).reason == "ambiguous");
+}
+
+TEST_CASE("the arrival follows the publication, and a corrected orderable stays", "[api][import]") {
+    PresentCatalog catalog("title,price,published,arrives\nTides,9,2027-03-01,2027-03-01");
+    ImportBooks feed = file("id,published,orderable\n1,2026-12-15,10");
+    feed.update_stock = true;
+    catalog.import(feed);
+    CHECK(catalog.book(1).arrives == "2026-12-15");
+    const shop::UndoImport undo = catalog.undoing();
+    feed.books.at(0).values.orderable = 4;
+    catalog.import(feed);
+    catalog.state.apply(undo);
+    CHECK(catalog.book(1).orderable == 4);
+}
+
 TEST_CASE("a SKU names its book, and an order's line has the condition", "[api][import]") {
     Shop shop({.settings = pay_later});
     shop.guest.get("/v1/books?sku=u-7").expect(200, R"({"books": []})");
@@ -551,6 +574,8 @@ TEST_CASE("a SKU names its book, and an order's line has the condition", "[api][
     shop.guest.get("/v1/books?sku=U-7").expect(200, R"({"books": [{"condition": "Worn"}]})");
     check_out(shop, cart(copies_of(1))).expect(201);
     shop.staff.get("/v1/orders/1").expect(200, R"({"lines": [{"variant": "Cloth, Worn"}]})");
+    shop.staff.patch("/v1/books/1", R"({"condition": null, "variant": "Signed"})").expect(200);
+    deliver("isbn", "9780131103627").expect(200);
 }
 
 std::string undo_path(const Answer& imported) {

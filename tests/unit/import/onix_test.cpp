@@ -107,6 +107,9 @@ TEST_CASE("a day of publication in the future is the book's arrival", "[import]"
         CHECK(book.arrives == arrives);
         CHECK(book.orderable == 0);
     }
+    const std::string embargo = tag("publishingdate", tag("x448", "02") + tag("b306", "20270420"));
+    CHECK(contents(onix_titled("Emma", tag("b003", "20270415") + embargo), options).books.at(0).arrives ==
+          "2027-04-20");
 }
 
 TEST_CASE("all versions of ONIX and both kinds of tags give the same book", "[import][onix]") {

@@ -295,6 +295,35 @@ TEST_CASE("columns are recognised by their values and by parts of their names", 
     CHECK(error_of("9780141439587\n9780141439518", meant_as(Purpose::count)).code == "no-column");
 }
 
+TEST_CASE("objects in one line have a number each, and false is no text", "[import]") {
+    const Contents read = contents(
+        R"({"items":[{"title":"Emma","price":5,"sku":false,"listed":false},{"title":"Kim","price":"x"}], "later": [ {"title":"Odes"}]})",
+        shop_in("EUR"));
+    CHECK(read.books.at(0).sku.empty());
+    CHECK(!read.books.at(0).listed);
+    CHECK(read.problems.at(0).starts_with("line 2: "));
+    CHECK_THAT(read.notes, Contains("one line each") && Contains("and not 'later'"));
+}
+
+TEST_CASE("a currency is noticed outside the price", "[import]") {
+    const CatalogFileOptions prices = meant_as(Purpose::prices);
+    for (const char* file : {R"({"currency": "USD", "items": [{"id":1,"price":5}]})",
+                             R"({"items": [{"id":1,"price":5}], "currencyCode": "USD"})"}) {
+        CHECK_THAT(error_of(file, prices).what(), Contains("has prices in 'USD'"));
+    }
+    CHECK(all_of(R"({"currency": "EUR", "items": [{"id":1,"price":5}]})", prices).books.size() == 1);
+    CHECK_THAT(contents("id,price,Currency code\n1,5,USD", prices).problems.at(0), Contains("is in 'USD'"));
+    CHECK_THAT(all_of("ALL prices in GBP\nISBN,Price\n#,5", prices).notes, Contains("('GBP'): the heading"));
+}
+
+TEST_CASE("a member that one object passes over does not count in another", "[import]") {
+    CHECK(error_of(R"([{"id":1,"cost":6},{"id":2,"cost":6,"price":9}])", meant_as(Purpose::prices)).code ==
+          "ambiguous-columns");
+    CHECK(
+        error_of(R"([{"id":1,"quantity":6,"shipped":2},{"id":2,"quantity":7}])", meant_as(Purpose::delivery))
+            .code == "ambiguous-columns");
+}
+
 TEST_CASE("names are split and turned only where that is certain", "[import]") {
     const auto authors = [](const std::string& cell) {
         return all_of("Title\tPrice\tAuthor\nEmma\t5\t" + cell).books.at(0).authors;

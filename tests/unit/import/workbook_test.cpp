@@ -78,13 +78,13 @@ constexpr const char* emma_row = "<row><c t='s'><v>0</v></c><c s='3'><v>12.98999
 TEST_CASE("the first visible sheet with books is read, also from a pipe", "[import][xlsx]") {
     const std::string rows =
         std::string(emma_row) +
-        "<row r='7'/><row r='8'><c r='A8'><v>1984</v></c><c r='B8'><f>2*4</f><v>8</v></c>"
+        "<row r='7'/><row r='8' hidden='1'><c r='A8'><v>1984</v></c><c r='B8'><f>2*4</f><v>8</v></c>"
         "<c r='D8' s='2'><v>37747</v></c><c r='F8' t='str'><v>a remark</v></c></row>";
     const Contents read = contents(zipped(workbook_parts(rows)), shop_in("USD"), 100);
     CHECK(read.problems.empty());
     CHECK(read.lines == Texts{",Emma,books,12.99,0,true,,978-0141439587,,,,'2003-05-06,,",
                               ",'1984,books,8.00,0,true,,,,,,'2003-05,,"});
-    CHECK_THAT(read.notes, Contains("only 'Stock' is read"));
+    CHECK_THAT(read.notes, Contains("only 'Stock' is read") && Contains("line 8 ('1984'): a hidden row"));
     CHECK(contents(zipped(workbook_parts(emma_row, "", "date1904='1'")), shop_in("USD"))
               .books.at(0)
               .published == "2007-05-07");
