@@ -59,7 +59,7 @@ class BehindProxy(unittest.TestCase):
         browser.type('.find input', f'{browser.stored("orders", "/books/")[0]["order"]}\n')
         browser.find('.order', '1 × Salt')
         browser.click('.top a', 'Back office')
-        browser.find('.books', 'Salt')
+        browser.find('.orders', 'Salt')
         browser.click('.leave a', 'Web shop')
         browser.find('.book-title', 'Salt')
         self.assertEqual((-1, []), (self.stock_change(), browser.errors()))

@@ -169,6 +169,8 @@ class Day(unittest.TestCase):
         office.find('.summary', '€25.00')
         office.enter(f'cost-{item}', '10')
         office.find('.summary', '€20.00')
+        office.refresh()
+        office.find('.summary', '€20.00')
         held = Held()
         self.addCleanup(held.release)
         self.proxy.faults['POST'].extend([lost, lambda forward: forward(), held])

@@ -52,23 +52,25 @@ export function resume_sale() {
 }
 document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_sale(); });
 
-function LatestSale() {
+/** `has_next`: the list has the next customer's books. */
+function LatestSale({has_next}: {has_next: boolean}) {
     const sale = latest.use(), is_sent = pending.use() !== null;
     useEffect(() => () => { if (latest.value?.order) latest.value = null; }, []);
-    if (is_sent) return <Notice kind="info">{t.saving}</Notice>;
+    if (is_sent) return <Notice kind="info">{t.saving} {has_next && words.not_sold}</Notice>;
     if (!sale?.order) return <OrderProblem problem={sale?.problem} />;
     const {order, problem, total, method} = sale, to_order = <a href={link({order})}>{t.orders.order(order)}</a>;
     if (problem) return <><Notice kind="bad"><p>{words.unfinished} {to_order}</p></Notice><OrderProblem problem={problem} /></>;
     return (
         <Notice kind="info">
             <p>{words.sold(price(total), t.money_methods[method])} {to_order} · <a href={link({order, print: 'receipt'})}>{t.papers.receipt}</a></p>
+            {has_next && <p><strong>{words.not_sold}</strong></p>}
         </Notice>
     );
 }
 
 function Counter({offered: {staff_payments, prices}, delivery}: {offered: CheckoutChoices; delivery: string}) {
     // A quote knows only the shop's prices, so it cannot say how much tax comes on top of a lower one.
-    const {lines, is_valid, has_open_scan, take, card} = useLines({can_lower: staff_payments !== undefined && prices !== 'without-tax'});
+    const {lines, is_valid, has_open_scan, take, card} = useLines({keeps: true, can_lower: staff_payments !== undefined && prices !== 'without-tax'});
     const asked = {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery}, is_empty = lines.length === 0;
     const answer = useFresh(is_empty ? null : JSON.stringify(asked), options => staff_request<Quote>('v1/quotes', {...options, method: 'POST', body: asked}));
     const quote = is_empty ? undefined : answer.value;
@@ -85,7 +87,7 @@ function Counter({offered: {staff_payments, prices}, delivery}: {offered: Checko
     };
     return (
         <div class="columns counter">
-            <div class="stack">{card}{!is_empty && <Trouble {...answer} />}<LatestSale /></div>
+            <div class="stack">{card}{!is_empty && <Trouble {...answer} />}<LatestSale has_next={!is_empty} /></div>
             <section class="card padded summary">
                 <div role="status">
                     <p class="soft">{t.orders.bill.total}</p>

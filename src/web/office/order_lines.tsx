@@ -4,6 +4,7 @@ import type {Book} from '../common/api';
 import {edition_label, full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {price} from '../common/settings';
+import {stored} from '../common/signal';
 import {books_with_sku, is_special_copy} from './codes';
 import {count_text, parse_copies, parse_isbn, parse_price, price_text} from './numbers';
 import {CopiesLine, copies_within} from './order_parts';
@@ -58,13 +59,23 @@ export function BookFinder({add, set_open}: {add: (book: Book) => void; set_open
     );
 }
 
+interface Basket { chosen: {book: Book; typed: string}[]; prices: Record<number, string> }
+const empty_basket: Basket = {chosen: [], prices: {}};
+const kept = stored('office-basket', empty_basket, (value): value is Basket => value instanceof Object && 'chosen' in value, 'sessionStorage');
+
 /** The chosen books, with the copies as they are typed. A book with 0 copies stays in the list, and is not ordered.
- *  `can_lower`: the shop takes a lower price. `can_wait`: it takes more copies than the stock has. */
-export function useLines({locked = false, can_lower, can_wait}: {locked?: boolean; can_lower: boolean; can_wait?: boolean}) {
-    const [prices, setPrices] = useState<Record<number, string>>({}), [has_open_scan, setOpenScan] = useState(false);
+ *  `can_lower`: the shop takes a lower price. `can_wait`: it takes more copies than the stock has. `keeps`: the list outlives the page. */
+export function useLines({locked = false, can_lower, can_wait, keeps}: {locked?: boolean; can_lower: boolean; can_wait?: boolean; keeps?: boolean}) {
+    const [first] = useState(keeps ? kept.value : empty_basket);
+    const [prices, setPrices] = useState(first.prices), [has_open_scan, setOpenScan] = useState(false);
     const cost_of = (book: Book) => prices[book.id]?.trim() ? parse_price(prices[book.id]!) : book.cost;
     const is_priced = (book: Book) => (cost_of(book) ?? Infinity) <= book.cost;
-    const [chosen, setChosen] = useState<{book: Book; typed: string}[]>([]);
+    const [chosen, setChosen] = useState(first.chosen);
+    useLayoutEffect(() => { if (keeps) kept.value = {chosen, prices}; }, [keeps, chosen, prices]);
+    useLayoutEffect(() => { // the stock or the price may have been corrected meanwhile
+        const renew = (book: Book) => setChosen(all => all.map(line => line.book.id === book.id ? {...line, book} : line));
+        for (const {book} of first.chosen) void persist(() => staff_request<Book>(`v1/books/${book.id}`)).then(renew, () => undefined);
+    }, [first]);
     const set = (book: Book, next: (typed: string) => string) => setChosen(all => all.some(line => line.book.id === book.id)
         ? all.map(line => line.book.id === book.id ? {book, typed: next(line.typed)} : line) : [...all, {book, typed: next('0')}]);
     const add = (book: Book, copies: number) => set(book, typed => String((parse_copies(typed) ?? 0) + copies));

@@ -40,6 +40,9 @@ export const offered_tabs = (shop: Shop) => tab_names.filter(name => has_adjustm
 
 const flagged: Filter = {flagged: 'true', sort: 'newest'};
 
+/** A mail server that is down flags every new order, so the others are looked for further back. */
+const flagged_steps = 10, mail_rows_max = 3;
+
 export interface Found { orders: Order[]; has_more: boolean }
 
 /** Reads `steps` times as much as a list shows at first. A page of the shop may be short or empty although more follow. */
@@ -115,15 +118,16 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
 /** Trouble with payments, mails and withdrawals. It concerns old orders too, which no tab would show near its top, and it outlasts the
  *  shop's offer to pay online. */
 export function Attention({shop}: {shop: Shop}) {
-    const ticks = useTicks();
-    const found = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, options)), strays = useStrayPayments(ticks);
+    const ticks = useTicks(), [shows_all, setShowsAll] = useState(false);
+    const found = useFresh(`flagged ${ticks}`, options => read_orders(flagged, flagged_steps, options)), strays = useStrayPayments(ticks);
     if (is_loading(found) || is_loading(strays)) return <div aria-busy="true" />;
-    const orders = found.value?.orders ?? [];
+    const all = found.value?.orders ?? [], unmailed = all.filter(order => !order.flags?.length);
+    const orders = [...all.filter(order => !unmailed.includes(order)), ...shows_all ? unmailed : unmailed.slice(0, mail_rows_max)];
     const unmatched = strays.value?.filter(payment => payment.status === 'unmatched').length ?? 0;
     return (
         <>
             {unmatched > 0 && <Notice kind="bad"><p>{t.payments.waiting(unmatched)} <a href="?payments">{t.payments.decide}</a></p></Notice>}
-            {orders.length > 0 && <section class="card attention"><h2>{t.orders.attention}</h2><Rows orders={orders} shop={shop} /></section>}
+            {orders.length > 0 && <section class="card attention"><h2>{t.orders.attention}</h2><Rows orders={orders} shop={shop} /><More shown={orders.length < all.length} more={() => setShowsAll(true)} /></section>}
         </>
     );
 }
@@ -177,7 +181,7 @@ export function OrdersPage({chosen, words, shop}: {chosen: string; words: string
             </PageHead>
             <div class="stack">
                 {shop.checkout && <OverdueOrders />}
-                {shop.checkout && <Attention shop={shop} />}
+                {shop.checkout && !words && <Attention shop={shop} />}
                 <section class="card order-list">
                     <div class="tools">
                         <OrderSearch words={words} shop={shop} />

@@ -73,6 +73,7 @@ function InviteForm({staff, invite}: {staff: StaffMember[]; invite: (name: strin
     const [typed, setTyped] = useState(''), [chosen, setRole] = useState<Role>(), [mistake, setMistake] = useState<string>();
     const [email, setEmail] = useState(''), [is_email_wrong, setEmailWrong] = useState(false);
     const name = tidy(typed).normalize(), known = staff.find(one => one.name === name), role = chosen ?? known?.role ?? 'staff';
+    const changes_known = known && (role !== known.role || (known.has_email && tidy(email) !== '')); // this may be a namesake
     const leaves_no_owner = known?.role === 'owner' && role !== 'owner' && !staff.some(one => one !== known && one.role === 'owner');
     const submit = async (event: SubmitEvent) => {
         event.preventDefault();
@@ -80,7 +81,7 @@ function InviteForm({staff, invite}: {staff: StaffMember[]; invite: (name: strin
         else if (/\/|^\.\.?$/.test(name)) setMistake(t.settings.errors.characters);
         else if (new TextEncoder().encode(name).length > name_bytes_max) setMistake(t.settings.errors['too-long']);
         else if (tidy(email) && !is_email(tidy(email))) setEmailWrong(true);
-        else if ((!leaves_no_owner || confirm(words.last_owner)) && await invite(name, role, tidy(email) || undefined)) {
+        else if ((leaves_no_owner ? confirm(words.last_owner) : !changes_known || confirm(`${name}: ${words.known}`)) && await invite(name, role, tidy(email) || undefined)) {
             setEmail('');
             setTyped('');
             setRole(undefined);
