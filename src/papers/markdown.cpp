@@ -45,14 +45,15 @@ std::string unmasked(std::string text) {
     return text;
 }
 
-/// Those of "(*)", "(**)", "Kund*innen" and "20*30".
+/// Those of "(*)", "[**]", "Kund*innen" and "20*30".
 void mask_asterisks(std::string& text) {
     const auto is_in_word = [](unsigned char c) { return std::isalnum(c) != 0; };
     for (std::size_t at = text.find('*', 1), end = 0; at != std::string::npos; at = text.find('*', end)) {
         end = std::min(text.find_first_not_of('*', at), text.size());
         const auto before = static_cast<unsigned char>(text[at - 1]),
                    after = static_cast<unsigned char>(text[end]);
-        if ((before == '(' && after == ')') || (end == at + 1 && is_in_word(before) && is_in_word(after)))
+        if ((before == '(' && after == ')') || (before == '[' && after == ']') ||
+            (end == at + 1 && is_in_word(before) && is_in_word(after)))
             text.replace(at, end - at, end - at, sign_masks.front());
     }
 }
@@ -117,6 +118,7 @@ MarkdownTree parse_markdown(const std::string& text) {
 MarkdownTree tree_as_typed(std::string_view markdown) {
     std::string text = boost::replace_all_copy(std::string(markdown), "\r\n", "\n");
     std::ranges::replace(text, '\r', '\n');
+    boost::replace_all(text, "\uf0b7", "•"); // Word's bullet, which only its own font has
     mask_asterisks(text);
     mask_uneven_lists(text, parse_markdown(text).get());
     MarkdownTree tree = parse_markdown(text);

@@ -15,10 +15,10 @@ TEST_CASE("Markdown adds no raw HTML and no script", "[papers][markdown]") {
 }
 
 TEST_CASE("pasted text stays as it is typed, on pages and in mails", "[papers][markdown]") {
-    for (std::string text :
-         {"I/We (*) hereby give notice that I/We (*) withdraw", "a (**) b (**)",
-          "Kund*innen und Leser*innen, 20*30*4 cm", "24. December\n31. December", "1. January\n1. May",
-          "06. January", "24. 12. closed\n31. 12. open", "2) b\n5) e"}) {
+    for (std::string text : {"I/We (*) hereby give notice that I/We (*) withdraw", "a (**) b (**)",
+                             "I/We [*] cancel my/our [*] contract", "Kund*innen und Leser*innen, 20*30*4 cm",
+                             "24. December\n31. December", "1. January\n1. May", "06. January",
+                             "24. 12. closed\n31. 12. open", "2) b\n5) e"}) {
         CHECK(plain_text_of(text, "") == text + "\n\n");
         const std::string html = markdown_html(text);
         if (const auto end = text.find('\n'); end != std::string::npos) text.insert(end, "<br />");
