@@ -174,10 +174,21 @@ private:
     }
 
     bool is_undone(const SentChange& change, const Step& before, const BookSet& after) {
+        UndoneRows undone;
+        for (const SentChange& other : seen_.changes) {
+            if (other.kind != SentChange::Kind::undo || other.item == change.item ||
+                (change.returned && other.call > *change.returned))
+                continue;
+            const bool is_done =
+                other.status == 200 && other.returned && *other.returned < change.call && !seen_.may_forget();
+            for (const ImportedRow& row : imports_[other.item])
+                undone[row.entry] = {
+                    row, is_done && std::ranges::lower_bound(steps_, row.entry, {}, &Step::number)->is_0_3};
+        }
         return (!change.returned || seen_.may_forget() ||
                 (change.status == 200 && change.answer.at("undone") == true)) &&
-               is_undoing(before.books, imports_[change.item], after, !seen_.catalog_recovered,
-                          before.counts);
+               is_undoing(before.books, imports_[change.item], after, !seen_.catalog_recovered, before.counts,
+                          undone);
     }
 
     void replay(const Decision& decision) {

@@ -332,12 +332,25 @@ bool explains(const BookSet& books, const BookRead& read) {
 }
 
 bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result, bool keeps_texts,
-                std::map<std::uint64_t, std::uint64_t> counts) {
+                std::map<std::uint64_t, std::uint64_t> counts, const UndoneRows& undone) {
     const auto member = [](const json::object& book, const char* name) {
         return book.contains(name) ? book.at(name) : json::value();
     };
     const auto is_unknown = [](const json::object& book) {
         return book.contains("description") && book.at("description").is_null();
+    };
+    // The value of an undone import does not return. Only publishers are unique enough to insist on that.
+    const auto former = [&](const json::object& before, std::uint64_t entry, const char* name) {
+        json::value value = member(before, name);
+        for (const auto& [row, is_done] : undone | std::views::values) {
+            if (row.entry >= entry || row.added || id_in(*row.after) != id_in(before) ||
+                member(*row.after, name) != value)
+                continue;
+            if ((is_done && std::string_view(name) == "publisher") ||
+                member(*result.at(id_in(before)), name) != value)
+                value = member(*row.before, name);
+        }
+        return value;
     };
     for (const auto& [before, after, added, entry, former_count] : rows | std::views::reverse) {
         json::object book = *books.at(id_in(*after)), patch;
@@ -351,7 +364,8 @@ bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookS
         for (const char* name : {"title", "cost", "publisher", "description"})
             if (!added && member(*before, name) != member(*after, name) &&
                 member(book, name) == member(*after, name))
-                patch[name] = member(*before, name);
+                patch[name] = std::string_view(name) == "description" ? member(*before, name)
+                                                                      : former(*before, entry, name);
         const bool any_text = !added && (!keeps_texts || is_unknown(*before) || is_unknown(book));
         merge_into(book, patch);
         if (any_text) {

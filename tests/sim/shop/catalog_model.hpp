@@ -47,10 +47,12 @@ struct ImportedRow {
     bool added = false;
     std::uint64_t entry = 0, former_count = 0;
 };
+/// The rows whose undoing was asked for, latest first; true if it is known to be done.
+using UndoneRows = std::map<std::uint64_t, std::pair<ImportedRow, bool>, std::greater<>>;
 /// Whether undoing `rows` turns `books` into `result`. `keeps_texts`: no former description can be lost,
 /// and the journal has every count. `counts`: the entry of each book's last one.
 bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result, bool keeps_texts,
-                std::map<std::uint64_t, std::uint64_t> counts);
+                std::map<std::uint64_t, std::uint64_t> counts, const UndoneRows& undone);
 
 /// Whether the change got the predicted answer.
 bool explains(const Prediction& prediction, const SentChange& change);
