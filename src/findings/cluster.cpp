@@ -320,7 +320,7 @@ void check_shop_id(const Facts& facts, Check& check) {
     check.summary = id == 0 ? "no process knows one" : base::hex(id);
     std::vector<std::string> shops;
     for (const auto& [shop, where] : places_by_label(facts, "bookstored_shop_info", "shop"))
-        shops.push_back(shop + " at " + where);
+        shops.push_back((shop + " at ").append(where));
     if (shops.size() > 1)
         check.error("foreign-data", "shop", "has data of another shop: " + boost::join(shops, "; "),
                     "stop the processes with the wrong data, and move their data directories away");

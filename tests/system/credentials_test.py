@@ -30,7 +30,7 @@ IN_A_GROUP = {
 }
 CHANGES_OF_A_CHECKOUT = ('POST /v1/orders/{number}/payment', 'POST /v1/orders/{number}/shipment', 'POST /v1/orders/{number}/cancellation',
                          'DELETE /v1/orders/{number}/payment', 'PATCH /v1/orders/{number}/shipment', 'POST /v1/orders/{number}/ready',
-                         'POST /v1/orders/{number}/invoices', 'PATCH /v1/orders/{number}/customer',
+                         'POST /v1/orders/{number}/invoices', 'PATCH /v1/orders/{number}/customer', 'POST /v1/orders/{number}/confirmation',
                          'POST /v1/orders/{number}/adjustments', 'DELETE /v1/orders/{number}/refunds/{id}')
 # In a shop without a checkout. openapi_test.py tries the routes that a checkout closes.
 ACCESS = {
@@ -109,6 +109,8 @@ ACCESS = {
                  'GET /v1/sign-ins/current': 'administrator',
                  'DELETE /v1/sign-ins/current': 'administrator',
                  'POST /v1/sign-ins': 'internal',       # with a code
+                 'POST /v1/sign-ins/preview': 'internal',
+                 'POST /v1/sign-in-links': 'internal',
                  'GET /v1/status': 'internal',
                  'GET /v1/events': 'internal',
                  'GET /v1/findings': 'internal',        # and for owners, where the back office is public
@@ -134,6 +136,7 @@ QUERIES = {'/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes
 BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v1/orders': LINES, 'POST /update': {'delta': 1},
           'POST /v1/checkouts': {**LINES, 'customer': {'name': 'A', 'email': 'a@books.example'}},
           'PATCH /v1/settings': {'notice': 'A'}, 'POST /v1/staff': {'name': 'a'}, 'POST /v1/sign-ins': {'code': 'a'},
+          'POST /v1/sign-ins/preview': {'code': 'a'}, 'POST /v1/sign-in-links': {'email': 'a@books.example'},
           'POST /v1/images': b'\xff\xd8\xff', 'POST /v1/page-previews': {'markdown': 'A'},
           'PUT /v1/pages/{name}': {'title': 'A', 'markdown': 'A'},
           'POST /v1/members': {'slot': 0}, 'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
@@ -142,7 +145,7 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
-             'DELETE /v1/staff/{name}': [404], 'DELETE /v1/sign-ins/current': [404], 'POST /v1/sign-ins': [403],
+             'DELETE /v1/staff/{name}': [404], 'DELETE /v1/sign-ins/current': [404], 'POST /v1/sign-ins': [403], 'POST /v1/sign-ins/preview': [403],
              'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
              'POST /v1/imports/{id}/undo': [404], 'GET /images/{hash}': [404], 'GET /v1/pages/{name}': [404],
              **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],

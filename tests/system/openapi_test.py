@@ -372,6 +372,10 @@ class OpenApi(unittest.TestCase):
         for parameter in parameters:
             if parameter['in'] != 'path':
                 others = {'item': None} if parameter['name'] == 'topic' else {}     # one or the other
+                if parameter['name'] == 'waiting':
+                    self.assertEqual(401, self.ask(operation.name, role, waiting='true').status)
+                    self.assertEqual(403, self.ask(operation.name, role, {'Authorization': 'Bearer guess'}, waiting='true').status)
+                    others = {'headers': self.shop.administrator}
                 status = self.ask(operation.name, role, **others, **{parameter['name']: self.example(operation.name, parameter['name'])}).status
                 self.assertTrue(status < 300 or status in refused, f"{parameter['name']}: {status}")
             for wrong in self.wrong_values(parameter):

@@ -644,7 +644,9 @@ TEST_CASE("files and their undoing respect the orders that wait for a book", "[a
     shop.staff.patch("/v1/books/1", R"({"stock": 0, "arrives": "never"})").expect(200);
     const Answer first = import("update_stock", "2-4");
     check_out(shop, cart(R"({"lines": [{"item": 1, "quantity": 3, "wait": true}]})")).expect(201);
-    import("counted", "never").expect(200, R"({"results": [{"result": "same", "surprises": ["awaited"]}]})");
+    import("counted", "2-4").expect(200, R"({"results": [{"result": "same"}]})");
+    shop.staff.post("/v1/book-batches", R"({"update": true, "books": [{"id": 1, "arrives": "never"}]})")
+        .expect(200, R"({"results": [{"result": "same", "surprises": ["awaited"]}]})");
     shop.staff.get("/v1/books/1").expect(200, R"({"orderable": 7, "waiting": 3})");
     shop.staff.post(undo_path(first)).expect(200, R"({"kept": 1})");
     shop.staff.get("/v1/books/1").expect(200, R"({"orderable": null, "arrives": "2-4", "waiting": 3})");

@@ -76,7 +76,8 @@ TEST_CASE("every field of a book is stored, also one that is appended to the lis
         REQUIRE_FALSE(F::is_default(book));
     });
     StoredBook stored = StoredBook::of(book);
-    stored.reserved = book.reserved; // the inventory counts it
+    stored.waiting = book.waiting;
+    stored.reserved = book.reserved; // the inventory counts both
     book.description.clear();        // it has a table of its own
     CHECK(stored.book() == book);
     CHECK(stored.details.starts_with(R"({"authors":["9"],"variant":"10","publisher":"11","published":"12",)"

@@ -64,7 +64,7 @@ TEST_CASE("no group accepts a payment method, a status or an entry type without 
 }
 
 /// Raise it with each release, and add the values of that release below.
-constexpr std::uint64_t released_level = 10;
+constexpr std::uint64_t released_level = 11;
 
 std::string released_words(const auto& words) {
     std::string all;
@@ -87,13 +87,13 @@ std::string released_levels() {
 }
 
 TEST_CASE("a released feature level gets no further values", "[shop][levels]") {
-    CHECK(released_levels<ChangeOrder::Action>() == "888888810101010101010");
+    CHECK(released_levels<ChangeOrder::Action>() == "888888810101010101010111111");
     CHECK(released_levels<ChangeReservation::Action>() == "888888");
     CHECK(released_levels<ChangeStrayPayment::Action>() == "88810");
-    CHECK(released_levels<ChangeStaff::Action>() == "10101010");
-    CHECK(released_levels<ChangeMails::Action>() == "1010101010");
-    CHECK(released_levels<Refused::Reason>() == "888888888888101010101010101010");
-    CHECK(released_levels<Denied::Reason>() == "10101010");
+    CHECK(released_levels<ChangeStaff::Action>() == "1010101011");
+    CHECK(released_levels<ChangeMails::Action>() == "101010101011");
+    CHECK(released_levels<Refused::Reason>() == "88888888888810101010101010101011111111111111");
+    CHECK(released_levels<Denied::Reason>() == "1010101011");
     CHECK(released_words(money_method::words) == "stripe:10 bank:10 cash:10 card:10 ");
     CHECK(released_words(mail_recipient::words) == "staff:10 customer:10 ");
     CHECK(released_words(mail_status::words) == "waiting:10 failed:10 ");
@@ -107,11 +107,11 @@ TEST_CASE("a released feature level gets no further values", "[shop][levels]") {
           "order.placed:6 book.added:6 book.changed:6 stock.changed:6 stock.opened:6 shop.restored:6 "
           "reservation.created:8 reservation.released:8 checkout.opened:8 order.paid:8 order.shipped:8 "
           "order.cancelled:8 order.returned:8 order.refunded:8 order.disputed:8 refund.failed:8 "
-          "payment.unmatched:8 payment.refunded:8 payment.settled:8 "
-          "order.unpaid:10 order.reopened:10 order.ready:10 order.withdrawn:10 tracking.changed:10 "
-          "tax.changed:10 invoice.issued:10 refund.pending:10 refund.succeeded:10 refund.covered:10 "
-          "payment.adjusted:10 settings.changed:10 staff.invited:10 staff.signed_in:10 staff.signed_out:10 "
-          "staff.removed:10 page.changed:10 page.removed:10 ");
+          "payment.unmatched:8 payment.refunded:8 payment.settled:8 order.unpaid:10 order.reopened:10 "
+          "order.ready:10 order.withdrawn:10 tracking.changed:10 tax.changed:10 invoice.issued:10 "
+          "refund.pending:10 refund.succeeded:10 refund.covered:10 payment.adjusted:10 settings.changed:10 "
+          "staff.invited:10 staff.signed_in:10 staff.signed_out:10 staff.removed:10 page.changed:10 "
+          "page.removed:10 order.adjusted:11 refund.undone:11 order.allocated:11 order.rescheduled:11 ");
 }
 
 TEST_CASE("the type of an entry gives its subject, whatever else the entry names", "[shop]") {
