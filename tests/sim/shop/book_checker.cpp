@@ -224,7 +224,7 @@ private:
         const Prediction prediction =
             predict(steps_.back().books, change,
                     {entry.import.has_value(), steps_.back().withdrawn, steps_.back().sold,
-                     seen_.may_have_gap() ? &after : nullptr, steps_.back().staying, steps_.back().is_0_3});
+                     seen_.may_have_gap() ? &after : nullptr, steps_.back().staying});
         const std::string sent = json::serialize(change.body);
         const bool counts = change.kind == SentChange::Kind::edit
                                 ? change.body.contains("stock")
@@ -250,13 +250,10 @@ private:
         const auto fits = [this, &change](const BookSet& books, std::uint64_t entry) {
             const Step& step = *std::ranges::lower_bound(steps_, entry, {}, &Step::number);
             if (change.kind == SentChange::Kind::undo) return is_undone(change, step, books);
-            return std::ranges::any_of(std::array{step.is_0_3, true}, [&](bool is_0_3) {
-                const Prediction prediction = predict(books, change,
-                                                      {.planned = change.answer.contains("planned"),
-                                                       .withdrawn = step.withdrawn,
-                                                       .is_0_3 = is_0_3});
-                return explains(prediction, change) && same_books(prediction.books, books);
-            });
+
+            const Prediction prediction = predict(
+                books, change, {.planned = change.answer.contains("planned"), .withdrawn = step.withdrawn});
+            return explains(prediction, change) && same_books(prediction.books, books);
         };
         answers_.push_back(
             {change.call, *change.returned, fits, [&change] { return text_of_change(change); }});

@@ -198,15 +198,13 @@ Ids named_by(const json::object& line, const BookSet& books) {
     return ids_where(books, [&](const auto& book) { return text_in(book, "isbn") == text_in(line, "isbn"); });
 }
 
-Prediction predict_stock(const BookSet& books, const json::object& body, const ImportRules& rules) {
+Prediction predict_stock(const BookSet& books, const json::object& body) {
     Prediction prediction{200, books};
     for (const json::value& value : body.at("changes").as_array()) {
         const json::object& line = value.as_object();
         const Ids named = named_by(line, books);
         if (named.size() != 1) return {named.empty() ? 404 : 409, books};
         json::object book = *prediction.books[named.front()];
-        if (rules.is_0_3 && line.contains("isbn") && text_in(book, "variant") != text_in(line, "variant"))
-            return {409, books};
         book["stock"] = line.contains("counted") ? number_in(line, "counted") - held_in(book)
                                                  : number_in(book, "stock") + number_in(line, "delta");
         put_book(prediction.books, std::move(book));
@@ -385,7 +383,7 @@ Prediction predict(const BookSet& books, const SentChange& change, const ImportR
     if (change.kind == edit) return predict_edit(books, change);
     if (change.kind == add) return predict_add(books, change.body);
     if (change.body.contains("purpose")) return predict_quantities(books, change.body);
-    return change.kind == stock ? predict_stock(books, change.body, rules)
+    return change.kind == stock ? predict_stock(books, change.body)
                                 : predict_import(books, change.body, rules);
 }
 

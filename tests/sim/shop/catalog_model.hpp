@@ -36,7 +36,6 @@ struct ImportRules {
     const BookSet* after_gap =
         nullptr; ///< `sold` may lack sales, so these books tell the stock of a withdrawn one
     std::map<std::uint64_t, std::int64_t> staying = {}; ///< copies that the undoing has left, by id
-    bool is_0_3 = false;                                ///< an ISBN alone names no signed copy
 };
 /// Not for an undoing.
 Prediction predict(const BookSet& books, const SentChange& change, const ImportRules& rules);

@@ -427,7 +427,8 @@ awaitable<void> CheckoutClient::change_order() {
 awaitable<void> CheckoutClient::edit_customer(json::object order) {
     auto& random = context_.random;
     const auto id = order.at("order").to_number<std::uint64_t>();
-    std::string email(order.at("customer").at("email").as_string());
+    const json::value* known = order.at("customer").as_object().if_contains("email");
+    std::string email = known != nullptr ? std::string(known->as_string()) : "erased@mail.example";
     for (bool again = true; again; again = one_in(random, 3)) {
         Exchange edit = about(one_in(random, 4) ? Kind::erase_customer : Kind::correct_customer, id);
         if (edit.kind == Kind::correct_customer) {

@@ -84,7 +84,7 @@ TEST_CASE("the first visible sheet with books is read, also from a pipe", "[impo
     CHECK(read.problems.empty());
     CHECK(read.lines == Texts{",Emma,books,12.99,0,true,,978-0141439587,,,,'2003-05-06,,",
                               ",'1984,books,8.00,0,true,,,,,,'2003-05,,"});
-    CHECK_THAT(read.notes, Contains("only 'Stock' is read") && Contains("line 8 ('1984'): a hidden row"));
+    CHECK_THAT(read.notes, Contains("only 'Stock' is read") && Contains("Line 8 ('1984'): a hidden row"));
     CHECK(contents(zipped(workbook_parts(emma_row, "", "date1904='1'")), shop_in("USD"))
               .books.at(0)
               .published == "2007-05-07");
