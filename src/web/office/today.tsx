@@ -40,11 +40,13 @@ function Tile({tab, found: {orders, has_more}}: {tab: Tab; found: Found}) {
     );
 }
 
+const packed_last = (a: Order, b: Order) => Number(Boolean(a.ready_at)) - Number(Boolean(b.ready_at));
+
 function FirstOrders({tab, title, found, shop}: {tab: Tab; title: string; found?: Found; shop: Shop}) {
     return found && (
         <section class="card first-orders">
             <div class="card-title"><h2>{title}</h2><a href={link({orders: tab})}>{words.show_all}<span class="unseen">: {title}</span></a></div>
-            {found.orders.length > 0 ? <Rows orders={found.orders.slice(0, rows_max)} shop={shop} /> : <p class="empty">{found.has_more ? t.orders.none_yet : t.orders.tabs[tab].empty}</p>}
+            {found.orders.length > 0 ? <Rows orders={[...found.orders].sort(packed_last).slice(0, rows_max)} shop={shop} /> : <p class="empty">{found.has_more ? t.orders.none_yet : t.orders.tabs[tab].empty}</p>}
         </section>
     );
 }
