@@ -309,7 +309,7 @@ class Checkouts:
 
 
 class Office:
-    """The additions of feature level 10."""
+    """The additions of feature levels 10 and 11."""
 
     def __init__(self, checkouts: Checkouts) -> None:
         self.checkouts, self.send = checkouts, checkouts.send
@@ -359,6 +359,23 @@ class Office:
             batch = self.send('POST', '/v1/book-batches', {'books': books, 'update': True})
         assert self.send('POST', f'/v1/imports/{batch["import"]}/undo')['undone']
 
+    def use_level_11(self) -> None:
+        self.send('PATCH', '/v1/settings', {'staff_payments': ['bank', 'cash'],
+                                            'redirects': [{'from': '/products/emma', 'to': '/?book=2'}]})
+        self.send('POST', '/v1/staff', {'name': 'owner', 'role': 'owner', 'email': 'owner@books.example'})
+        self.checkouts.order('adjusted', ('adjustments', {'item': 1, 'amount': -50, 'reason': 'dented'}),
+                             ('payment', {'amount': 838, 'date': '2026-12-28'}), ('cancellation', {'refund': 'later'}))
+        self.send('POST', '/v1/books', {'id': 5, 'title': 'Next spring', 'topic': 'gs', 'cost': 900, 'stock': 0,
+                                        'sku': 'S-5', 'condition': 'used', 'orderable': 30, 'arrives': '2-4'})
+        self.send('PATCH', '/v1/settings', {'prices': 'without-tax', 'unpaid_per_client_max': 0})
+        for _ in range(23):     # more than a delivery serves at once
+            self.send('POST', '/v1/checkouts', {'lines': [{'item': 5, 'wait': True}], 'delivery': 'pickup'})
+        self.send('PATCH', '/v1/settings', {'prices': 'with-tax'})
+        self.send('POST', '/v1/book-batches', {'purpose': 'count', 'books': [{'sku': 'S-5', 'stock': 21}]})
+        shops.wait_until(lambda: self.send('GET', '/v1/books/5')['waiting'] == 2)
+        self.send('PATCH', '/v1/books/5', {'arrives': '2099-04-15'})
+        assert self.checkouts.shop.wait_leader('order').request('DELETE', '/v1/backup-followed').status == 204
+
     def use(self, days: int) -> None:
         """Nothing listens at the mail server's port, so the mails stay in the outbox."""
         self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',
@@ -366,6 +383,8 @@ class Office:
         self.checkouts.story.office = {'images': self.dress_window(), 'tokens': self.employ()}
         self.keep_accounts()
         self.import_books()
+        if 35 in releases.COMMANDS[self.checkouts.story.folder.name]['catalog']:
+            self.use_level_11()
         shops.wait_until(lambda: self.send('GET', '/v1/mails')['mails'])
         self.send('POST', '/v1/mails/retry')
 

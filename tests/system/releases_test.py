@@ -78,6 +78,8 @@ class ReleaseTest(unittest.TestCase):
             self.assertEqual(purchase['answer'].get('short'), answer.json().get('short'))
             self.assertEqual(422, shop.order((4, 1), key=purchase['key']).status, purchase)
         for key, order in zip(later_keys, orders[len(shown['orders']):]):
+            order.pop('tax', None)      # the answer to a purchase has only the total
+            order['lines'][0].pop('tax_rate', None)
             self.assertEqual(order, shop.bought((1, 1), key=key))
         self.assertEqual(without_version(shown['books']), without_version(books_of(shop)))
         self.assertGreater(shop.bought((1, 1))['order'], orders[-1]['order'])
@@ -100,7 +102,7 @@ class Ce5ceac(ReleaseTest):
         """One group at a time: together they would record the order of the last sale."""
         for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
             # At a higher level the catalog would change its rules for keys or invoices, and with them its digest.
-            limit = f'--consensus.feature-level-max={4 if self.release == "ce5ceac" else 10}'
+            limit = '--consensus.feature-level-max=' + {'ce5ceac': '4', 'level11': '11'}.get(self.release, '10')
             for process in processes:
                 process.start(limit)
             for process in shop.of(role):
@@ -205,8 +207,8 @@ class Level10(Level9):
     def check_shop(self, shop: Shop, shown: dict[str, Any], later_keys: Any = ()) -> Any:
         for target, answer in shown['answers'].items():
             if target == '/v1/settings':    # the new ones keep the former behaviour
-                answer = {**answer, 'prices': 'with-tax', 'staff_payments': ['bank', 'cash', 'card'],
-                          'hours': [], 'cover_origins': [], 'redirects': []}
+                answer = {'prices': 'with-tax', 'staff_payments': ['bank', 'cash', 'card'],
+                          'hours': [], 'cover_origins': [], 'redirects': [], **answer}
             if target != '/v1/ledger' or not later_keys:
                 self.assertEqual(answer, read(shop, target), target)
         for url, file in shown['images'].items():
@@ -218,9 +220,23 @@ class Level10(Level9):
         orders = read(shop, '/v1/orders')['orders']
         numbers = [paper['number'] for order in orders for paper in order.get('invoices', [])]
         self.assertCountEqual(set(numbers), numbers)
-        kept = shown['answers']['/v1/imports']['imports'][1]
+        kept = shown['answers']['/v1/imports']['imports'][2 if self.release == 'level11' else 1]
         undone = shop.post(f'/v1/imports/{kept["id"]}/undo', headers={'Idempotency-Key': 'undo'})
         self.assertNotIn('publisher', read(shop, '/v1/books/2'), undone.text)
+        return new_types
+
+
+class Level11(Level10):
+    """It has adjustments, tax on top, a SKU, and two orders that wait."""
+    release = 'level11'
+
+    def check_shop(self, shop, shown, later_keys=()):
+        new_types = super().check_shop(shop, shown, later_keys)
+        first, second = (order['order'] for order in shown['checkouts'] if order['lines'][0].get('waiting'))
+        delivered = shop.post('/v1/stock-changes', {'changes': [{'sku': 'S-5', 'delta': 1}]},
+                              headers={'Idempotency-Key': 'delivery'})
+        self.assertEqual([{'order': first, 'item': 5, 'quantity': 1}], delivered.json()['put_aside'])
+        self.assertEqual([second], [order['order'] for order in read(shop, '/v1/orders?needs=books')['orders']])
         return new_types
 
 
