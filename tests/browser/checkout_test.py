@@ -324,7 +324,8 @@ class Checkout(unittest.TestCase):
     def test_the_page_asks_before_the_customer_has_to_wait(self):
         browser = self.browser
         self.to_button('later')
-        self.change_book({'stock': 0, 'orderable': 1, 'arrives': '2-4'}, undo={'stock': self.stock_before, 'orderable': 0})
+        self.change_book({'stock': 0, 'orderable': 1, 'arrives': '2-4'},
+                         undo={'stock': self.stock_before, 'orderable': 0})
         browser.click(BUTTON)
         browser.find('[role=alert]', 'Nothing was ordered.\nA copy that you wanted has just been sold.')
         browser.find('.bill li', 'To order, 2 to 4 days')
