@@ -22,7 +22,8 @@ Contents all_of(std::string_view file, const CatalogFileOptions& options = meant
     for (const char c : file)
         text += c == '#' ? "9780141439587" : c == '@' ? "9780141439518" : std::string(1, c);
     Contents read = contents(text, options);
-    CHECK(read.problems == Texts{});
+    CAPTURE(read.problems);
+    CHECK(read.problems.empty());
     return read;
 }
 
