@@ -194,8 +194,9 @@ class RollingUpgrade(unittest.TestCase):
                              (order['status'], order['refunded']), order)
             self.assertEqual((checkout['key'], 'Quay 2'),
                              (order['customer']['name'], order['customer']['address']['line1']))
-            if self.former_level >= INVOICES_LEVEL:     # audit has checked each series; an upgrade begins none
-                self.assertRegex(' '.join(paper['number'] for paper in order['invoices']), r'^\d{4}-\d+ \d{4}-\d+$')
+            if self.former_level >= INVOICES_LEVEL:     # audit has checked each series; only test orders get a new one
+                number = r'(TEST-)?\d{4}-\d+' if order.get('test') else r'\d{4}-\d+'
+                self.assertRegex(' '.join(paper['number'] for paper in order['invoices']), f'^{number} {number}$')
         self.assertEqual({1: STOCK - sum(not cancelled for _, cancelled in sales)}, stock_of(self.shop))
         explained_journal(self, self.shop)
 
