@@ -65,7 +65,7 @@ class BackOffice(unittest.TestCase):
     def undo(self, selector):
         self.office.find(selector, 'Undo').click()
         self.office.driver.switch_to.alert.accept()
-        self.office.find('.undone')
+        self.office.find('.rows.imports tbody tr:first-child .undone')     # other tests have undone earlier imports
 
     def hold(self, method):
         held = Held()
