@@ -63,6 +63,10 @@ if(BOOKSTORE_WERROR OR CMAKE_BUILD_TYPE STREQUAL Debug)
     # GCC 12 reports uninitialised and dangling members inside Asio's coroutine frames (GCC bug 105562 and kin).
     $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized -Wno-null-dereference>
     $<$<CXX_COMPILER_ID:GNU>:${FALSE_WHEN_OPTIMISED}>)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    # It suspects every function that takes a temporary and returns a reference.
+    target_compile_options(bookstore_options INTERFACE -Wno-dangling-reference)
+  endif()
 else()
   target_compile_options(bookstore_options INTERFACE -w) # looking for them takes time
 endif()
