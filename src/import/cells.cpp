@@ -219,6 +219,11 @@ std::string shown(std::string_view text) {
     return "'" + excerpt(text) + "'";
 }
 
+bool has_any_part(std::string_view key, std::string_view parts) {
+    return std::ranges::any_of(
+        split(parts, " "), [&](std::string_view part) { return key.find(part) != std::string_view::npos; });
+}
+
 std::string excerpt(std::string_view text) {
     constexpr std::size_t shown_bytes_max = 60;
     std::string result;

@@ -30,6 +30,8 @@ using base::lower_ascii;
 std::string replaced(std::string_view text, std::string_view from, std::string_view to);
 /// Whether `word` is one of the blank-separated `words`.
 bool is_among(std::string_view word, std::string_view words);
+/// Whether `key` contains one of the blank-separated `parts`.
+bool has_any_part(std::string_view key, std::string_view parts);
 /// The beginning of `text`, for a message: valid UTF-8 without control characters.
 std::string excerpt(std::string_view text);
 /// The excerpt() in quotes.

@@ -112,7 +112,13 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "cover",
      "cover coverurl coverimage imageurl image images bild bilder bildurl titelbild"},
     {System::unknown, "tax_class", "taxclass steuerklasse"},
-    {System::unknown, "currency", "currency waehrung currencycode pricecurrency waehrungscode devise moneda"},
+    {System::unknown, "begins",
+     "pricevalidfrom priceeffectivedate validfrom effectivefrom effectivedate effective preisgueltigab "
+     "gueltigab datedeffet datedapplication"},
+    {System::unknown, "ends",
+     "pricevaliduntil validuntil validto validthrough effectiveuntil effectiveto preisgueltigbis gueltigbis"},
+    {System::unknown, "currency",
+     "currency waehrung currencycode pricecurrency waehrungscode devise moneda curr ccy"},
 });
 
 /// The names of quantities in deliveries and counts, as stem_of() writes them.
@@ -186,11 +192,6 @@ std::string_view country_marked(std::string_view remark) {
     if (remark == "A") return "AT";
     if (remark == "UK") return "GB";
     return is_among(remark, "DE AT CH FR BE NL LU IT ES IE GB US CA AU NZ") ? remark : "";
-}
-
-bool has_any_part(std::string_view key, std::string_view parts) {
-    return std::ranges::any_of(
-        split(parts, " "), [&](std::string_view part) { return key.find(part) != std::string_view::npos; });
 }
 
 /// "price" or "stock" for an unknown name such as "Web price" or "Qty in shop"; else empty.
@@ -293,10 +294,13 @@ Meaning for_purpose(Meaning meaning, const ColumnName& name, std::string_view te
     const std::string_view exact = purpose == Purpose::delivery ? supplied_stems : counted_stems;
     if (is_among(stem, exact) || is_among(whole, exact) || name.key.starts_with("newquantity"))
         return has_words ? Meaning{"status"} : Meaning{"stock", quantity_rank, 1};
-    if (meaning.field == "cost") return {};
+    if (is_among(meaning.field, "cost begins ends")) return {};
     if (purpose == Purpose::count) return meaning;
-    if (is_among(stem, "note notes remark remarks comment comments bemerkung hinweis meldung"))
+    if (is_among(stem,
+                 "note notes remark remarks comment comments bemerkung hinweis meldung answer answercode"))
         return {"remark"};
+    if (is_among(name.key, "linetotal lineamount linevalue nettotal netamount gesamtpreis betrag"))
+        return {"total"};
     if (stem == "count") return {"stock", quantity_rank};
     if (option_field(meaning.field) != "stock") return meaning;
     // Other stock is the supplier's, but "stock" is also this shop's own word for a number of copies.

@@ -39,6 +39,7 @@ std::optional<RawBook> RowMapper::book_of(const TextRecord& row, const TextRecor
     RawBook book = columns_.empty_book(row.line);
     for (const Column& column : columns_.taken)
         if (column.index < row.cells.size()) take_cell(column, row.cells[column.index], book);
+    if (book.has("remark")) set_cell(book, "remark", join(texts_of(row, "remark"), "; "));
     const Column* price = columns_.find("price");
     book.currency =
         price != nullptr && !price->currency.empty() ? price->currency : std::string(book.text("currency"));
@@ -65,11 +66,18 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
     const Field field = column.field;
     const std::string name(field);
     if (cell.text.empty()) return;
+    if (cell.is_struck) // a struck-out title cancels the row, also where the title is a detail
+        return book.refuse("struck-out", field == "title" ? "" : field,
+                           shown(cell.text) + " is struck out; delete the row, or remove the line through it",
+                           excerpt(cell.text));
+    if (cell.is_hidden)
+        notes_.add("hidden-column", "The hidden column " + shown(column.name) + " is read like the others.",
+                   column.name);
     if (cell.kind == Cell::Kind::error)
         return book.refuse("formula", field,
                            name + " is " + shown(cell.text) + ", a formula without a result",
                            excerpt(cell.text));
-    if (cell.kind == Cell::Kind::date && !is_among(field, "published status arrives"))
+    if (cell.kind == Cell::Kind::date && !is_among(field, "published status arrives begins ends"))
         return book.refuse("became-date", field,
                            name + " is the date " + cell.text + "; the spreadsheet has converted it. " +
                                "Format the cell as text and type it again",
@@ -86,8 +94,8 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
     if (field == "description" && !is_own)
         cell.text = replaced(replaced(cell.text, "\r\n", "\n"), "\r", "\n");
     if (field != "authors") return book.put(field, cell);
-    for (const std::string& author :
-         is_own ? split_exported_authors(cell.text) : split_authors(cell.text, column.is_plural))
+    if (!is_own) return add_authors(book, cell.text, column.is_plural, notes_);
+    for (const std::string& author : split_exported_authors(cell.text))
         book.add_author(author);
 }
 
@@ -154,9 +162,8 @@ bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
     for (std::size_t i = 0; i < values.size(); ++i) {
         const Field field = i < attributes.size() ? usual_field(attributes[i]) : "";
         if (field == "authors" && book.authors.empty()) {
-            for (const std::string& name :
-                 split_authors(values[i], values[i].find("\\,") == std::string::npos))
-                book.add_author(replaced(name, "\\,", ","));
+            add_authors(book, replaced(values[i], "\\,", ","), values[i].find("\\,") == std::string::npos,
+                        notes_);
         } else if (is_among(field, "isbn publisher published")) {
             book.put(field, {values[i]});
         } else {

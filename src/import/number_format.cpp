@@ -87,7 +87,11 @@ Cell NumberFormat::cell_of(double value, const std::string& digits) const {
         cell.display = prefix_ + decimal_text(std::to_string(value * 100)) + suffix_ + "%";
     } else if (has("#0")) {
         cell.display = prefix_ + decimal_text(digits) + suffix_;
-        cell.decimals = decimals("0#?");
+        // The format 0","00 shows 1299 as 12,99, which is another amount.
+        const bool moves_point = !has(".") && std::ranges::any_of(infixes_, [&](const auto& infix) {
+            return is_among(infix.second, ", .") && letters_.size() - infix.first <= 2;
+        });
+        if (!moves_point) cell.decimals = decimals("0#?");
     }
     return cell;
 }
@@ -133,10 +137,10 @@ std::string NumberFormat::decimal_text(const std::string& digits) const {
     std::size_t size = std::min(text.find('.'), text.size());
     for (; size < zeros; ++size)
         text.insert(0, 1, '0');
-    for (auto infix = infixes_.rbegin(); infix != infixes_.rend() && !has(","); ++infix)
+    for (auto infix = infixes_.rbegin(); infix != infixes_.rend(); ++infix)
         if (infix->first < whole.size() && whole.size() - infix->first < size)
             text.insert(size - (whole.size() - infix->first), infix->second);
-    for (; has(",") && size > 3; size -= 3)
+    for (; has(",") && infixes_.empty() && size > 3; size -= 3)
         text.insert(size - 3, 1, ',');
     return text;
 }

@@ -100,13 +100,14 @@ struct OnixSupply::Offer {
     std::string_view currency;
     Coverage coverage = Coverage::included;
     bool is_net = false, is_future = false, ends = false, has_ended = false, is_provisional = false;
+    bool is_subscription = false; ///< a price before publication
     std::size_t type = 0;
     int first_day = 0; ///< YYYYMMDD
 
     /// Lower is better. Of two prices in force, the later one has replaced the other.
     auto rank() const {
-        return std::tuple(coverage == Coverage::excluded, is_future, is_net, coverage, is_provisional, type,
-                          is_future ? first_day : -first_day);
+        return std::tuple(coverage == Coverage::excluded, is_future, is_net, coverage, is_provisional,
+                          !(is_subscription && ends), type, is_future ? first_day : -first_day);
     }
 };
 
@@ -140,6 +141,7 @@ std::optional<OnixSupply::Offer> OnixSupply::offer_of(const XmlElement& price) c
     offer.is_future = !today_.empty() && first > today_.substr(0, first.size());
     offer.has_ended = today_.substr(0, last.size()) > last;
     offer.ends = !last.empty();
+    offer.is_subscription = type.starts_with('2');
     offer.is_provisional = price.value("pricestatus") == "01";
     first.resize(8, '0');
     offer.first_day = std::stoi(first);
@@ -195,8 +197,8 @@ void OnixSupply::take_price(const XmlElement& product, RawBook& book) {
                      "the price names no currency and is taken as the shop's");
     const auto competes = [&](const Offer& other) {
         return other.amount != best.amount &&
-               (other.rank() == best.rank() ||
-                (country_.empty() && other.is_net == best.is_net && other.type != best.type));
+               (other.rank() == best.rank() || ((country_.empty() || other.is_subscription) &&
+                                                other.is_net == best.is_net && other.type != best.type));
     };
     if (std::ranges::any_of(offers, competes))
         notes_.count(

@@ -11,6 +11,11 @@
 namespace bookstore::shop::files {
 namespace {
 
+constexpr std::string_view undelivered_words =
+    "backorder onbackorder onorder cancel outofstock outofprint soldout notyet notship notsuppl notdeliver "
+    "notavail notinstock unavail tofollow pending reprinting discontinued storn nachliefer rueckstand "
+    "vorgemerkt vergriffen nichtliefer nichtgeliefer annul manquant epuise reliquat nonlivr";
+
 /// Replaces line ends and tabs by spaces: long titles are often broken to fit a column.
 std::string on_one_line(std::string text) {
     if (text.find('\r') != std::string::npos) text = replaced(text, "\r\n", " ");
@@ -108,18 +113,40 @@ std::vector<FileNote> Notes::all() const {
     return notes;
 }
 
+void add_authors(RawBook& book, std::string_view text, bool commas, Notes& notes) {
+    const std::vector<std::string> names = split_authors(text, commas);
+    for (const std::string& name : names)
+        book.add_author(name);
+    if (names.size() == 1 && text.find(',') != std::string_view::npos)
+        notes.count("author-comma", book.line,
+                    "a name with a comma is taken as one author; a semicolon separates several", text);
+}
+
 bool says_not_delivered(const std::string& key) {
-    constexpr std::string_view beginnings =
-        "backorder onbackorder onorder cancel outofstock outofprint soldout notyet notship notsuppl "
-        "notdeliver "
-        "notavail notinstock unavail tofollow pending reprinting discontinued storn nachliefer rueckstand "
-        "vorgemerkt vergriffen nichtliefer nichtgeliefer annul manquant epuise reliquat nonlivr";
     return is_among(key, "bo op os oos oop nyp") ||
-           std::ranges::any_of(split(beginnings, " "),
+           std::ranges::any_of(split(undelivered_words, " "),
                                [&](std::string_view word) { return key.starts_with(word); });
 }
 
 namespace {
+
+/// A status or a remark such as "2 to follow", "only 4 sent" or "Backorder now supplied".
+bool leaves_copies_open(std::string_view text, std::string_view quantity) {
+    const std::string key = key_of(text), lower = lower_ascii(text);
+    const auto words = split(lower, " ,;:()");
+    const auto has_word = [&](std::string_view wanted) {
+        return std::ranges::any_of(words,
+                                   [&](std::string_view word) { return is_among(key_of(word), wanted); });
+    };
+    const auto is_part = [&](std::string_view word) {
+        return parse_count(word, 0).value_or(amount_max) < parse_count(quantity, 0).value_or(0);
+    };
+    if (says_not_delivered(key)) return has_word("now released jetzt") || is_part(words.back());
+    return has_any_part(key, undelivered_words) ||
+           has_word("partly partial missing damaged returned nyp oos oop fehlt fehlen beschaedigt "
+                    "teillieferung manque abime") ||
+           (has_word("short only nur seulement") && std::ranges::any_of(words, is_part));
+}
 
 void take_delivered(RawBook& book, const CatalogFileOptions& options, Notes& notes) {
     const std::string status = key_of(book.text("status"));
@@ -131,16 +158,45 @@ void take_delivered(RawBook& book, const CatalogFileOptions& options, Notes& not
         status.empty() || is_digit(status.front()) || parse_truth(status).has_value() ||
         is_among(status, "shipped supplied delivered dispatched despatched sent received invoiced complete "
                          "completed ok active instock available geliefert lieferbar versandt livre expedie");
-    if (is_missing) {
+    const std::string_view total = book.text("total");
+    std::string_view doubt = is_missing || has_come ? "" : book.text("status");
+    for (const Field field : {"status", "remark"})
+        if (leaves_copies_open(book.text(field), book.text("stock"))) doubt = book.text(field);
+    if (book.lists_supplied || book.text("stock") == "0") doubt = {};
+    if (has_any_part(total, "- ( − CR") && std::ranges::any_of(total, is_digit) &&
+        !has_any_part(total, ",- .-"))
+        doubt = total; // a credit
+    if (!doubt.empty() && !options.columns.contains("stock")) {
+        book.refuse("unclear-status", "stock",
+                    shown(doubt) + " does not tell whether the copies came; correct the row, or book its "
+                                   "quantity with --columns=stock=NAME",
+                    excerpt(doubt));
+    } else if (!doubt.empty()) {
+        notes.count("unclear-status", book.line,
+                    "the line may not have come in full, but its quantity is booked", doubt);
+    } else if (is_missing) {
         notes.count("not-delivered", book.line, "the line did not come, and counts as 0 copies",
                     book.text("title"));
         book.cells["stock"] = {"0"};
-    } else if (!has_come && !book.lists_supplied && !options.columns.contains("stock")) {
-        book.refuse("unclear-status", "stock",
-                    "the status " + shown(book.text("status")) +
-                        " does not tell whether the copies came; correct the row, or book its quantity with "
-                        "--columns=stock=NAME",
-                    excerpt(book.text("status")));
+    }
+}
+
+/// The columns "Valid from" and "Valid until". Both readings of a day such as 03/04/2027 must include today.
+void take_period(RawBook& book, std::string_view today, Notes& notes) {
+    for (const Field field : {"begins", "ends"}) {
+        std::string text(unwrapped(book.text(field)));
+        if (text.size() > 3 && text.find_last_of("./") == text.size() - 3 && text.find_first_of("./") < 3)
+            text.insert(text.size() - 2, "20"); // 01.03.27
+        const auto includes_today = [&](DateOrder order) {
+            const std::string day = parse_date_cell(text, order).date;
+            return !day.empty() && (field == "begins" ? day <= today : day >= today.substr(0, day.size()));
+        };
+        if (std::ranges::none_of(text, is_digit) ||
+            (includes_today(DateOrder::day_first) && includes_today(DateOrder::month_first)))
+            continue;
+        book.keeps_cost = true;
+        return notes.count("price-period", book.line,
+                           "the price may not be valid today, so only a new book takes it", text);
     }
 }
 
@@ -172,14 +228,17 @@ void take_offered(RawBook& book, Notes& notes) {
 bool is_detail(Field field, const CatalogFileOptions& options) {
     if (field == "topic") return options.partial || options.defaults.contains("topic");
     return is_among(field, "description authors coauthors publisher published cover sku shelf remark "
-                           "orderable arrives") ||
+                           "orderable arrives total") ||
            (options.purpose != Purpose::catalogue && is_among(field, "title tax_class listed")) ||
            (lists_quantities(options.purpose) && is_among(field, "price cost currency sale"));
 }
 
 void apply_purpose(RawBook& book, const CatalogFileOptions& options, Notes& notes) {
     if (options.purpose == Purpose::catalogue) take_offered(book, notes);
-    if (options.purpose == Purpose::delivery && book.problems.empty()) take_delivered(book, options, notes);
+    if (!options.today.empty()) take_period(book, options.today, notes);
+    const auto is_forgiven = [&](const RowProblem& problem) { return is_detail(problem.field, options); };
+    if (options.purpose == Purpose::delivery && std::ranges::all_of(book.problems, is_forgiven))
+        take_delivered(book, options, notes);
     if (const std::string_view volume = book.text("volume"); !volume.empty() && !is_among(volume, "0 -"))
         book.cells["variant"] = {join({std::string(book.text("variant")),
                                        (is_digit(volume.front()) ? "Vol. " : "") + std::string(volume)},

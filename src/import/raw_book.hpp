@@ -105,6 +105,9 @@ RawBooks read_xlsx(TextReader& bytes, const CatalogFileOptions& options, Notes& 
 RawBooks read_json(TextReader& text, const CatalogFileOptions& options, Notes& notes);
 RawBooks read_onix(TextReader& text, const CatalogFileOptions& options, Notes& notes);
 
+/// Adds the split_authors() of a cell, and notes a comma that may have separated two of them.
+void add_authors(RawBook& book, std::string_view text, bool commas, Notes& notes);
+
 /// `key` is a status, a remark or a heading, as key_of() writes it.
 bool says_not_delivered(const std::string& key);
 

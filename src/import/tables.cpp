@@ -176,6 +176,25 @@ void note_currency(const TextRecord& heading, const CatalogFileOptions& options,
                             "the heading names another currency, and no price is converted", word);
 }
 
+/// "Prices valid from 1 March", "Trade prices" or "Credit note"
+void note_heading(const TextRecord& heading, Purpose purpose, Notes& notes) {
+    const auto note = [&](const char* code, const char* words, const char* text) {
+        for (const Cell& cell : heading.cells)
+            if (has_any_part(key_of(cell.text), words)) notes.count(code, heading.line, text, cell.text);
+    };
+    if (purpose == Purpose::delivery)
+        note("heading-no-delivery",
+             "creditnote creditmemo returns orderconfirm quotation proforma gutschrift remission retour "
+             "auftragsbest",
+             "the heading may mean that no copies came, but they are added");
+    if (lists_quantities(purpose)) return;
+    note("heading-period", "validfrom validuntil effective gueltigab gueltigbis apartirdu",
+         "the heading says when the file is valid, but prices change at once");
+    note("heading-net",
+         "tradeprice netprice wholesaleprice exclvat exvat nettopreis einkaufspreis zzglmwst prixht",
+         "the heading names trade or net prices, but they are taken as selling prices");
+}
+
 class TableReader {
 public:
     /// `separator` is 0 for a workbook. Reads the first rows.
@@ -217,8 +236,10 @@ public:
                        "The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
                            "; the lines above it are skipped.",
                        std::to_string(ahead_[header_first_].line));
-        for (std::size_t i = 0; i < header_first_; ++i)
+        for (std::size_t i = 0; i < header_first_; ++i) {
             note_currency(ahead_[i], options_, notes_);
+            note_heading(ahead_[i], options_.purpose, notes_);
+        }
         if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
         note_columns(columns_, notes_);
         report_doubts(columns_, names_, sample, options_, notes_);
@@ -332,7 +353,8 @@ private:
             const auto [number, mark] = split_quantity(text);
             if (!begins_with_digit(number) || !(mark.empty() || mark == "%" || is_currency_mark(mark)))
                 return false;
-            const bool is_taken = std::ranges::count(columns_.taken, i, &Column::index) > 0;
+            const auto column = std::ranges::find(columns_.taken, i, &Column::index);
+            const bool is_taken = column != columns_.taken.end() && column->field != "total";
             if (number.find_first_not_of(is_taken ? "0.," : "0123456789.,") != std::string::npos)
                 return false;
         }
@@ -535,7 +557,7 @@ public:
         RawBook book;
         book.line = notes_.own_line(object->line);
         if (object->problem.empty())
-            take_members(object->json, book);
+            take_members(object->json, object->members, book);
         else
             book.refuse("unreadable-row", "", object->problem);
         return book;
@@ -566,14 +588,16 @@ private:
                                        "ambiguous-columns");
     }
 
-    void take_members(const std::string& json, RawBook& book) {
+    void take_members(const std::string& json, std::size_t members, RawBook& book) {
         boost::json::parse_options lenient;
         lenient.allow_invalid_utf8 = true; // reported later, with the field's name
         lenient.allow_trailing_commas = true;
         boost::system::error_code failure;
         const auto parsed = boost::json::parse(json, failure, {}, lenient);
         if (failure) return book.refuse("unreadable-row", "", "is not JSON: " + failure.message());
-        if (parsed.get_object().size() > columns_max)
+        if (parsed.get_object().size() < members)
+            return book.refuse("unreadable-row", "", "has two members with the same name");
+        if (members > columns_max)
             return book.refuse("unreadable-row", "",
                                "has more than " + std::to_string(columns_max) + " members");
         std::vector<Cell> names;
@@ -613,8 +637,7 @@ private:
             notes_.count("member-left-out", book.line, "a member that is a list or an object is left out",
                          column.name);
         } else if (field == "authors") {
-            for (const std::string& name : split_authors(cell->text, column.is_plural))
-                book.add_author(name);
+            add_authors(book, cell->text, column.is_plural, notes_);
         } else {
             if (field == "cost" && value.is_double())
                 cell->text = written_fraction(json, column.name).value_or(cell->text);

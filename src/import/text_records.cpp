@@ -377,7 +377,7 @@ std::optional<TextRecord> JsonReader::next() {
         TextRecord record;
         record.line = text_.line();
         if (c == '{') {
-            record.problem = read_object(record.json);
+            record.problem = read_object(record.json, record.members);
             if (record.problem.empty() && record.json.empty()) continue; // only the frame of a response
             if (!record.problem.empty()) skip_to_object();
         } else {
@@ -407,7 +407,7 @@ void JsonReader::skip_rest_of_response() {
 }
 
 /// Returns the problem, or nothing. `object` is then empty if only the frame {"books":[ was read.
-std::string JsonReader::read_object(std::string& object) {
+std::string JsonReader::read_object(std::string& object, std::size_t& members) {
     bool in_string = false, escaped = false;
     std::size_t depth = 0;
     while (object.size() < record_bytes_max) {
@@ -434,6 +434,8 @@ std::string JsonReader::read_object(std::string& object) {
             escaped = !escaped && c == '\\';
         } else if (c == '"') {
             in_string = true;
+        } else if (c == ':' && depth == 1) {
+            ++members;
         } else if (c == '{' || c == '[') {
             ++depth;
         } else if ((c == '}' || c == ']') && --depth == 0) {

@@ -107,6 +107,8 @@ struct Cell {
     std::string currency{};                ///< the sign or code with which a workbook shows the number
     std::string display{};                 ///< the number as a workbook shows it; empty: as `text`
     std::optional<std::size_t> decimals{}; ///< in `display`, if that is a plain amount
+    bool is_struck = false;                ///< a workbook shows it, or a part of it, struck out
+    bool is_hidden = false;                ///< its column is
 };
 
 struct TextRecord {
@@ -114,6 +116,7 @@ struct TextRecord {
     std::uint64_t last_line = 0;              ///< for CSV
     std::vector<Cell> cells;                  ///< for CSV and workbooks
     std::string json;                         ///< for JSON: one object
+    std::size_t members = 0;                  ///< of that object, as written
     std::string problem;                      ///< why the record is unreadable; empty if it is not
     std::string_view code = "unreadable-row"; ///< of the problem
     /// For workbooks: the merged cells that begin in an earlier row, by column.
@@ -151,7 +154,7 @@ public:
     const std::string& frame() const { return frame_; }
 
 private:
-    std::string read_object(std::string& object);
+    std::string read_object(std::string& object, std::size_t& members);
     void skip_to_object();
     void skip_rest_of_response();
 

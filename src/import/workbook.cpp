@@ -54,6 +54,16 @@ std::string stored_text(const XmlElement& element) {
     return text += rest;
 }
 
+bool strikes_out(const XmlElement& font) {
+    const XmlElement& strike = font.child("strike");
+    return !strike.name.empty() && !is_among(strike.attribute("val"), "0 false");
+}
+
+bool has_struck_run(const XmlElement& text) {
+    return std::ranges::any_of(text.children,
+                               [](const XmlElement& run) { return strikes_out(run.child("rPr")); });
+}
+
 /// "C7" -> 2. Nothing if the cell does not say.
 std::optional<std::size_t> column_index(std::string_view reference) {
     std::size_t column = 0;
@@ -168,35 +178,48 @@ void Workbook::read_texts(const std::string& name) {
     XmlReader items(part(name), "si");
     while (const auto item = items.next()) {
         texts_ += stored_text(*item);
+        struck_texts_.push_back(has_struck_run(*item));
         if (texts_.size() + text_ends_.size() * sizeof(std::uint32_t) > texts_bytes_max) refuse();
         text_ends_.push_back(static_cast<std::uint32_t>(texts_.size()));
     }
 }
 
 void Workbook::read_styles(const std::string& name) {
-    XmlReader styles(part(name), "numFmt xf", "numFmts cellXfs");
+    XmlReader styles(part(name), "numFmt font xf", "numFmts fonts cellXfs");
+    std::vector<bool> struck_fonts;
     while (const auto element = styles.next()) {
-        if (styles_.size() + formats_.size() > styles_max)
+        if (styles_.size() + formats_.size() + struck_fonts.size() > styles_max)
             refuse_large("of more than " + std::to_string(styles_max) + " cell formats");
         const int id = stored_number<int>(element->attribute("numFmtId")).value_or(0);
-        if (element->name == "numFmt")
+        const std::size_t font = stored_number<std::size_t>(element->attribute("fontId")).value_or(0);
+        if (element->name == "font")
+            struck_fonts.push_back(strikes_out(*element));
+        else if (element->name == "numFmt")
             formats_.insert_or_assign(id, NumberFormat(element->attribute("formatCode")));
         else
-            styles_.push_back(&formats_.try_emplace(id, NumberFormat::built_in(id)).first->second);
+            styles_.push_back({&formats_.try_emplace(id, NumberFormat::built_in(id)).first->second,
+                               font < struck_fonts.size() && struck_fonts[font]});
     }
 }
 
 /// A sheet lists its merged cells after its rows, so it is read twice.
-void Workbook::read_merges(const std::string& name) {
+void Workbook::read_layout(const std::string& name) {
     const auto row_of = [](std::string_view cell) {
         cell.remove_prefix(std::min(cell.find_first_of(decimal_digits), cell.size()));
         return stored_number<std::uint64_t>(cell).value_or(0);
     };
     merges_.clear();
     open_merges_.clear();
+    hidden_columns_.reset();
     std::swap(bytes_left_, merge_bytes_left_);
-    XmlReader ranges(part(name), "mergeCell");
+    XmlReader ranges(part(name), "col mergeCell");
     while (const auto range = ranges.next()) {
+        if (is_among(range->attribute("hidden"), "1 true")) {
+            const auto all = ~std::bitset<columns_max>();
+            hidden_columns_ |=
+                (all << (stored_number<std::size_t>(range->attribute("min")).value_or(0) - 1)) &
+                ~(all << stored_number<std::size_t>(range->attribute("max")).value_or(0));
+        }
         const auto corners = split(range->attribute("ref"), ":");
         const Merge merge{row_of(corners.front()), row_of(corners.back()),
                           column_index(corners.front()).value_or(0)};
@@ -224,7 +247,7 @@ void Workbook::continue_merges(TextRecord& record) {
 }
 
 void Workbook::open_sheet(std::size_t index) {
-    read_merges(parts_.at(index));
+    read_layout(parts_.at(index));
     rows_.emplace(part(parts_.at(index)), "row");
     row_ = 0;
 }
@@ -249,6 +272,8 @@ std::optional<TextRecord> Workbook::next() {
                 record.problem = "is longer than " + std::to_string(record_bytes_max) + " bytes";
             if (!record.problem.empty()) return record;
             record.cells.resize(std::max(record.cells.size(), next_column));
+            cell.is_struck = cell.is_struck || style_of(*element).is_struck;
+            cell.is_hidden = hidden_columns_[column];
             record.cells[column] = std::move(cell);
         }
         if (record.cells.empty()) continue;
@@ -258,26 +283,29 @@ std::optional<TextRecord> Workbook::next() {
     return std::nullopt;
 }
 
+Workbook::Style Workbook::style_of(const XmlElement& cell) const {
+    static const NumberFormat general("");
+    const std::size_t index = stored_number<std::size_t>(cell.attribute("s")).value_or(0);
+    return index < styles_.size() ? styles_[index] : Style{&general};
+}
+
 Cell Workbook::cell_of(const XmlElement& cell) {
     const std::string_view type = cell.attribute("t"), value = cell.value("v");
-    if (type == "inlineStr") return {stored_text(cell.child("is"))};
+    if (type == "inlineStr")
+        return {.text = stored_text(cell.child("is")), .is_struck = has_struck_run(cell.child("is"))};
     if (type == "str") return {std::string(value)};
     if (value.empty())
         return cell.child("f").name.empty() ? Cell() : Cell{"=" + cell.child("f").text, Cell::Kind::error};
     if (type == "e") return {std::string(value), Cell::Kind::error};
     if (type == "b") return {value == "0" || value == "false" ? "FALSE" : "TRUE"};
     if (type == "d") return {std::string(value.substr(0, 10)), Cell::Kind::date};
-    if (type != "s") {
-        const std::size_t style = stored_number<std::size_t>(cell.attribute("s")).value_or(0);
-        static const NumberFormat general("");
-        return number_of(value, style < styles_.size() ? *styles_[style] : general);
-    }
+    if (type != "s") return number_of(value, *style_of(cell).format);
     const std::size_t index = stored_number<std::size_t>(value).value_or(text_ends_.size());
     if (index >= text_ends_.size())
         refuse_damaged("a cell of row " + std::to_string(row_) + " refers to a missing text");
     const std::size_t first = index == 0 ? 0 : text_ends_[index - 1];
     charge(text_ends_[index] - first);
-    return {texts_.substr(first, text_ends_[index] - first)};
+    return {.text = texts_.substr(first, text_ends_[index] - first), .is_struck = struck_texts_[index]};
 }
 
 Cell Workbook::number_of(std::string_view text, const NumberFormat& format) const {

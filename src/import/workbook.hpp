@@ -2,6 +2,7 @@
 /// \file
 /// Reads the sheets of an xlsx workbook (ECMA-376) row by row. Memory: the packed file, whose directory is at
 /// its end, and the workbook's table of texts.
+#include <bitset>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -26,7 +27,7 @@ public:
     static constexpr std::uint64_t expansion_max = 200;
     static constexpr std::size_t texts_bytes_max = 256u << 20;
     static constexpr std::size_t sheets_max = 1'000;
-    static constexpr std::size_t styles_max = 100'000; ///< with the number formats
+    static constexpr std::size_t styles_max = 100'000; ///< with the number formats and fonts
     static constexpr std::size_t merges_max = 200'000; ///< in one sheet
 
     explicit Workbook(const ByteSource& source);
@@ -47,9 +48,14 @@ private:
         std::size_t column = 0;
     };
 
+    struct Style {
+        const NumberFormat* format;
+        bool is_struck = false;
+    };
+
     /// The name of a part in the archive; empty if it has none.
     std::string stored_name(const std::string& name) const;
-    void read_merges(const std::string& name);
+    void read_layout(const std::string& name);
     void continue_merges(TextRecord& record);
     void open_archive(const ByteSource& source);
     ByteSource part(const std::string& name);
@@ -57,6 +63,7 @@ private:
     void read_directory(const std::string& main);
     void read_texts(const std::string& name);
     void read_styles(const std::string& name);
+    Style style_of(const XmlElement& cell) const;
     Cell cell_of(const XmlElement& cell);
     Cell number_of(std::string_view text, const NumberFormat& format) const;
 
@@ -66,9 +73,11 @@ private:
     std::vector<std::string> names_, parts_;
     std::string texts_;
     std::vector<std::uint32_t> text_ends_;
+    std::vector<bool> struck_texts_;
     std::map<int, NumberFormat> formats_; ///< by id
-    std::vector<const NumberFormat*> styles_;
-    std::uint64_t merge_bytes_left_ = 0; ///< as bytes_left_, for read_merges()
+    std::vector<Style> styles_;
+    std::bitset<columns_max> hidden_columns_;
+    std::uint64_t merge_bytes_left_ = 0; ///< as bytes_left_, for read_layout()
     std::vector<Merge> merges_;          ///< those that have not begun, the next one last
     std::map<std::size_t, std::pair<std::uint64_t, Cell>> open_merges_; ///< last row and value, by column
     bool from_1904_ = false;

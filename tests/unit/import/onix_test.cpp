@@ -160,6 +160,21 @@ TEST_CASE("a price of ONIX counts from its first day to its last", "[import][oni
     CHECK_THAT(contents(file, options).notes, Contains("not yet begun"));
 }
 
+TEST_CASE("a subscription price counts until its last day", "[import][onix]") {
+    CatalogFileOptions options = shop_in("EUR");
+    options.locale = "de-DE";
+    options.today = "2030-06-01";
+    const auto read = [&](const std::string& end) {
+        return contents(
+            onix_titled("Emma", "", onix_price("04", "9", "EUR") + onix_price("24", "7", "EUR", end)),
+            options);
+    };
+    CHECK(read(tag("j162", "20300601")).books.at(0).cost == 700);
+    CHECK(read(tag("j162", "20300531")).books.at(0).cost == 900);
+    CHECK(read("").books.at(0).cost == 900);
+    CHECK_THAT(read("").notes, Contains("several prices"));
+}
+
 TEST_CASE("withdrawn records of ONIX change nothing, and updates only their blocks", "[import][onix]") {
     const Contents withdrawn = contents(onix_titled("Emma", tag("a002", "05")), shop_in("GBP"));
     CHECK(withdrawn.books.empty());

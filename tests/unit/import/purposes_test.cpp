@@ -55,6 +55,29 @@ TEST_CASE("a delivery has the copies that came", "[import]") {
     CHECK(each(&Book::stock, all_of(file, meant_as(Purpose::delivery))) == Copies{4, 0});
 }
 
+TEST_CASE("a line that leaves open how many copies came is a question", "[import]") {
+    const std::string rest =
+        GENERATE("Notes\n1;6;Temporarily out of stock", "Notes\n1;6;only 4 sent", "Bemerkung\n1;6;2 fehlen",
+                 "Status\n1;6;2 to follow", "Answer;Notes\n1;6;03;Out of print",
+                 "Answer code\n1;6;Backorder now supplied", "Status\n1;6;Backordered: 2",
+                 "Line total\n1;6;-30.00", "Line total\n1;6;(30.00)");
+    CatalogFileOptions options = meant_as(Purpose::delivery);
+    CHECK(first_row("id;Qty;" + rest, options).problems.at(0).code == "unclear-status");
+    CHECK(each(&Book::stock,
+               all_of("id;Qty;Notes;Betrag\n1;6;Firm sale only;30,-\n2;9;Reprinting, due 5 May;0\n;;;30,00",
+                      options)) == Copies{6, 0});
+    options.columns = {{"stock", "Qty"}};
+    CHECK(first_row("id;Qty;" + rest, options).book.stock == 6);
+    CHECK_THAT(all_of("id;Qty;" + rest, options).notes, Contains("may not have come in full"));
+}
+
+TEST_CASE("a heading that contradicts the purpose gives a note", "[import]") {
+    CHECK_THAT(all_of("CREDIT NOTE 44\nISBN,Qty\n#,4", meant_as(Purpose::delivery)).notes,
+               Contains("no copies came"));
+    CHECK_THAT(all_of("Trade prices\nISBN,Price\n#,4", meant_as(Purpose::prices)).notes,
+               Contains("taken as selling prices"));
+}
+
 TEST_CASE("a count has the counted copies", "[import]") {
     const char* file =
         GENERATE("ISBN,Stock,Actual\n#,9,4\n@,2,0", "EAN;Bestand;Gezählt\n#;9;4\n@;2;0",
@@ -323,6 +346,35 @@ TEST_CASE("a member that one object passes over does not count in another", "[im
     CHECK(
         error_of(R"([{"id":1,"quantity":6,"shipped":2},{"id":2,"quantity":7}])", meant_as(Purpose::delivery))
             .code == "ambiguous-columns");
+}
+
+TEST_CASE("a known book takes only a price that is valid today", "[import]") {
+    CatalogFileOptions options = meant_as(GENERATE(Purpose::prices, Purpose::catalogue));
+    options.today = "2030-06-05";
+    const std::string start =
+        GENERATE("Title;Price;Valid from;Valid to\nEmma;5;", "Titel;Preis;Gültig ab;Gültig bis\nEmma;5;");
+    for (const char* days : {";", "now;open", "01.01.30;", "2030-06-05;5.6.2030", "1/2/2030;June 2030"})
+        CHECK_FALSE(first_row(start + days, options).keeps_cost);
+    for (const char* days : {"2030-06-06;", ";4.6.2030", "1/7/2030;", "Q3;"}) {
+        CHECK(first_row(start + days, options).keeps_cost);
+        CHECK_THAT(all_of(start + days, options).notes, Contains("may not be valid today"));
+    }
+    CHECK_THAT(all_of("Effective 1 July\nTitle,Price\nEmma,5", options).notes, Contains("change at once"));
+}
+
+TEST_CASE("an object that has a member twice is refused", "[import]") {
+    const Contents read = contents(R"([{"id":1,"qty":2,"qty":9},{"id":2,"qty":3,"x":{"qty":"a:b"}}])",
+                                   meant_as(Purpose::delivery));
+    CHECK(read.problems == Texts{"line 1: has two members with the same name"});
+    CHECK(each(&Book::stock, read) == Copies{3});
+}
+
+TEST_CASE("a comma that may separate two authors gives a note", "[import]") {
+    for (const char* file :
+         {"Title;Price;Author\nEmma;5;Roe, Poe", "Title;Price;Authors\nEmma;5;Homer, I. Roe",
+          R"({"title":"Emma","price":5,"author":"Ida Roe, Al Poe"})"})
+        CHECK_THAT(all_of(file).notes, Contains("taken as one author"));
+    CHECK_THAT(all_of("Title;Price;Authors\nEmma;5;Ida Roe, Al Poe").notes, !Contains("one author"));
 }
 
 TEST_CASE("names are split and turned only where that is certain", "[import]") {

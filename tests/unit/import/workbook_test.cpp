@@ -198,12 +198,44 @@ TEST_CASE("numbers are read as the sheet shows them", "[import][xlsx]") {
                                              {"\"No. \"0.0#", "2", "No. 2.0"},
                                              {"General", "1984", "1984"}})
         CHECK(read(code, styled(value) + text_cell("5")).books.at(0).title == title);
-    for (const auto& [code, value, cost] :
-         {std::tuple{"0.00", "9.996", 1'000}, {"0.00", "1.0049999999999999", 101}, {"0", "12.99", 1'299}})
+    for (const auto& [code, value, cost] : {std::tuple{"0.00", "9.996", 1'000},
+                                            {"0.00", "1.0049999999999999", 101},
+                                            {"0", "12.99", 1'299},
+                                            {"0\",\"00", "1299", 1'299},
+                                            {"#,##0\\.00", "999", 999},
+                                            {"#\\,##0", "1299", 129'900}})
         CHECK(read(code, text_cell("Kim") + styled(value)).books.at(0).cost == cost);
     CHECK(read("0%", text_cell("Kim") + styled("0.4")).books.empty());
     CHECK(read("yyyy", text_cell("Kim") + text_cell("5") + "<c/>" + styled("37747")).books.at(0).published ==
           "2003");
+}
+
+TEST_CASE("a value that is struck out is not taken", "[import][xlsx]") {
+    const std::string runs = "<r><rPr><strike/></rPr><t>1</t></r><r><t>8</t></r>";
+    const std::string cells =
+        GENERATE_COPY("<c s='1'><v>1984</v></c>" + text_cell("5"), text_cell("Kim") + "<c s='1'><v>5</v></c>",
+                      text_cell("Kim") + "<c t='inlineStr'><is>" + runs + "</is></c>",
+                      text_cell("Kim") + "<c t='s'><v>1</v></c>");
+    Parts parts = workbook_parts("<row>" + cells + "</row><row><c t='s'><v>0</v></c><c><v>5</v></c></row>",
+                                 "</t>" + runs + "<t>");
+    parts["xl/styles.xml"] =
+        "<s><fonts><font><strike val='0'/></font><font><strike/></font></fonts><cellXfs><xf/><xf "
+        "fontId='1'/></cellXfs></s>";
+    CatalogFileOptions options = shop_in("USD");
+    options.purpose = GENERATE(Purpose::catalogue, Purpose::prices);
+    const Contents read = contents(zipped(parts), options);
+    CHECK(read.lines == Texts{",Emma,books,5.00,0,true,,,,,,,,"});
+    CHECK_THAT(read.problems.at(0), Contains("line 3") && Contains("is struck out"));
+}
+
+TEST_CASE("a hidden column that is read gives a note", "[import][xlsx]") {
+    Parts parts = workbook_parts(emma_row);
+    std::string& sheet = parts["xl/3.xml"];
+    sheet.insert(sheet.find("<sheetData>"), "<cols><col min='1' max='1'/><col min='2' max='2' "
+                                            "hidden='1'/><col min='4' max='16384' hidden='true'/></cols>");
+    CHECK_THAT(contents(zipped(parts), shop_in("USD")).notes,
+               Contains("hidden column 'Price'") && Contains("hidden column 'Published'") &&
+                   !Contains("'Title'") && !Contains("'ISBN'"));
 }
 
 TEST_CASE("a merged cell holds for its rows, but not its copies", "[import][xlsx]") {
@@ -252,6 +284,9 @@ TEST_CASE("a date in a column that a delivery does not need refuses no row", "[i
     CatalogFileOptions options;
     options.purpose = Purpose::delivery;
     CHECK(contents(zipped(parts), options).lines == Texts{",,,0.00,3,true,,978-0141439587,,,,,,"});
+    sheet.insert(sheet.find("</row>"), text_cell("Notes"));
+    sheet.insert(sheet.rfind("</row>"), text_cell("Backordered"));
+    CHECK(contents(zipped(parts), options).books.at(0).stock == 0);
 }
 
 } // namespace
