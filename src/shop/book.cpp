@@ -202,6 +202,15 @@ bool is_special_copy(const Book& book) {
     });
 }
 
+std::optional<ItemId> usual_edition(const std::vector<Book>& editions) {
+    std::vector<ItemId> usual;
+    for (const Book& book : editions) {
+        if (book.condition.empty() && (book.variant.empty() || editions.size() == 1)) return book.id;
+        if (!is_special_copy(book)) usual.push_back(book.id);
+    }
+    return usual.size() == 1 ? std::optional(usual.front()) : std::nullopt;
+}
+
 record::Problem StoredBook::problem() const {
     return received >= reserved && received - reserved == stock + sold
                ? record::Problem()

@@ -73,13 +73,14 @@ std::variant<const StoredBook*, CatalogOutcome> book_of(const Catalog& catalog, 
         return UnknownItem{change.item};
     }
     if (const StoredBook* book = catalog.inventory.find(change.isbn, change.variant)) return book;
-    auto variants = change.variant.empty() ? catalog.inventory.with_isbn(change.isbn) : Inventory::Books();
-    const bool is_known = !variants.empty();
-    // An ISBN has always named its only variant.
-    if (catalog.has_release_0_3() && (variants.size() != 1 || !variants.front()->book().condition.empty()))
-        std::erase_if(variants, [](const StoredBook* book) { return is_special_copy(book->book()); });
-    if (variants.size() == 1) return variants.front();
-    return UnknownIsbn{change.isbn, is_known};
+    if (!change.variant.empty()) return UnknownIsbn{change.isbn, false};
+    std::vector<Book> editions;
+    for (const StoredBook* book : catalog.inventory.with_isbn(change.isbn))
+        editions.push_back(book->book());
+    if (const auto usual = usual_edition(editions);
+        usual && (catalog.has_release_0_3() || editions.size() == 1))
+        return catalog.inventory.find(*usual);
+    return UnknownIsbn{change.isbn, !editions.empty()};
 }
 
 } // namespace

@@ -55,10 +55,14 @@ struct KeptChanges {
 
     struct Change {
         EntryNumber entry{}, undone_after{};
-        record::Patch<Book> imported, former; ///< without the description
+        record::Patch<Book> imported, former;    ///< without the description
+        std::optional<std::int64_t> copies = {}; ///< the change of the stock, while a later count keeps it
+        EntryNumber former_count{};              ///< ImportMark::former_count
         static constexpr auto fields() {
             return list(field("entry", &Change::entry), field("undone_after", &Change::undone_after),
-                        field("imported", &Change::imported), field("former", &Change::former));
+                        field("imported", &Change::imported), field("former", &Change::former),
+                        field("copies", &Change::copies, rules_0_3),
+                        field("former_count", &Change::former_count, rules_0_3));
         }
     };
     ItemId id{};

@@ -226,6 +226,11 @@ bool shares_word(const std::string& title, const std::string& other) {
     return known.starts_with(' ' + words) || (' ' + words + ' ').starts_with(known);
 }
 
+std::string digits_in(std::string title) {
+    std::erase_if(title, [](char c) { return c < '0' || c > '9'; });
+    return title;
+}
+
 /// The books that rows have got, each with how, and the row.
 using ClaimedBooks = std::map<ItemId, std::pair<Likeness, std::size_t>>;
 
@@ -270,6 +275,14 @@ bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Boo
     const bool same_author = std::ranges::any_of(row.authors, is_known);
     if (by_id && has_other_isbn(catalog.inventory, book, row))
         return renames || row.title.empty() || !takes_title;
+    if (!by_id && !row.sku.empty() && spelling.of(row.sku) == spelling.of(book.sku) &&
+        (row.isbn.empty() || book.isbn.empty())) {
+        // Only the SKU agrees. It may be a supplier's, or that of a whole series.
+        const bool is_unnamed = row.title.empty() && row.cost + row.stock > 0;
+        if ((!row.isbn.empty() && (renames || is_unnamed)) ||
+            spelling.contradicts(digits_in(book.title), digits_in(row.title)))
+            return true;
+    }
     if (!renames || (by_id && row.exported > 0)) return false;
     const bool same_code = (!row.isbn.empty() && row.isbn == book.isbn) ||
                            (!row.sku.empty() && spelling.of(row.sku) == spelling.of(book.sku));

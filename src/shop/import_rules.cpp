@@ -272,6 +272,9 @@ private:
         if (has_capitals) surprises.emplace_back(surprise::capitals);
         if (keep("arrives", takes("arrives") && ends_waiting(book, given)))
             surprises.emplace_back(surprise::awaited);
+        if (!book.listed && !row.has("listed") &&
+            (purpose_ == Purpose::catalogue || purpose_ == Purpose::delivery))
+            surprises.emplace_back(surprise::unlisted);
         return surprises;
     }
 
@@ -280,7 +283,10 @@ private:
         const bool adds = purpose_ == Purpose::delivery;
         const bool protects = catalog_.has_release_0_3() || !only_.empty();
         const bool takes_title = takes("title") || (protects && only_.empty() && row.values.id == book.id);
-        if (!chosen && names_other_book(catalog_, row.values, book.book(), takes_title))
+        const bool is_used_copy = purpose_ != Purpose::catalogue && !row.values.condition.empty() &&
+                                  book.book().condition.empty() &&
+                                  catalog_.inventory.with_sku(row.values.sku) == &book;
+        if (!chosen && (is_used_copy || names_other_book(catalog_, row.values, book.book(), takes_title)))
             return refuse_row("other_book",
                               "the shop has another book with the id " + std::to_string(number(book.id)),
                               book.id);
@@ -290,28 +296,32 @@ private:
         std::erase_if(row.members, [&](const std::string& name) {
             return !takes(name) && (counts_copies(name) || !only_.empty());
         });
-        if (const std::int64_t held = held_copies(catalog_, book);
-            purpose_ == Purpose::count && row.values.stock < held)
+        const bool is_count = purpose_ == Purpose::count;
+        const std::int64_t held = held_copies(catalog_, book);
+        // An export has the copies for sale, so a row that nobody has changed lacks the held ones.
+        if (is_count && !import_.counted && row.values.exported > 0 && row.values.stock == book.stock)
+            row.values.stock += held;
+        if (is_count && row.values.stock < held)
             return refuse_row("invalid", "open orders and reservations hold " + std::to_string(held) +
                                              " copies, which is more than the count; change them first");
         row.values.stock = adds ? book.stock + row.values.stock : stock_for_sale(book, row.values.stock);
         const bool is_outdated = row.values.id == book.id && row.values.exported > 0 &&
-                                 row.values.exported < book.change_number && !lists_quantities(purpose_) &&
+                                 row.values.exported < book.change_number && !adds &&
                                  (import_.update || import_.update_stock || !only_.empty()) &&
                                  !edited(book, row).changed.empty();
-        if (is_outdated && only_.empty() && !chosen)
+        if (is_outdated && (only_.empty() || is_count) && !chosen)
             return refuse_row("outdated",
                               "item " + std::to_string(number(book.id)) +
                                   " has changed since this row was exported",
                               book.id);
-        if (is_outdated && !only_.empty()) {
+        if (is_outdated && !only_.empty() && !is_count) {
             std::erase_if(row.members, counts_copies);
             surprises.emplace_back(surprise::outdated);
         }
         RowDecision decision = decide_edit(row, book);
         if (decision.result.result == import_result::refused) return decision;
-        decision.counts = protects && !adds && row.has("stock") &&
-                          (purpose_ == Purpose::count || decision.edit.changes("stock"));
+        decision.counts =
+            protects && !adds && row.has("stock") && (is_count || decision.edit.changes("stock"));
         if (!surprises.empty()) decision.result.former = former_values(book, false);
         decision.result.surprises = std::move(surprises);
         return decision;
@@ -374,8 +384,10 @@ private:
         const std::int64_t held = (edit.changes("stock") || decision.counts) && purpose_ != Purpose::delivery
                                       ? held_copies(catalog_, *old)
                                       : 0;
+        const bool may_lack_held = purpose_ == Purpose::count && held > 0 && row.values.stock == old->stock;
         note(surprise::held_copies,
-             is_counted() ? row.values.stock < held : held > 0 && book.stock > old->stock);
+             is_counted() ? row.values.stock < held || may_lack_held : held > 0 && book.stock > old->stock);
+        note(surprise::sold_copies, purpose_ == Purpose::count && book.stock > old->stock && old->sold > 0);
         if (edit.changes("stock") && book.stock != row.values.stock) result.stock = book.stock;
         const bool has_purpose = purpose_ != Purpose::catalogue;
         if (has_purpose || !result.surprises.empty()) result.former = former_values(*old, has_purpose);

@@ -42,15 +42,40 @@ void note_kept(Catalog& catalog, const ImportedChange& made, const record::Patch
     std::vector<std::string> members = made.mark.former.members;
     std::erase_if(members,
                   [&](const std::string& name) { return reverted.has(name) || name == "description"; });
-    if (members.empty() || !catalog.has_release_0_3() || catalog.imports.back().id == made.mark.id) return;
+    // A book that a catalogue has added keeps its copies, for the corrected file.
+    const bool keeps_copies = (!made.mark.added || !made.mark.purpose.empty()) &&
+                              last_count(catalog, made.stock.item) > made.entry &&
+                              (made.stock.delta != 0 || parse_purpose(made.mark.purpose) == Purpose::count);
+    if ((members.empty() && !keeps_copies) || !catalog.has_release_0_3() ||
+        catalog.imports.back().id == made.mark.id)
+        return;
     const KeptChanges* known = catalog.kept_changes.find(made.stock.item);
     KeptChanges kept = known != nullptr ? *known : KeptChanges{made.stock.item};
-    kept.changes.push_back({made.entry, catalog.journal.head().number,
-                            patch_of(made.imported.values, members),
-                            patch_of(values_before(catalog, made).values, members)});
+    kept.changes.push_back(
+        {made.entry, catalog.journal.head().number, patch_of(made.imported.values, members),
+         patch_of(values_before(catalog, made).values, members),
+         keeps_copies ? std::optional(made.stock.delta) : std::nullopt, made.mark.former_count});
     std::ranges::stable_sort(kept.changes, std::greater(), &KeptChanges::Change::entry);
     if (kept.changes.size() > KeptChanges::count_max) kept.changes.pop_back();
     catalog.kept_changes.put(std::move(kept));
+}
+
+/// For the undoing of a book's last count: returns the copies of undone imports that only this count has
+/// kept. Names their entries in `mark`, whose former count may be one of them.
+std::int64_t release_kept_copies(Catalog& catalog, ItemId item, ImportMark& mark) {
+    const KeptChanges* known = catalog.kept_changes.find(item);
+    if (known == nullptr) return 0;
+    KeptChanges kept = *known;
+    std::int64_t copies = 0;
+    for (KeptChanges::Change& earlier : kept.changes) {
+        if (!earlier.copies || earlier.entry < mark.former_count) continue;
+        copies += std::clamp(*earlier.copies, -amount_max, amount_max);
+        earlier.copies.reset();
+        mark.completes.push_back(earlier.entry);
+        if (earlier.entry == mark.former_count) mark.former_count = earlier.former_count;
+    }
+    if (!mark.completes.empty()) catalog.kept_changes.put(std::move(kept));
+    return copies;
 }
 
 /// The former values of those members that still have the imported ones.
@@ -84,21 +109,21 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     record::Patch<Book> patch = members_to_revert(catalog, *book, made);
     note_kept(catalog, made, patch);
     const bool is_counted = last_count(catalog, book->id) > made.entry;
+    const bool was_count = last_count(catalog, book->id) == made.entry; // its undoing needs an entry, too
+    ImportMark& mark = entry.import.emplace(
+        ImportMark{.id = made.mark.id, .undoes = made.entry, .former_count = made.mark.former_count});
+    const std::int64_t delta = std::clamp(made.stock.delta, -amount_max, amount_max) +
+                               (was_count ? release_kept_copies(catalog, book->id, mark) : 0);
     const bool keeps = (!made.mark.added && patch.members.size() < made.imported.members.size()) ||
                        (is_counted && made.stock.delta != 0) ||
-                       (!made.mark.added && book->stock < made.stock.delta && catalog.has_release_0_3());
+                       (!made.mark.added && book->stock < delta && catalog.has_release_0_3());
     patch.members.emplace_back("stock");
-    const std::int64_t delta = std::clamp(made.stock.delta, -amount_max, amount_max);
     patch.values.stock =
         is_counted ? book->stock : std::clamp<std::int64_t>(book->stock - delta, 0, amount_max);
     Edited edit = edited(*book, patch);
     if (record::check(edit.book)) return true;
-    const bool was_count = last_count(catalog, book->id) == made.entry; // its undoing needs an entry, too
     if (edit.changed.empty() && !was_count) return keeps;
-    ImportMark& mark = entry.import.emplace(ImportMark{.id = made.mark.id,
-                                                       .added = made.mark.added && edit.changes("listed"),
-                                                       .undoes = made.entry,
-                                                       .former_count = made.mark.former_count});
+    mark.added = made.mark.added && edit.changes("listed");
     if (is_counted) mark.former_count = last_count(catalog, book->id);
     if (mark.added && catalog.has_release_0_3())
         mark.staying = is_counted ? amount_max : delta - (book->stock - edit.book.stock);

@@ -152,6 +152,7 @@ class Import(unittest.TestCase):
             return self.ctl('restock', '--file=-', *options, input=b'sku,qty\nbox12,4\n', warnings=True)
         for _ in range(2):
             self.assertNotIn('same copies', warnings('--key=crates'))
+        self.assertIn('counting the earlier run', self.ctl('restock', '--file=-', '--key=crates', input=b'sku,qty\nbox12,4\n'))
         self.assertIn('do not book it again', warnings('--dry-run'))
         self.assertRegex(warnings(), r'same copies.*import --undo \d+')
         self.ctl('buy', 'box12')
@@ -182,6 +183,30 @@ class Import(unittest.TestCase):
             self.assertIn('has booked its first rows', self.ctl('restock', '--file=-', input=whole, status=1, warnings=True))
             self.ctl('restock', '--file=-', '--key=another', input=whole, warnings=True)
             self.assertEqual([6, 4], [self.book(item)[3] for item in (100, 600)])
+
+    def test_an_export_serves_as_a_count_sheet(self):
+        self.ctl('import', '-', input=b'id,title,topic,price,stock\n810,Knots,sea,20,5\n')
+        self.shop.post('/v1/reservations', {'lines': [{'item': 810, 'quantity': 2}]}, headers={'Idempotency-Key': 'knots'})
+        header, *rows = self.ctl('export', 'books').splitlines()
+        sheet = '\n'.join([header, *(row for row in rows if row.startswith('810,'))]).encode()
+        self.assertIn('has copies in orders', self.ctl('count', '--file=-', input=sheet, warnings=True))
+        self.assertEqual(3, self.book(810)[3])
+        counted = sheet.replace(b'\n', b',Counted\n') + b',3'
+        self.assertEqual(1, json.loads(self.ctl('--output=json', 'count', '--file=-', '--dry-run', input=counted))['books'][0]['stock'])
+        self.ctl('buy', 810)
+        self.assertIn('count it again', self.ctl('count', '--file=-', input=sheet, status=1))
+        self.ctl('count', '--file=-', '--match=2=810', input=sheet)
+        self.assertEqual(1, self.book(810)[3])
+
+    def test_the_audit_follows_a_delivery_that_is_undone_below_a_count(self):
+        with Shop(1, 1, 1) as self.shop:
+            self.shop.start()
+            before = self.book(2)
+            made = [self.ctl('--output=json', command, '--file=-', input=b'id,qty\n2,7\n') for command in ('restock', 'count')]
+            for report in made:
+                self.ctl('import', '--undo', json.loads(report)['import'])
+            self.assertEqual(before, self.book(2))
+            self.assertIn('clean', self.ctl(f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'))
 
     def test_copies_on_hand_include_reserved_ones(self):
         self.ctl('import', '-', input=b'id,title,topic,price,stock\n800,Buoys,sea,20,1\n')

@@ -137,6 +137,8 @@ std::string edition_of(const Book& book);
 std::string edition_label(const Book& book);
 /// A used, signed or damaged copy. An ISBN alone does not name it.
 bool is_special_copy(const Book& book);
+/// The book that an ISBN alone names in a command, among all that have it. Nothing if that is open.
+std::optional<ItemId> usual_edition(const std::vector<Book>& editions);
 
 /// Makes the spellings of a text equal: lower case, plain quotes and hyphens, and single blanks. The text is
 /// in normalisation form C. No result depends on the version of ICU, so state machines may use it.

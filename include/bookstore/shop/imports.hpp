@@ -31,6 +31,8 @@ struct ImportMark {
     EntryNumber former_count{};
     /// With `undoes` and `added`: the imported copies that were not taken away, being sold or counted.
     std::optional<std::int64_t> staying = {};
+    /// With `undoes` of a count: undone entries whose copies had stayed because of that count, and go now.
+    std::vector<EntryNumber> completes = {};
     static constexpr auto fields() {
         using M = ImportMark;
         constexpr record::Rules optional{.optional = true};
@@ -39,7 +41,8 @@ struct ImportMark {
                     field("description_version", &M::description_version, optional),
                     field("undoes", &M::undoes, optional), field("purpose", &M::purpose, rules_0_3),
                     field("former_count", &M::former_count, rules_0_3),
-                    field("staying", &M::staying, hidden_rules_0_3));
+                    field("staying", &M::staying, hidden_rules_0_3),
+                    field("completes", &M::completes, rules_0_3));
     }
     bool operator==(const ImportMark&) const = default;
 };

@@ -252,6 +252,8 @@ inline constexpr std::string_view held_copies = "held_copies";     ///< the stoc
 inline constexpr std::string_view outdated = "outdated";           ///< the book has changed since its export
 inline constexpr std::string_view capitals = "capitals";           ///< a text in capitals was not taken
 inline constexpr std::string_view awaited = "awaited";             ///< orders wait, so "never" was not taken
+inline constexpr std::string_view sold_copies = "sold_copies";     ///< a count may be older than a sale
+inline constexpr std::string_view unlisted = "unlisted";           ///< the book stays off sale
 } // namespace surprise
 
 struct ImportResult {

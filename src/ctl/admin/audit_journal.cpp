@@ -86,7 +86,10 @@ void JournalAudit::add_imported(const shop::Entry& entry, const shop::ImportMark
         return;
     }
     const bool is_counted = mark.undoes < mark.former_count && mark.former_count < entry.number;
-    const std::int64_t left = (is_counted ? 0 : made->stock.delta) + stock.delta;
+    std::int64_t left = (is_counted ? 0 : std::exchange(made->stock.delta, 0)) + stock.delta;
+    for (const shop::EntryNumber earlier : mark.completes)
+        for (ImportedEntry& kept : std::ranges::equal_range(imported_, earlier, {}, &ImportedEntry::entry))
+            if (kept.stock.item == stock.item) left += std::exchange(kept.stock.delta, 0);
     const std::int64_t now = stock_[number(stock.item)];
     if (is_counted ? left != 0 : (left > 0 && now != 0) || (left < 0 && now != shop::amount_max))
         mismatches.add(text + " with another number of copies");

@@ -49,7 +49,7 @@ private:
     struct ImportedEntry {
         shop::EntryNumber entry{};
         shop::EntryNumber import{}; ///< 0 once the entry is undone
-        shop::StockDelta stock;
+        shop::StockDelta stock;     ///< without copies once they are taken back
     };
 
     void add_to_queues(const shop::Entry& entry);

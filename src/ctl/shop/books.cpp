@@ -85,17 +85,13 @@ awaitable<ItemId> find_item(ShopClient& shop, std::string argument) {
     const std::vector<Book> books = co_await find_by_code(shop, code);
     if (!isbn) co_return books.empty() ? parse_item(argument) : books.front().id;
     if (books.empty()) throw CommandFailed("no book has the ISBN " + *isbn);
-    std::vector<ItemId> usual;
+    if (const auto usual = shop::usual_edition(books)) co_return *usual;
     std::string names;
-    for (const Book& book : books) {
-        if (book.condition.empty() && (book.variant.empty() || books.size() == 1)) co_return book.id;
-        if (!is_special_copy(book)) usual.push_back(book.id);
+    for (const Book& book : books)
         names.append(names.empty() ? "item " : ", item ")
             .append(decimal(book.id))
             .append(" (")
             .append(edition_label(book)) += ')';
-    }
-    if (usual.size() == 1) co_return usual.front();
     throw CommandFailed("several books, or a special copy, have the ISBN " + *isbn + ": " + names +
                         "; name one by its number or its SKU");
 }

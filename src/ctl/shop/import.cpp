@@ -95,7 +95,8 @@ public:
 
     /// `counted`: see ImportBooks.
     awaitable<void> preview(CatalogFile rows, std::uint64_t total, bool counted) {
-        counted_ = counted && (context_.options.has("update-stock") || context_.options.has("fields"));
+        counted_ = counted && (report_.purpose == shop::Purpose::count ||
+                               context_.options.has("update-stock") || context_.options.has("fields"));
         opening_ = R"({"defaults":)" + record::to_json(rows.defaults()) + R"(,"update":)" +
                    record::to_json(takes_values(context_.options)) + R"(,"update_stock":)" +
                    record::to_json(context_.options.has("update-stock")) + purpose_members_ + R"(,"books":[)";
@@ -121,27 +122,27 @@ public:
     /// Throws unless --key says that a repetition is meant. No undoing takes copies from the orders that
     /// waited.
     awaitable<void> refuse_same_delivery() {
-        for (const shop::ImportRecord& one : earlier_) {
-            if (one.undone || !checksums_.contains(one.checksum) || context_.options.has("key")) continue;
-            const bool is_part = one.checksum != checksum_;
-            const http::Response awaited = co_await fetch(context_.shop, "/v1/books?waiting=true&limit=1");
-            if (is_part || !parse<Page>(awaited).books.empty())
-                throw CommandFailed(
-                    "delivery " + decimal(one.id) + " of " + utc_text(one.at) + " has booked " +
-                    (is_part ? "its first rows; if that was interrupted, undo it first" : "the same copies") +
-                    ". If this is another delivery, add a new --key");
-        }
+        if (context_.options.has("key")) co_return;
+        const auto refusal = [](const std::string& delivery, const char* rows) {
+            return CommandFailed(delivery + " has booked " + rows +
+                                 ". If this is another delivery, add a new --key");
+        };
+        for (const std::uint32_t part : checksums_)
+            if (const auto delivery = delivery_with(part); delivery && part != checksum_)
+                throw refusal(*delivery, "its first rows; if that was interrupted, undo it first");
+        const auto same = delivery_with(checksum_);
+        if (!same) co_return;
+        const http::Response awaited = co_await fetch(context_.shop, "/v1/books?waiting=true&limit=1");
+        if (!parse<Page>(awaited).books.empty()) throw refusal(*same, "the same copies");
     }
 
     /// Says nothing if the key has kept the delivery from counting twice.
     void warn_of_same_delivery() const {
-        for (const shop::ImportRecord& one : earlier_)
-            if (checksum_ != 0 && one.checksum == checksum_ && !one.undone)
-                return context_.warn(
-                    "delivery " + decimal(one.id) + " of " + utc_text(one.at) +
-                    " has booked the same copies of the same books; if this is the same note, " +
-                    (saving_ ? "run `bookstorectl import --undo " + decimal(report_.import) + "`"
-                             : "do not book it again"));
+        if (const auto same = delivery_with(checksum_))
+            context_.warn(*same +
+                          " has booked the same copies of the same books; if this is the same note, " +
+                          (saving_ ? "run `bookstorectl import --undo " + decimal(report_.import) + "`"
+                                   : "do not book it again"));
     }
 
     /// `rows`: the same file again.
@@ -163,9 +164,10 @@ public:
         if (quantities_)
             return "; a part may be booked. Repeat it unchanged with --key=" + key_ +
                    ": no row will count twice. Or see `import --list`, and undo it";
-        return report_.done() > 0 && report_.purpose == shop::Purpose::catalogue
-                   ? "; to continue from there, add --skip=" + std::to_string(report_.done())
-                   : "";
+        std::string text = is_open ? "; further rows may have been saved" : "";
+        if (report_.done() > 0 && report_.purpose == shop::Purpose::catalogue)
+            text += "; to continue from there, add --skip=" + std::to_string(report_.done());
+        return text;
     }
 
     /// Completes ImportReport::booked.
@@ -207,6 +209,14 @@ private:
     };
 
     bool is_dry() const { return report_.kind != ImportKind::import; }
+
+    /// Names an earlier delivery that is not undone.
+    std::optional<std::string> delivery_with(std::uint32_t checksum) const {
+        for (const shop::ImportRecord& one : earlier_)
+            if (checksum != 0 && one.checksum == checksum && !one.undone)
+                return "delivery " + decimal(one.id) + " of " + utc_text(one.at);
+        return std::nullopt;
+    }
 
     awaitable<void> run(CatalogFile& rows, std::uint64_t total) {
         Progress progress = progress_of(context_);
@@ -361,6 +371,7 @@ private:
             context_.warn("this key was used for import " + decimal(known->id) +
                           "; its rows are not booked again");
             earlier_.clear();
+            report_.repeats_key = true;
         }
         if (quantities_ && saving_ && answer.results.empty()) { // a recovered shop knows only the key
             report_.import = answer.import;

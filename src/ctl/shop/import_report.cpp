@@ -120,6 +120,9 @@ std::string show_surprise(const std::string& surprise, const Book& row, const sh
     if (surprise == is::outdated) return book + " has changed since the export, and keeps its stock";
     if (surprise == is::awaited)
         return book + " has waiting orders, and keeps its date; `set ITEM arrives=never` ends them";
+    if (surprise == is::sold_copies)
+        return book + " has more copies than expected; if it was counted before its last sale, count again";
+    if (surprise == is::unlisted) return book + " stays unlisted; `set ITEM listed=yes` puts it on sale";
     return book + ": " + surprise;
 }
 
@@ -177,9 +180,11 @@ void ImportReport::refuse(const shop::BookRow& row, const shop::ImportResult& re
     if (text.ends_with("needs a topic")) text += "; --defaults=topic=books gives it one";
     if (text.ends_with("needs a price")) text += "; --defaults=price=AMOUNT gives it one";
     if (result.reason == "unknown") text += "; --add-new adds it";
-    if (result.reason == "outdated") text += "; export it again, name the fields to take with --fields";
+    if (result.reason == "outdated")
+        text += purpose == shop::Purpose::count ? "; count it again"
+                                                : "; export it again, name the fields to take with --fields";
     if (result.reason == "other_book" && !has_id)
-        text = "item " + item + " has this code, but is another book; " + choice;
+        text = "item " + item + " has this code, but may be another book; " + choice;
     else if (!result.candidates.empty() || result.reason == "outdated" || result.reason == "other_book")
         text += ", or " + choice;
     refuse(row,
@@ -247,6 +252,7 @@ std::string ImportReport::text(const Style& style) const {
     out += quantity_of(copies, "copy", "copies") + " of " + quantity_of(booked.size(), "book", "books");
     out += kind == Kind::import ? verb : std::string(" would be") + verb;
     if (added > 0) out += ", with " + quantity_of(added, "new title", "new titles");
+    if (repeats_key) out += ", counting the earlier run with this key";
     return out + (kind == Kind::import ? "\n" : "; nothing was changed\n");
 }
 

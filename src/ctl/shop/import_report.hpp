@@ -66,6 +66,7 @@ struct ImportReport {
     std::vector<shop::RowProblem> surprises; ///< the first ones; `field` is a shop::surprise
     std::uint64_t surprises_not_shown = 0;
     shop::EntryNumber import{}; ///< 0: there is nothing to undo
+    bool repeats_key = false;   ///< an earlier run has booked some or all of the rows
 
     void note_surprises(const shop::BookRow& row, const shop::ImportResult& result);
     /// One line for each surprise.

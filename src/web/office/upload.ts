@@ -196,7 +196,9 @@ export async function save_upload(chosen: string[]) {
     if (upload.value?.step.name !== 'preview') return;
     const {file, answers, step: {preview}} = upload.value;
     const has_fields = preview.takes_fields && answers.purpose === 'catalogue', saved: Row[] = [];
-    const rows = rows_to_save(preview, answers, chosen).map(row => ({...row, match: row.item ?? 0, book: has_fields && row.item ? as_previewed(row) : row.book}));
+    // With a match, the shop would not notice that a counted book has changed since the preview.
+    const match_of = (row: Row) => answers.purpose === 'count' && row.book.exported ? undefined : row.item ?? 0;
+    const rows = rows_to_save(preview, answers, chosen).map(row => ({...row, match: match_of(row), book: has_fields && row.item ? as_previewed(row) : row.book}));
     let problem: Problem | undefined, id: number | undefined, stopped = false;
     for (const batch of batches(rows)) {
         upload.value = {file, answers, step: {name: 'saving', done: saved.length, total: rows.length}};

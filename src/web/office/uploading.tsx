@@ -218,6 +218,9 @@ function UnknownBooks({preview: {unknown, matches, contents}}: {preview: Preview
     );
 }
 
+/** These notes stand beside the button that saves. */
+const warnings = ['wrong-total', 'unclear-status', 'filtered-row', 'hidden-column', 'heading-currency', 'heading-period', 'heading-net', 'heading-no-delivery', 'price-period'];
+
 /** A delivery or a count without some of its rows is wrong, so the staff has to say that these are left out. */
 function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
     const {answers} = upload.value!, {purpose} = answers, rows = rows_to_save(preview, answers, chosen);
@@ -227,7 +230,7 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
     return (
         <>
             {lists_quantities(purpose) && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(new Set(rows.map(row => row.item ?? row)).size)}</span></p>}
-            {preview.contents.coded_notes?.filter(({code}) => code === 'wrong-total').map(note => <Notice key={note.code} kind="warn">{note_text(note)}</Notice>)}
+            {preview.contents.coded_notes?.filter(({code}) => warnings.includes(code)).map(note => <Notice key={note.text} kind="warn">{note_text(note)}</Notice>)}
             {same_delivery && <Notice kind="warn">{t.imports.same_delivery(times.format(new Date(same_delivery.at)))}</Notice>}
             {same_delivery && <Switch name="book-again" label={t.imports.book_again} hint="" checked={books_again} change={setBooksAgain} />}
             {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={setLeavesOut} />}
@@ -246,7 +249,7 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
 function Previewed({preview}: {preview: Preview}) {
     const {purpose, add_new} = upload.value!.answers;
     const {added, differing, same, refused, refused_count, contents: {defaults, coded_notes = [], lacks_titles}} = preview;
-    const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', 'wrong-total'].includes(code)).map(note_text); // these are shown above
+    const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', ...warnings].includes(code)).map(note_text); // these are shown above
     const empty = [...empty_fields(preview.contents), ...add_new ? preview.lacking : []];
     // During an upgrade the shop does not ask about ids that may be another system's.
     const renames = !preview.planned && differing.some(row => row.book.id && row.changed?.includes('title'));

@@ -159,6 +159,9 @@ private:
             if (entry.import->added) step.withdrawn.insert(item);
             if (entry.import->added) step.staying.erase(item);
             if (entry.import->staying) step.staying[item] = *entry.import->staying;
+            for (ImportedRow& row : imports_[number(entry.import->id)])
+                for (const shop::EntryNumber earlier : entry.import->completes)
+                    if (row.entry == number(entry.import->undoes)) row.completes.push_back(number(earlier));
             if (former_count == number(entry.import->undoes))
                 step.counts[item] = number(entry.import->former_count);
             return;

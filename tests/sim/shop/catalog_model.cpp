@@ -350,14 +350,21 @@ bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookS
         }
         return value;
     };
-    for (const auto& [before, after, added, entry, former_count] : rows | std::views::reverse) {
+    for (const auto& [before, after, added, entry, former_count, completes] : rows | std::views::reverse) {
         json::object book = *books.at(id_in(*after)), patch;
-        const std::int64_t delta = number_in(*after, "stock") - (before ? number_in(*before, "stock") : 0);
+        std::int64_t delta = number_in(*after, "stock") - (before ? number_in(*before, "stock") : 0);
+        std::uint64_t standing_count = former_count;
+        for (const std::uint64_t earlier : completes) {
+            if (!undone.contains(earlier) || earlier < standing_count) return false;
+            const ImportedRow& kept = undone.at(earlier).first;
+            delta += number_in(*kept.after, "stock") - number_in(*kept.before, "stock");
+            if (earlier == standing_count) standing_count = kept.former_count;
+        }
         patch["stock"] = std::max<std::int64_t>(number_in(book, "stock") - delta, 0);
         std::uint64_t& count = counts[id_in(book)];
         if (count > entry || (!keeps_texts && result.at(id_in(book))->at("stock") == book.at("stock")))
             patch.erase("stock");
-        if (count == entry) count = former_count;
+        if (count == entry) count = standing_count;
         if (added) patch["listed"] = false;
         for (const char* name : {"title", "cost", "publisher", "description"})
             if (!added && member(*before, name) != member(*after, name) &&

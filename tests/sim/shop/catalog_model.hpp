@@ -45,6 +45,7 @@ struct ImportedRow {
     BookSet::value_type before, after;
     bool added = false;
     std::uint64_t entry = 0, former_count = 0;
+    std::vector<std::uint64_t> completes = {}; ///< earlier entries whose copies went with its undoing
 };
 /// The rows whose undoing was asked for, latest first; true if it is known to be done.
 using UndoneRows = std::map<std::uint64_t, std::pair<ImportedRow, bool>, std::greater<>>;

@@ -487,6 +487,49 @@ TEST_CASE("price lists are undone in any order", "[api][import]") {
     } while (std::ranges::next_permutation(order).found);
 }
 
+TEST_CASE("deliveries and counts are undone in any order", "[api][import]") {
+    const std::array<std::int64_t, 4> copies{31, 7, 2, GENERATE(9, 12)}; // delivered and counted in turn
+    std::array<std::size_t, 4> order{0, 1, 2, 3};
+    do {
+        PresentCatalog catalog("title,price,stock\nTides,9,5");
+        std::map<std::size_t, shop::UndoImport> standing;
+        for (std::size_t i = 0; i < copies.size(); ++i) {
+            catalog.import(file("id,qty\n1," + std::to_string(copies[i]), i % 2 == 0 ? "delivery" : "count"));
+            standing.emplace(i, catalog.undoing());
+        }
+        REQUIRE(catalog.sell(1));
+        for (const std::size_t undone : order) {
+            catalog.state.apply(standing.extract(undone).mapped());
+            std::int64_t stock = 5;
+            for (const auto& [i, step] : standing)
+                stock = copies[i] + (i % 2 == 0 ? stock : 0);
+            CAPTURE(order, undone);
+            CHECK(catalog.book(1).stock == stock - 1);
+        }
+    } while (std::ranges::next_permutation(order).found);
+}
+
+TEST_CASE("a new title has its copies once after its delivery and a count are undone", "[api][import]") {
+    PresentCatalog catalog("title,price\nTides,9");
+    ImportBooks note = file("isbn,title,rrp,qty\n%,Odes,7,4", "delivery");
+    note.add_new = true;
+    catalog.import(note);
+    const shop::UndoImport delivery = catalog.undoing();
+    catalog.import(file("id,qty\n2,3", "count"));
+    catalog.state.apply(delivery);
+    catalog.state.apply(catalog.undoing());
+    catalog.import(note);
+    CHECK(catalog.book(2).stock == 4);
+}
+
+TEST_CASE("a SKU alone does not name a book that the row contradicts", "[api][import]") {
+    PresentCatalog catalog("sku,title,price\n17,Local Walks 1,9");
+    for (const char* csv : {"sku,isbn,price\n17,#,13", "sku,isbn,title,price\n17,#,Local History,13",
+                            "sku,title,price\n17,Local Walks 2,13", "sku,condition,price\n17,Used,7"})
+        CHECK(summary_of(catalog.import(file(csv, "prices"))) == "other_book 1");
+    CHECK(summary_of(catalog.import(file("sku,isbn\n17,#"))) == "updated 1");
+}
+
 TEST_CASE("a book remembers ten undone values below a later one", "[api][import][limits]") {
     PresentCatalog catalog("title,price\nTides,9");
     std::vector<shop::UndoImport> steps;
@@ -498,6 +541,22 @@ TEST_CASE("a book remembers ten undone values below a later one", "[api][import]
     for (const shop::UndoImport& step : steps)
         catalog.state.apply(step);
     CHECK(catalog.book(1).cost == 1000);
+}
+
+TEST_CASE("a count that may bring sold copies back is a surprise", "[api][import]") {
+    PresentCatalog catalog("title,price,stock\nTides,9,2");
+    const ImportBooks count = file("id,counted\n1,3", "count");
+    CHECK(summary_of(catalog.import(count)) == "updated 1");
+    REQUIRE(catalog.sell(1));
+    CHECK(summary_of(catalog.import(count)) == "updated 1 sold_copies");
+    CHECK(summary_of(catalog.import(file("id,counted\n1,2", "count"))) == "updated 1");
+}
+
+TEST_CASE("a book that stays unlisted is a surprise", "[api][import]") {
+    PresentCatalog catalog("title,price,listed\nTides,9,no");
+    CHECK(summary_of(catalog.import(file("title,price\nTides,9"))) == "same 1 unlisted");
+    CHECK(summary_of(catalog.import(file("id,qty\n1,3", "delivery"))) == "updated 1 unlisted");
+    CHECK(summary_of(catalog.import(file("id,listed\n1,yes"))) == "updated 1");
 }
 
 TEST_CASE("a delivery has the checksum of one with the same copies, in any rows", "[api][import]") {
