@@ -189,10 +189,10 @@ class Import(unittest.TestCase):
         self.shop.post('/v1/reservations', {'lines': [{'item': 810, 'quantity': 2}]}, headers={'Idempotency-Key': 'knots'})
         header, *rows = self.ctl('export', 'books').splitlines()
         sheet = '\n'.join([header, *(row for row in rows if row.startswith('810,'))]).encode()
-        self.assertIn('has copies in orders', self.ctl('count', '--file=-', input=sheet, warnings=True))
-        self.assertEqual(3, self.book(810)[3])
         counted = sheet.replace(b'\n', b',Counted\n') + b',3'
         self.assertEqual(1, json.loads(self.ctl('--output=json', 'count', '--file=-', '--dry-run', input=counted))['books'][0]['stock'])
+        self.assertIn('has copies in orders', self.ctl('count', '--file=-', input=sheet, warnings=True))
+        self.assertEqual(3, self.book(810)[3])
         self.ctl('buy', 810)
         self.assertIn('count it again', self.ctl('count', '--file=-', input=sheet, status=1))
         self.ctl('count', '--file=-', '--match=2=810', input=sheet)
