@@ -32,13 +32,16 @@ def replicas():
 class Life(DomainTest):
     host_count = SPARE
 
-    def put_the_last_release_on_the_first_hosts(self):
+    def setUp(self):
         folder = os.environ.get('RELEASED_PACKAGES')
-        released = Path(folder).glob('*.deb') if folder else packages_of(
+        self.released = sorted(Path(folder).glob('*.deb')) if folder else packages_of(
             RELEASE, self.enterContext(tempfile.TemporaryDirectory()))
+        super().setUp()
+
+    def put_the_last_release_on_the_first_hosts(self):
         for host in ALL:
             on(host, 'mkdir new && mv *.deb new')
-        for package in released:
+        for package in self.released:
             for host in ALL:
                 run(HOSTS, 'copy', package, host, '/root/', check=True)
 

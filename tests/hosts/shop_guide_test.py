@@ -39,11 +39,13 @@ def mails():
 
 
 class GuideTest(unittest.TestCase):
+    released = ()       # packages of an earlier release, which may need other libraries
+
     def boot(self, count=1):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         given = os.environ.get('SHOP_PACKAGES')
         packages = sorted(Path(given).glob('*.deb')) if given else guide.make_packages(guide.COMMANDS[0], folder)
-        wanted = ','.join([*EXTRA_PACKAGES, *guide.dependencies_of(packages)])
+        wanted = ','.join([*EXTRA_PACKAGES, *guide.dependencies_of([*packages, *self.released])])
         booted = run(HOSTS, 'up', count, timeout=1800, env={**os.environ, 'HOSTS_PACKAGES': wanted})
         if booted.returncode == 77:
             self.skipTest(booted.stderr.strip())
