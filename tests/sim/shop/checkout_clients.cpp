@@ -433,8 +433,11 @@ awaitable<void> CheckoutClient::edit_customer(json::object order) {
         Exchange edit = about(one_in(random, 4) ? Kind::erase_customer : Kind::correct_customer, id);
         if (edit.kind == Kind::correct_customer) {
             edit.body = customer_with(new_key());
+            // A country alone is no address after an erasure that has kept only an invoice's recipient.
             if (order.at("delivery") == "post" && one_in(random, 2))
-                edit.body["address"].emplace_object()["country"] = sim::pick(random, {"AT", "DE"});
+                edit.body["address"] = {{"line1", "1 Main Street"},
+                                        {"city", "Ulm"},
+                                        {"country", sim::pick(random, {"AT", "DE"})}};
             if (one_in(random, 2)) email = std::string(edit.body.at("email").as_string());
         }
         Exchange look =
