@@ -182,8 +182,10 @@ private:
         for (const SentChange& change : seen_.changes)
             sent[change.kind == SentChange::Kind::undo ? to_string(change.item) : change.key] = &change;
         std::set<const SentChange*> made;
+        std::map<shop::ItemId, std::string> publishers; // a repeated import may change only the stock
         std::vector<Decision> decisions;
         for (const Entry& entry : entries_ | std::views::values) {
+            if (entry.book) publishers[entry.book->id] = entry.book->publisher;
             if (entry.type != entry_type::book_added && entry.type != entry_type::book_changed &&
                 entry.type != entry_type::stock_changed) {
                 decisions.push_back({{entry}});
@@ -191,10 +193,12 @@ private:
             }
             // The rows of an import have its key as their publisher, or as their reason.
             const bool undoes = entry.import && entry.import->undoes != shop::EntryNumber{};
-            const auto found = sent.find(undoes ? to_string(number(entry.import->id))
-                                         : entry.key.empty() && entry.book ? entry.book->publisher
-                                         : entry.key.empty()               ? entry.reason
-                                                                           : entry.key);
+            const auto found =
+                sent.find(undoes ? to_string(number(entry.import->id))
+                          : entry.key.empty() && (entry.book || (entry.import && entry.reason.empty()))
+                              ? publishers[entry.items().at(0)]
+                          : entry.key.empty() ? entry.reason
+                                              : entry.key);
             if (found == sent.end()) reject_entry(entry, "belongs to no request");
             const SentChange* change = found->second;
             if ((undoes || change->kind == SentChange::Kind::import) && decisions.back().change == change) {
