@@ -37,8 +37,13 @@ void check_totals(const shop::Entry& entry, const Ledger::Order& order, const Le
     using namespace shop::entry_type;
     const std::array changing{order_returned, order_refunded, order_adjusted, order_cancelled,
                               order_reopened, order_paid,     order_unpaid,   refund_undone};
-    require(entry.booking->charges.empty() || std::ranges::count(changing, entry.type) > 0, entry,
-            "changes the charges");
+    // A further payment makes up for a lost dispute, so the refunds no longer cover it as a surplus.
+    const std::int64_t fall = -sum_of_amounts(entry.booking->charges);
+    const bool ends_surplus = entry.dispute == "lost" && fall > 0 &&
+                              fall <= std::min({sum_of_amounts(state.payments) - *order.placed->total,
+                                                state.ever_refunded, state.charged_back});
+    require(entry.booking->charges.empty() || ends_surplus || std::ranges::count(changing, entry.type) > 0,
+            entry, "changes the charges");
     if (state.status == "cancelled") return require(state.charged == 0, entry, "leaves wrong charges");
     const auto left = order.left(state);
     const bool has_copies = std::ranges::any_of(left, [](const auto& line) { return line.second > 0; });

@@ -242,6 +242,19 @@ TEST_CASE_METHOD(Till, "a payment after a lost dispute is no surplus", "[api][mo
     post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201, R"({"reduced_total": 1070})");
 }
 
+TEST_CASE_METHOD(Till, "a further payment, a refund and a lost dispute give the same charges in any order",
+                 "[api][money]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    for (const char step : GENERATE(as<std::string>{}, "prd", "pdr", "rpd", "rdp", "dpr", "drp")) {
+        if (step == 'p') post("payment", R"({"amount": 500})").expect(200);
+        if (step == 'r') REQUIRE(stripe.refund(session, 700, shop.now()));
+        if (step == 'd') REQUIRE(stripe.dispute(session, "lost", shop.now()));
+        shop.settle();
+    }
+    shows(R"({"reduced_total": 1560})");
+}
+
 TEST_CASE_METHOD(Till, "a dispute of money that was refunded brings no tax back a second time",
                  "[api][money]") {
     by_card(book_and_map);
