@@ -396,12 +396,23 @@ class BackOffice(unittest.TestCase):
         office.find('.notice', 'Changed books: 1.')
         self.assertEqual([7, 10], [self.now(book)['stock'] for book in (one, two)])
 
+    def test_an_exported_count_is_not_saved_after_its_book_has_changed(self):
+        office, book = self.office, self.add('Dinghy')
+        self.upload(f'id,stock,version\n{book["id"]},8,{book["version"]}\n', purpose='count')
+        office.find('.rows.quantities tr', '10 → 8')
+        self.staff('post', '/v1/book-batches', {'purpose': 'delivery', 'books': [{'id': book['id'], 'stock': 3}]})
+        office.click('.confirm button', 'Save the count')
+        office.find('.rows tr', 'export')
+        self.assertEqual(13, self.now(book)['stock'])
+
     def test_the_same_delivery_again_is_a_question(self):
         office, book = self.office, self.add('Ensign')
         self.staff('post', '/v1/book-batches', {'purpose': 'delivery', 'books': [{'id': book['id'], 'stock': 3}]})
-        self.upload(f'ISBN,Title,Qty\n{book["isbn"]},,1\n,Ensign,2\nTotal,,4\n', purpose='delivery')
+        self.upload(f'Credit note\nISBN,Title,Qty\n{book["isbn"]},,1\n,Ensign,2\nTotal,,4\n', purpose='delivery')
         office.find('.notice', 'is booked already')
         office.find('.notice', 'not the sum of its rows')
+        office.find('.notice', 'no copies came')
+        office.find('.rows.quantities tr', '14 → 16')
         self.assertFalse(office.find('.confirm button', 'Book the delivery').is_enabled())
         office.click('[name=book-again]')
         office.click('.confirm button', 'Book the delivery')

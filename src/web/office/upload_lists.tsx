@@ -73,8 +73,9 @@ export function OpenRows({preview: {open, contents, matches: given}}: {preview: 
 function QuantityRows({rows, stock}: {rows: Row[]; stock: boolean}) {
     const ids = rows.flatMap(row => row.item ?? []);
     const {value} = useAnswer<{books: Book[]}>(ids.length > 0 ? `v1/books?ids=${[...new Set(ids)].join()}` : null);
-    return rows.map(({line, item, book, result, former, stock: after = book.stock ?? 0}) => {
+    return rows.map(({line, item, book, result, reason, former, stock: after = book.stock ?? 0}) => {
         const known = value?.books.find(({id}) => id === item);
+        const before = reason === 'repeated' ? after - (book.stock ?? 0) : former?.stock ?? 0;
         return (
             <tr key={line}>
                 <td>
@@ -82,7 +83,7 @@ function QuantityRows({rows, stock}: {rows: Row[]; stock: boolean}) {
                     <p class="soft small">{t.row} {line}</p>
                 </td>
                 {stock && <td class="amount">{count_text(book.stock ?? 0)}</td>}
-                {stock && <td class="amount">{result === 'same' ? t.counts.same : <>{count_text(former?.stock ?? 0)} → <strong>{count_text(after)}</strong></>}</td>}
+                {stock && <td class="amount">{result === 'same' ? t.counts.same : <>{count_text(before)} → <strong>{count_text(after)}</strong></>}</td>}
             </tr>
         );
     });
