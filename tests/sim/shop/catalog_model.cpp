@@ -340,6 +340,10 @@ bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookS
     // The value of an undone import does not return. Only publishers are unique enough to insist on that.
     const auto former = [&](const json::object& before, std::uint64_t entry, const char* name) {
         json::value value = member(before, name);
+        for (const ImportedRow& own : rows) // an earlier row of the same import may have set it
+            if (own.entry < entry && own.before && id_in(*own.after) == id_in(before) &&
+                member(*own.before, name) != value)
+                return value;
         for (const auto& [row, is_done] : undone | std::views::values) {
             if (row.entry >= entry || row.added || id_in(*row.after) != id_in(before) ||
                 member(*row.after, name) != value)
