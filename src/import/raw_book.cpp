@@ -144,7 +144,7 @@ bool leaves_copies_open(std::string_view text, std::string_view quantity) {
     if (says_not_delivered(key)) return has_word("now released jetzt") || is_part(words.back());
     return has_any_part(key, undelivered_words) ||
            has_word("partly partial missing damaged returned nyp oos oop fehlt fehlen beschaedigt "
-                    "teillieferung manque abime") ||
+                    "teillieferung manque abime bo op os") ||
            (has_word("short only nur seulement") && std::ranges::any_of(words, is_part));
 }
 

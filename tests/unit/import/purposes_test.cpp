@@ -59,8 +59,8 @@ TEST_CASE("a line that leaves open how many copies came is a question", "[import
     const std::string rest =
         GENERATE("Notes\n1;6;Temporarily out of stock", "Notes\n1;6;only 4 sent", "Bemerkung\n1;6;2 fehlen",
                  "Status\n1;6;2 to follow", "Answer;Notes\n1;6;03;Out of print",
-                 "Answer code\n1;6;Backorder now supplied", "Status\n1;6;Backordered: 2",
-                 "Line total\n1;6;-30.00", "Line total\n1;6;(30.00)");
+                 "Answer;Notes\n1;6;BO;due in May", "Answer code\n1;6;Backorder now supplied",
+                 "Status\n1;6;Backordered: 2", "Line total\n1;6;-30.00", "Line total\n1;6;(30.00)");
     CatalogFileOptions options = meant_as(Purpose::delivery);
     CHECK(first_row("id;Qty;" + rest, options).problems.at(0).code == "unclear-status");
     CHECK(each(&Book::stock,
