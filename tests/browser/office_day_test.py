@@ -158,9 +158,9 @@ class Day(unittest.TestCase):
         office.find('#scan:focus')
         office.scan(isbn(99), isbn(1))
         office.find('.summary', '€12.50')
-        office.find('.matches .notice', isbn(99))
+        office.find('.question', isbn(99))
         self.assertEqual([], office.all(SELL))
-        office.click('.matches button', 'Remove')
+        office.click('.scanned .open .remove')
         office.click(SELL, 'Cash')
         office.find('.notice', 'Sold for €12.50 (Cash).')
 
@@ -188,7 +188,7 @@ class Day(unittest.TestCase):
         later = self.order({'item': item}, name='Quick Reader')
         office.click(SELL, 'Cash')
         office.find('.notice.bad', 'not that many copies')
-        office.find('.returned li', 'Kidnapped')
+        office.find('.scanned li', 'Kidnapped')
 
         def noted() -> set[int]:
             return {int(re.findall(r'\d+', mail['Subject'])[0]) for mail in self.mail.mails('staff@books.example')}

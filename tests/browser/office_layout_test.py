@@ -66,6 +66,17 @@ class OfficeLayout(unittest.TestCase):
         office.find('.put-aside', NAME)
         self.check('put-aside')
 
+    def test_titles_have_room_on_paper(self) -> None:
+        office = self.office
+        self.addCleanup(office.resize, *SCREENS[-1])
+        self.addCleanup(office.emulate)
+        office.resize(794, 1123)    # A4
+        office.emulate(media='print')
+        for query, title in ('order=2', '.bill td'), ('orders', '.orders .contents p + p'):
+            office.open(f'/office?{query}')
+            shown, needed = (office.find(title).get_property(name) for name in ('clientWidth', 'scrollWidth'))
+            self.assertGreaterEqual(shown, max(350, needed), query)
+
     def test_a_translated_counter_shows_the_true_total(self) -> None:
         office = self.office
         office.open('/office?counter')

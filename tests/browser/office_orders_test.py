@@ -118,7 +118,7 @@ class Orders(unittest.TestCase):
         office.open('/office')
         office.go('Orders')
         office.click('.orders a', f'Order {number}')
-        self.wait_texts('.next-step .buttons:not(.rare) .button',
+        self.wait_texts('.next-step .buttons:not(.rare) .button:not(.next-order)',
                         ['Mark as paid', 'Ship', 'Remove books', 'Cancel the order', 'Make an invoice'])
 
         # The frontend dies after it has marked the order, and another one takes its place.
@@ -217,17 +217,19 @@ class Orders(unittest.TestCase):
         self.checkout({plain: 1}, 'pickup', name='Bob')
         office.open('/office?orders=pack')
         office.click('.page-head a', 'All packing slips')
-        self.assertRegex('\n'.join(office.sheets()[-2:]), 'Ann.*signed.*\n.*Bob')
+        self.assertIn('Bob', office.sheets()[-1])
+        self.assertNotIn('signed', ' '.join(office.sheets()))     # Ann's order is ready
 
     def test_the_counter_takes_a_sku_and_asks_about_a_used_copy(self) -> None:
         office = self.office
         self.add('Flush', isbn=isbn(42), sku='FL-2', condition='worn')
         office.open('/office?order=new')
         office.type('#scan', f'{isbn(42)}\n')
-        office.find('.matches button', 'Flush (worn)')
-        self.assertEqual([], office.all('.returned li'))
+        office.find('.question button', 'worn')
+        self.assertEqual([], office.all('.scanned .book-name'))
         office.type('#scan', 'fl-2\n')
-        office.find('.returned li', 'Flush (worn)')
+        office.find('.scanned .book-name', 'Flush worn')
+        office.run('sessionStorage.removeItem("bookstored:/books/office-order")')
 
     def test_a_refund_from_the_dashboard_is_not_suggested_again(self) -> None:
         item = self.add('Kim')

@@ -19,6 +19,9 @@ const results = signal<Record<string, Result>>({});
 /** The number of actions that have ended. Pages read again when it changes. */
 export const ended = signal(0);
 
+/** By subject: what follows a successful action, whichever page is shown. */
+export const after_success = new Map<string, () => void>();
+
 function replaced<T>(all: Record<string, T>, subject: string, value: T | undefined) {
     const others = Object.fromEntries(Object.entries(all).filter(([name]) => name !== subject));
     return value ? {...others, [subject]: value} : others;
@@ -49,6 +52,7 @@ export function resume_actions() {
 
 async function finish(subject: string, action: Action, key: Key, sent_before: boolean) {
     const outcome = await make<Record<string, unknown>>(action, key, action.expected, sent_before);
+    if (!outcome.problem) after_success.get(subject)?.();
     const open_key = outcome.problem && outcome.open_key;
     pending.value = replaced(pending.value, subject, open_key && {key: open_key});
     results.value = replaced(results.value, subject, {name: action.name, ...outcome});

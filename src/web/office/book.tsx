@@ -14,7 +14,7 @@ import {Confirm} from './order_parts';
 import {Card, Explained, Field, HiddenCovers, PageHead, TopicList} from './parts';
 import {has_adjustments, useShop} from './shop';
 import {t} from './texts';
-import {PutAside} from './waiting';
+import {PutAside, TakeQuestion} from './waiting';
 
 const input_modes = {cost: 'decimal', stock: 'numeric', orderable: 'numeric', cover: 'url'} as const;
 
@@ -126,7 +126,8 @@ function Stock({book}: {book: Book}) {
                 <button type="button" class="button" aria-disabled={locked} onClick={() => change_stock(book.id, 1)}>{`+ ${t.put_in}`}</button>
                 <button type="button" class="button" aria-disabled={locked} onClick={() => change_stock(book.id, -1)}>{`− ${t.take_out}`}</button>
             </div>
-            {report.action === 'stock' && (report.done ? <Notice kind="info">{t.saved}</Notice> : <Explained problem={report.problem} />)}
+            {report.action === 'stock' && (report.done ? <Notice kind="info">{t.saved}</Notice> : report.asks
+                ? <TakeQuestion books={[]} take={() => change_stock(book.id, -1, true)} close={() => set_report(book.id, {})} /> : <Explained problem={report.problem} />)}
         </Card>
     );
 }
@@ -186,7 +187,7 @@ export function BookPage({id}: {id: number}) {
     );
 }
 
-/** `from`: the delivery or the count in which the ISBN was scanned. That list brings the copies, so the form asks for none. */
+/** `from`: the query of the page on which the ISBN was scanned. That page deals with the copies, so the form asks for none. */
 export function NewBookPage({isbn, from}: {isbn: string | null; from?: string}) {
     const {report} = useDraft('new');
     const [earlier] = useState(report); // of a book that was added while another page was shown

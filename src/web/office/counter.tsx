@@ -1,19 +1,23 @@
 /** A sale at the counter: an order for collection without a customer, which is paid and handed over at once. */
-import {useEffect, useLayoutEffect} from 'preact/hooks';
-import type {CheckoutChoices, Problem, Quote} from '../common/api';
+import {useEffect} from 'preact/hooks';
+import type {Book, CheckoutChoices, Problem} from '../common/api';
+import {added_tax} from '../common/order';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
-import {price} from '../common/settings';
+import {price, rate_text} from '../common/settings';
 import {signal, stored} from '../common/signal';
 import {ended} from './actions';
-import {useLines} from './order_lines';
-import {OrderProblem, Trouble, sum, useFresh} from './order_parts';
+import {OrderProblem, Trouble, sum} from './order_parts';
 import {PageHead, focus_scanner} from './parts';
-import {Key, make, new_key, staff_request} from './session';
+import {LinePrice, sale_of, useQuote} from './sale';
+import {ClearButton, ScannedBooks} from './scanning';
+import {Line, scan_lists} from './scans';
+import {Key, make, new_key} from './session';
 import {Shop} from './shop';
+import {Shortage, Unlisted, is_refused} from './shortage';
 import {t} from './texts';
 
-const words = t.counter;
+const words = t.counter, list = scan_lists.counter;
 type Method = 'cash' | 'card' | 'bank';
 
 /** Each of the three requests has its key from the start, so a reload can repeat them all. */
@@ -52,12 +56,12 @@ export function resume_sale() {
 }
 document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_sale(); });
 
-/** `has_next`: the list has the next customer's books. */
-function LatestSale({has_next}: {has_next: boolean}) {
+/** `has_next`: the list has the next customer's books. `is_quoted`: the stock has them. */
+function LatestSale({has_next, is_quoted}: {has_next: boolean; is_quoted: boolean}) {
     const sale = latest.use(), is_sent = pending.use() !== null;
     useEffect(() => () => { if (latest.value?.order) latest.value = null; }, []);
     if (is_sent) return <Notice kind="info">{t.saving} {has_next && words.not_sold}</Notice>;
-    if (!sale?.order) return <OrderProblem problem={sale?.problem} />;
+    if (!sale?.order) return is_quoted && sale?.problem?.short ? null : <OrderProblem problem={sale?.problem} />;
     const {order, problem, total, method} = sale, to_order = <a href={link({order})}>{t.orders.order(order)}</a>;
     if (problem) return <><Notice kind="bad"><p>{words.unfinished} {to_order}</p></Notice><OrderProblem problem={problem} /></>;
     return (
@@ -70,28 +74,44 @@ function LatestSale({has_next}: {has_next: boolean}) {
 
 function Counter({offered: {staff_payments, prices}, delivery}: {offered: CheckoutChoices; delivery: string}) {
     // A quote knows only the shop's prices, so it cannot say how much tax comes on top of a lower one.
-    const {lines, is_valid, has_open_scan, take, card} = useLines({keeps: true, can_lower: staff_payments !== undefined && prices !== 'without-tax'});
-    const asked = {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery}, is_empty = lines.length === 0;
-    const answer = useFresh(is_empty ? null : JSON.stringify(asked), options => staff_request<Quote>('v1/quotes', {...options, method: 'POST', body: asked}));
+    const can_lower = staff_payments !== undefined && prices !== 'without-tax', scanned = list.state.use().lines;
+    const {lines, known, is_valid, has_question} = sale_of(scanned, can_lower), is_empty = lines.length === 0;
+    const answer = useQuote(list, is_empty ? null : {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery});
+    const is_short = !answer.current && known.some(({book, quantity}) => is_refused(book, quantity));
     const quote = is_empty ? undefined : answer.value;
     const total = quote ? quote.total - sum(quote.lines.map(({item, cost, quantity}) => (cost - (lines.find(line => line.item === item)?.cost ?? cost)) * quantity)) : 0;
-    const can_sell = pending.use() === null && is_valid && !has_open_scan && answer.current;
+    const can_sell = pending.use() === null && is_valid && answer.current;
     const methods = (['cash', 'card'] as Method[]).filter(method => staff_payments?.includes(method) ?? true);
-    useLayoutEffect(focus_scanner, []);
+    const {bill} = t.orders, added = quote && added_tax(quote, bill.added_tax), included = !added && quote?.total === total ? quote.tax : [];
     const sell = async (method: Method) => {
-        focus_scanner();
-        if (!can_sell || pending.value) return;
-        const put_back = take(), open_key = latest.value?.open_key; // further scans belong to the next customer
+        focus_scanner(); // commits a number of copies that is still being typed
+        if (!can_sell || pending.value || list.lines !== scanned) return;
+        const open_key = latest.value?.open_key;
+        list.clear(); // further scans belong to the next customer
         const {order} = await finish({checkout: {lines, delivery}, total, method, keys: [open_key ?? new_key(), new_key(), new_key()]}, open_key !== undefined);
-        if (!order) put_back();
+        if (!order) list.lines = [...list.lines, ...scanned];
     };
+    const details = (line: Line, book: Book) => (
+        <>
+            <LinePrice list={list} line={line} book={book} can_lower={can_lower} />
+            {is_short && is_refused(book, line.copies) && (book.listed === false ? <Unlisted list={list} book={book} /> : <Shortage list={list} book={book} copies={line.copies} />)}
+        </>
+    );
     return (
         <div class="columns counter">
-            <div class="stack">{card}{!is_empty && <Trouble {...answer} />}<LatestSale has_next={!is_empty} /></div>
+            <div class="stack">
+                <ScannedBooks list={list} details={details} />
+                {!is_empty && !is_short && <Trouble {...answer} />}
+                <LatestSale has_next={!is_empty} is_quoted={answer.current} />
+                <ClearButton list={list} />
+            </div>
             <section class="card padded summary">
                 <div role="status">
-                    <p class="soft">{t.orders.bill.total}</p>
-                    <p class="figure number">{price(total)}</p>
+                    <p class="soft">{bill.total}</p>
+                    <p class="figure number">{is_empty || quote ? price(total) : '–'}</p>
+                    {added && <p class="soft small">{price(total - added.amount)} + {added.label} {price(added.amount)}</p>}
+                    {included.map(({rate, amount}) => amount > 0 && <p key={rate} class="soft small">{bill.tax(rate_text(rate))}: {price(amount)}</p>)}
+                    {(has_question || is_short) && <p class="small invalid">{words.open_lines}</p>}
                     {quote && quote.shipping > 0 && <p class="soft small">{t.orders.collection}: {price(quote.shipping)}</p>}
                 </div>
                 {(methods.length > 0 ? methods : ['bank' as const]).map(method => (

@@ -5,7 +5,7 @@ import {FieldName, Texts, field_names, parse_field, text_of} from './fields';
 import {parse_copies} from './numbers';
 import {Change, Key, make, new_key, persist, staff_request} from './session';
 import {t} from './texts';
-import {Served, remember_put_aside} from './waiting';
+import {Served, orders_could_help, remember_put_aside, stock_change} from './waiting';
 
 /** The id of a book, or 'new'. */
 export type DraftId = number | 'new';
@@ -27,6 +27,7 @@ export interface Report {
     done?: boolean;
     problem?: Problem;
     invalid?: Texts & {copies?: string};
+    asks?: boolean; ///< whether open orders should give up the copies that the stock lacks
     conflicts?: FieldName[]; ///< somebody else has changed these fields, too
 }
 
@@ -94,11 +95,11 @@ export function give_up(id: number) {
     send(id, 'give_up', {method: 'PATCH', path: `v1/books/${id}`, body: {arrives: 'never'}});
 }
 
-export function change_stock(id: number, sign: 1 | -1) {
+export function change_stock(id: number, sign: 1 | -1, takes = false) {
     const {copies = '', reason = ''} = draft_of(id);
     const count = parse_copies(copies);
     if (!count) return set_report(id, {action: 'stock', invalid: {copies: copies.trim() ? t.bad_copies(copies.trim()) : t.required}});
-    send(id, 'stock', {method: 'POST', path: 'v1/stock-changes', body: {reason: reason.trim(), changes: [{item: id, delta: sign * count}]}});
+    send(id, 'stock', stock_change({reason: reason.trim(), changes: [{item: id, delta: sign * count}]}, takes));
 }
 
 function send(id: DraftId, action: Action, change: Change) {
@@ -136,7 +137,7 @@ async function finish(id: DraftId, sent_before: boolean, versions = 1): Promise<
     }
     if (outcome.problem.status !== 412 || !book) {
         change_draft(id, ended);
-        return set_report(id, {action, book, problem: outcome.problem});
+        return set_report(id, {action, book, problem: outcome.problem, asks: orders_could_help(sent, outcome.problem)});
     }
     const edited = edited_fields(draft);
     const conflicts = edited.filter(name => ![text_of(draft.base, name), draft.typed[name]].includes(text_of(book, name)));

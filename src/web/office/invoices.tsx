@@ -1,5 +1,4 @@
 /** The owner's list of invoices and credit notes: those of a period, or the one with a number. */
-import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {operations} from '../common/api';
 import {read_list} from '../common/list';
@@ -10,6 +9,7 @@ import {prices_in} from '../common/settings';
 import {Trouble, sums_text} from './order_parts';
 import {Search} from './orders';
 import {More, PageHead} from './parts';
+import {usePlace, useSteps} from './place';
 import {staff_request} from './session';
 import {day_text} from './shop';
 import {PeriodChoice, is_valid, usual_periods} from './takings';
@@ -36,17 +36,18 @@ function Row({paper}: {paper: ListedInvoice}) {
 }
 
 function InvoiceList({filter}: {filter: Record<string, string>}) {
-    const [wanted, setWanted] = useState(step);
-    const answer = useAnswer(`v1/invoices?${new URLSearchParams({...filter, limit: String(wanted)})}`,
+    const [steps, show_more] = useSteps();
+    const answer = useAnswer(`v1/invoices?${new URLSearchParams({...filter, limit: String(steps * step)})}`,
         (path, options) => read_list<ListedInvoice>('invoices', path, options, staff_request));
     const {items, has_more} = answer.value ?? {}, real = items?.filter(paper => !paper.test) ?? [];
+    usePlace(items !== undefined);
     return (
         <>
             <Trouble {...answer} />
             {items?.length === 0 && <div class="empty"><p>{filter['number'] ? texts.nothing_found : texts.empty}</p></div>}
             {items && <ul class="orders">{items.map(paper => <Row key={paper.id} paper={paper} />)}</ul>}
             {real.length > 0 && <p class="list-sum number">{texts.sum(sums_text(real, paper => paper.total))}</p>}
-            <More shown={has_more} more={() => setWanted(wanted + step)} />
+            <More shown={has_more} more={show_more} />
         </>
     );
 }

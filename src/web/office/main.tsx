@@ -17,12 +17,11 @@ import {resume_drafts} from './drafts';
 import {Health} from './findings';
 import {Guide} from './guide';
 import {OrdersPage} from './orders';
-import {PaymentsPage} from './payments';
-import {ScanPage} from './scanning';
 import {scan_lists} from './scans';
 import {is_personal, repeating, sign_out, token, useSignedIn} from './session';
 import {useShop} from './shop';
 import {JoinPage, SignInPage} from './sign_in';
+import {StockPage} from './stock_page';
 import {t} from './texts';
 import {LockOutWarning, TodayPage} from './today';
 import {WaitingPage} from './waiting';
@@ -30,7 +29,7 @@ import {WaitingPage} from './waiting';
 /** `parameter` names the page in the address, and `below` the pages that belong to it. The icons are paths in a square of 24. */
 const menu = [
     {parameter: '', label: t.today.title, icon: 'M4 11l8-7 8 7v9h-5v-6H9v6H4z'},
-    {parameter: 'orders', below: ['order', 'payments'], label: t.orders.title, icon: 'M6 3h12v18l-3-2-3 2-3-2-3 2zM9 8h6M9 12h6'},
+    {parameter: 'orders', below: ['order', 'packing', 'payments'], label: t.orders.title, icon: 'M6 3h12v18l-3-2-3 2-3-2-3 2zM9 8h6M9 12h6'},
     {parameter: 'counter', label: t.counter.menu, icon: 'M5 8h14l1 12H4zM9 11V7a3 3 0 0 1 6 0v4'},
     {parameter: 'books', below: ['book', 'new', 'q', 'unlisted'], label: t.books, icon: 'M5 19V6a2 2 0 0 1 2-2h12v13H7a2 2 0 0 0 0 4h12M9 8h6'},
     {parameter: 'delivery', label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
@@ -64,10 +63,11 @@ function SalesPage({query}: {query: URLSearchParams}) {
     const shop = useShop(), order = query.get('order'), paper = query.get('print');
     if (!shop) return null;
     if (query.has('counter')) return <CounterPage shop={shop} />;
+    if (query.has('packing')) return <Rare page={({PackingPage, PackingPapers}) => paper ? <PackingPapers /> : <PackingPage shop={shop} />} />;
     if (paper) return <Rare page={({PaperPage, SlipsPage}) => order === null ? <SlipsPage after={query.get('after')} /> : <PaperPage order={Number(order)} name={paper} />} />;
     if (order === 'new' && shop.checkout) return <Rare page={({NewOrderPage}) => <NewOrderPage offered={shop.checkout!} />} />;
     if (order !== null) return <Rare page={({OrderPage}) => <OrderPage key={order} number={Number(order)} shop={shop} />} />;
-    if (query.has('payments')) return <PaymentsPage />;
+    if (query.has('payments')) return <Rare page={({PaymentsPage}) => <PaymentsPage />} />;
     if (query.has('invoices')) return <Rare page={({InvoicesPage}) => <InvoicesPage query={query} />} />;
     if (query.has('takings')) return <Rare page={({TakingsPage}) => <TakingsPage from={query.get('from')} to={query.get('to')} />} />;
     return <OrdersPage chosen={query.get('orders')!} words={query.get('q') ?? ''} shop={shop} />;
@@ -80,9 +80,9 @@ function Page({query, role}: {query: URLSearchParams; role?: string}) {
     const kinds = ['delivery', 'count'] as const;
     const kind = kinds.find(parameter => query.has(parameter)), book = query.get('book');
     if (book !== null) return <Rare page={({BookPage}) => <BookPage key={book} id={Number(book)} />} />;
-    if (['orders', 'order', 'counter', 'payments', 'takings', 'invoices'].some(parameter => query.has(parameter))) return <SalesPage query={query} />;
-    if (query.has('new')) return <Rare page={({NewBookPage}) => <NewBookPage isbn={query.get('isbn')} from={kinds.find(parameter => parameter === query.get('from'))} />} />;
-    if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
+    if (['orders', 'order', 'packing', 'counter', 'payments', 'takings', 'invoices'].some(parameter => query.has(parameter))) return <SalesPage query={query} />;
+    if (query.has('new')) return <Rare page={({NewBookPage}) => <NewBookPage isbn={query.get('isbn')} from={Object.values(scan_lists).find(list => list.kind === query.get('from'))?.page} />} />;
+    if (kind) return <StockPage key={kind} list={scan_lists[kind]} />;
     if (query.has('waiting')) return <WaitingPage />;
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
     if (query.has('upload')) return <Rare page={({UploadPage}) => <UploadPage chosen={query.get('upload')!} />} />;

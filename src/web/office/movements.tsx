@@ -5,11 +5,11 @@ import type {Book, JournalEntry} from '../common/api';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
-import {locale} from '../common/settings';
 import {label_of} from './fields';
 import {count_text} from './numbers';
 import {Explained, More} from './parts';
 import {staff_request} from './session';
+import {time_text} from './shop';
 import {t} from './texts';
 
 interface Movement { entry: JournalEntry; delta: number; stock: number }
@@ -19,16 +19,17 @@ interface History { movements: Movement[]; next: number }
 const page_entries = 1000;
 const movements_max = 1000;
 const step = 15;
-const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
 
-/** The journal can only be read from its beginning. The deltas of a book add up to its stock. */
+/** The journal can only be read from its beginning. The deltas of a book add up to its stock, which shows as negative until open
+ *  orders have given up the missing copies. */
 async function read_on(item: number, {movements, next}: History, options: Options): Promise<History> {
     for (;;) {
         const page = await staff_request<{entries: JournalEntry[]; next: number}>(`v1/journal?item=${item}&after=${next}&limit=${page_entries}`, options);
         if (page.entries.length === 0) return {movements, next};
         let stock = movements.at(-1)?.stock ?? 0;
         const added = page.entries.map(entry => {
-            const delta = entry.stock.find(change => change.item === item)?.delta ?? 0;
+            const delta_in = (changes: JournalEntry['stock'] = []) => changes.find(change => change.item === item)?.delta ?? 0;
+            const delta = delta_in(entry.stock) - delta_in(entry.shortfall?.lines);
             return {entry, delta, stock: stock += delta};
         });
         movements = [...movements, ...added].slice(-movements_max);
@@ -36,10 +37,11 @@ async function read_on(item: number, {movements, next}: History, options: Option
     }
 }
 
-function reason_of(item: number, {type, reason, order, changed = [], import: mark, queue}: JournalEntry) {
+function reason_of(item: number, {type, reason, order, changed = [], import: mark, queue, shortfall}: JournalEntry) {
     if (mark) return [mark.undoes ? t.imports.undo_entry : reason || t.imports.entry, changed.map(label_of).join(', ')].filter(Boolean).join(' · ');
     const of_order = type === 'order.placed' && queue?.lines?.some(line => line.item === item) ? t.waiting.placed : t.order_entries[type];
     if (order && of_order) return <a href={link({order})}>{of_order(order)}</a>;
+    if (reason === 'shortfall' && shortfall) return t.waiting.shortfall;
     if (reason && !type.startsWith('reservation.')) return reason;
     if (type === 'book.changed' && changed.length > 0) return t.changed(changed.map(label_of).join(', '));
     return t.entries[type] ?? type;
@@ -61,7 +63,7 @@ export function Movements({book}: {book: Book}) {
                 <tbody>
                     {movements.slice(-shown).reverse().map(({entry, delta, stock}) => (
                         <tr key={entry.number}>
-                            <td>{reason_of(book.id, entry)}<p class="soft small">{times.format(new Date(entry.at))}</p></td>
+                            <td>{reason_of(book.id, entry)}<p class="soft small">{time_text(entry.at)}</p></td>
                             <td>{entry.by ?? (['order.placed', 'reservation.created'].includes(entry.type) ? t.customer : '–')}</td>
                             <td class={delta > 0 ? 'amount gain' : 'amount'}>{delta === 0 ? '' : `${delta > 0 ? '+' : '−'}${count_text(Math.abs(delta))}`}</td>
                             <td class="amount soft">{count_text(stock)}</td>

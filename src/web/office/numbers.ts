@@ -1,12 +1,20 @@
 /** Numbers that the staff types or scans. The fields are plain text: a number field of a browser drops the comma of 12,50. */
-import {decimals as shop_decimals, locale} from '../common/settings';
+import {decimals as shop_decimals, locale, price} from '../common/settings';
 
 const cost_max = 10_000_000_000;
 const decimal_sign = (0.5).toLocaleString(locale).includes(',') ? ',' : '.';
+const currency = document.documentElement.dataset['currency']!;
+/** Such as USD, US$ and $. */
+const currency_signs = [currency, price(0), (0).toLocaleString(locale, {style: 'currency', currency, currencyDisplay: 'narrowSymbol'})].map(text => text.replace(/\d[\d.,]*|\s/g, '').toUpperCase());
+
+function without_currency(text: string) {
+    const sign = currency_signs.find(one => text.startsWith(one) || text.endsWith(one));
+    return sign ? text.replace(sign, '').trim() : text;
+}
 
 /** The cost in the smallest unit of the currency. Undefined unless the text is an amount without thousands separators. */
 export function parse_price(typed: string, decimals = shop_decimals) {
-    const [, whole, fraction = ''] = /^(\d+)(?:[.,](\d+))?$/.exec(typed.trim()) ?? [];
+    const [, whole, fraction = ''] = /^(\d+)(?:[.,](\d+))?$/.exec(without_currency(typed.trim().toUpperCase())) ?? [];
     const is_ambiguous = fraction.length === 3 && decimals !== 3;
     if (whole === undefined || is_ambiguous || /[1-9]/.test(fraction.slice(decimals))) return undefined;
     const cost = Number(whole + fraction.slice(0, decimals).padEnd(decimals, '0'));

@@ -4,21 +4,19 @@ import type {Invoice, JournalEntry, Order} from '../common/api';
 import {billing_lines} from '../common/customer';
 import {full_title, invoice_kind, is_collected} from '../common/order';
 import {Notice} from '../common/parts';
-import {Options} from '../common/request';
-import {link} from '../common/route';
+import {go, link} from '../common/route';
 import {prices_in} from '../common/settings';
 import {act, forget_result, useAction} from './actions';
 import {arrival_text} from './fields';
 import {count_text} from './numbers';
-import {FormProps, customer_actions, order_actions} from './order_forms';
-import {Bill, OrderProblem, Pills, Trouble, delivery_text, is_plain, is_waiting, sum, useFresh} from './order_parts';
+import {FormProps, customer_actions, order_actions, undoing_of} from './order_forms';
+import {Bill, OrderProblem, Pills, TaggedOrder, Trouble, delivery_text, is_plain, is_waiting, read_order, sum, useFresh} from './order_parts';
+import {latest_list} from './orders';
 import {Card, PageHead} from './parts';
+import {deselect, has_changed, selected} from './selection';
 import {staff_request} from './session';
 import {Shop, date_text, day_text, has_adjustments, time_text} from './shop';
 import {t} from './texts';
-
-/** `version` is the entity tag, for If-Match. */
-type TaggedOrder = Order & {version?: number};
 
 const all_actions = {...order_actions, ...customer_actions};
 type OrderAction = keyof typeof all_actions;
@@ -29,24 +27,12 @@ function allows(order: Order, name: OrderAction, shop: Shop) {
     return order.customer !== undefined || (name === 'erase' && has_adjustments(shop) && Boolean(order.invoices?.length));
 }
 
+/** Their buttons stand above the books. */
+const first_actions: OrderAction[] = ['pay', 'ready', 'ship', 'undo'];
 /** Their buttons are in a row of their own. */
 const rare_actions: OrderAction[] = ['correct_tracking', 'pay_more', 'undo_payment', 'adjust', 'write_off', 'undo_refund', 'replace_invoice'];
 
 const entries_max = 1000;
-
-/** A proxy that compresses may change the entity tag "3" to W/"3" or "3-gzip". */
-async function with_version(response: Response): Promise<TaggedOrder> {
-    const version = /\d+/.exec(response.headers.get('ETag') ?? '')?.[0];
-    return {...await response.json() as Order, version: version === undefined ? undefined : Number(version)};
-}
-
-/** A plain purchase has no account, and thus no `actions`. It is paid and completed from the start. */
-async function read_order(number: number, options: Options): Promise<TaggedOrder> {
-    const order = await staff_request<TaggedOrder>(`v1/orders/${number}`, {...options, read: with_version});
-    if (!is_plain(order)) return order;
-    const refundable = order.total - (order.refunded ?? 0), has_copies = order.lines.some(line => line.returned !== line.quantity);
-    return {...order, refundable, actions: (['return', 'refund'] as const).filter(name => name === 'return' ? has_copies : refundable > 0)};
-}
 
 const invoice_name = (paper: Invoice) => t.papers[invoice_kind(paper)](paper.number);
 
@@ -67,22 +53,25 @@ function title_in({lines}: Order, item: number) {
     return line ? full_title(line) : t.book_number(item);
 }
 
-/** `was_open`: the books had not left the shop yet. */
-function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_open: boolean) {
+/** `was_open`: the books had not left the shop yet. `prepays`: the ledger booked money as a prepayment. */
+function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_open: boolean, prepays?: boolean) {
     const {history} = t.orders, copies = sum((entry.returned ?? []).map(line => line.quantity ?? 1)), price = prices_in(order);
     const method = (t.money_methods as Record<string, string>)[entry.booking?.method ?? ''];
     const refund = entry.refund ? history.refund(price(entry.refund)) : undefined, day = entry.booking?.payment?.date;
     switch (entry.type) {
-        case 'order.placed': return [entry.payment_id ? history.placed_paid : history.placed];
-        case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method, day && history.paid_on(day_text(day))];
+        case 'order.placed': return [entry.payment_id ? history.placed_paid : history.placed, entry.payment_id && prepays && history.prepayment];
+        case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method, day && history.paid_on(day_text(day)), prepays && history.prepayment];
         case 'order.allocated': return [...entry.stock.map(({item, delta}) => history.arrived(count_text(-delta), title_in(order, item))), entry.queue?.complete && history.complete];
+        case 'order.deallocated': return (entry.queue?.lines ?? []).map(({item, waiting = 0}) => history.waits_again(count_text(waiting), title_in(order, item)));
+        case 'order.undone': return [undoing_of(entry.undone?.step, collected)?.entry ?? t.orders.done.undo];
+        case 'customer.changed': return [history.corrected((entry.changed ?? []).map(part => (t.orders.forms.parts as Record<string, string>)[part] ?? part).join(', '))];
         case 'order.rescheduled': return (entry.queue?.lines ?? []).map(({item, arrives}) => history.rescheduled(title_in(order, item), arrival_text(arrives)));
         case 'order.adjusted': return adjustment_text(entry.adjustment!, order);
         case 'refund.undone': return [history.refund_undone(price(entry.refund ?? 0)), method];
         case 'order.unpaid': return [history.unpaid(price(entry.total ?? 0)), method];
         case 'invoice.issued': return [invoice_name(entry.invoice!)];
         case 'order.shipped': return [collected ? t.orders.pills.handed_over : t.orders.pills.shipped, entry.tracking];
-        case 'order.cancelled': return entry.reason === 'unpaid' && !entry.by ? [history.timed_out] : [t.orders.pills.cancelled, entry.reason === 'unavailable' ? history.unavailable : entry.reason, refund];
+        case 'order.cancelled': return entry.reason === 'unpaid' && !entry.by ? [history.timed_out] : [t.orders.pills.cancelled, entry.reason === 'unavailable' ? history.unavailable : entry.reason === 'refunded' && !entry.by ? history.money_gone : entry.reason, refund];
         case 'order.returned': return copies === 0 ? [refund]
             : [(was_open ? t.orders.bill.removed : history.returned)(t.copies(copies, count_text(copies))), stock_text(entry), refund];
         case 'order.refunded': return [history.refunded_at_stripe(price(entry.refund ?? 0))];
@@ -94,14 +83,17 @@ function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_o
 
 function History({order, shop}: {order: TaggedOrder; shop: Shop}) {
     const answer = useFresh(`history ${order.version}`, options => staff_request<{entries: JournalEntry[]}>(`v1/journal?order=${order.order}&limit=${entries_max}`, options));
-    const entries = answer.value?.entries ?? [], shipped = is_plain(order) ? 0 : entries.find(entry => entry.type === 'order.shipped')?.number ?? Infinity;
+    const entries = answer.value?.entries ?? [];
+    const shipments = entries.filter(({type, undone}) => type === 'order.shipped' || undone?.step === 'shipment');
+    const was_open = (entry: JournalEntry) => !is_plain(order) && shipments.filter(({number}) => number < entry.number).at(-1)?.type !== 'order.shipped';
+    const prepays = (entry: JournalEntry) => entries.filter(({number}) => number <= entry.number).flatMap(({booking, checkout}) => booking?.prepays ?? checkout?.sale?.prepays ?? []).at(-1);
     return (
         <Card title={t.orders.history.title}>
             <Trouble {...answer} />
             <ol class="history">
                 {entries.map(entry => (
                     <li key={entry.number} class={['refund.failed', 'order.disputed'].includes(entry.type) ? 'invalid' : ''}>
-                        <p>{entry_text(entry, order, is_collected(order, shop), entry.number < shipped).filter(Boolean).join(' · ')}</p>
+                        <p>{entry_text(entry, order, is_collected(order, shop), was_open(entry), prepays(entry)).filter(Boolean).join(' · ')}</p>
                         <p class="soft small">{time_text(entry.at)}{entry.by && ` · ${entry.by}`}</p>
                     </li>
                 )).reverse()}
@@ -116,6 +108,7 @@ function Warnings({order}: {order: Order}) {
         <>
             {order.flags?.map(flag => warning(t.orders.flags[flag]?.label ?? flag, t.orders.flags[flag]?.advice))}
             {order.dispute === 'lost' && warning(t.orders.disputes['lost'], t.orders.dispute_lost)}
+            {selected.use().includes(order.order) && order.status === 'open' && has_changed(order) && warning(t.packing.title, t.packing.obstacles.changed)}
         </>
     );
 }
@@ -151,6 +144,7 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     const is_over = opened && current && !sent && ((result && !result.problem) || !allows(order, opened.name, shop));
     useEffect(() => { if (is_over) setOpened(undefined); }, [is_over]);
     useEffect(() => () => forget_result(subject), []);
+    useEffect(() => { if (result?.answer && ['ship', 'ready', 'cancel'].includes(result.name)) deselect([order.order]); }, [result]);
     const locked = Boolean(sent) || !current;
     const open = (name?: OrderAction) => {
         if (locked) return;
@@ -190,22 +184,40 @@ function situation(order: Order, collected: boolean) {
     return order.pay_by ? `${waiting} ${situations.pay_by(date_text(order.pay_by))}` : waiting;
 }
 
-function NextStep({order, shop, forms: {button, form, report}}: CardProps) {
+/** The next order takes this one's place in the browser's history, so that Back still leads to their list. */
+function NextOrder({order, is_main}: {order: number; is_main: boolean}) {
+    const list = latest_list.use(), next = list.includes(order) ? list[list.indexOf(order) + 1] : undefined;
+    return next !== undefined &&
+        <button type="button" class={is_main ? 'button main next-order' : 'button next-order'} onClick={() => { go(link({order: next}), {replace: true}); scrollTo(0, 0); }}>{t.orders.next}</button>;
+}
+
+function StepsAndBooks({order, shop, forms: {button, form, report}}: CardProps) {
     const collected = is_collected(order, shop), {actions} = t.orders, {balance = 0} = order;
     const names = (Object.keys(order_actions) as OrderAction[]).filter(name => name !== (collected ? 'correct_tracking' : 'ready'));
-    const labels = {...actions, ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
-    const main = balance < 0 ? 'refund' : order.flags?.length || order.test || is_waiting(order) ? undefined : balance > 0 ? 'pay' : 'ship';
+    const labels = {...actions, undo: undoing_of(order.undoes, collected)?.button ?? actions.undo, ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
+    const main = balance < 0 ? 'refund' : order.flags?.length || order.test || is_waiting(order) ? undefined
+        : collected && !order.ready_at && allows(order, 'ready', shop) ? 'ready' : balance > 0 ? 'pay' : 'ship';
+    const allowed = names.filter(name => allows(order, name, shop)), further = allowed.filter(name => name !== main && !first_actions.includes(name));
+    const buttons = (some: OrderAction[]) => some.map(name => button(name, labels[name], name === main)), opened = form(names);
     return (
-        <section class="card padded next-step">
-            {report(names)}
-            {form(names) || (
-                <>
-                    <p>{situation(order, collected)}</p>
-                    <div class="buttons">{names.filter(name => !rare_actions.includes(name)).map(name => button(name, labels[name], name === main))}</div>
-                    <div class="buttons rare">{names.filter(name => rare_actions.includes(name)).map(name => button(name, labels[name]))}</div>
-                </>
+        <>
+            <section class="card padded next-step">
+                {report(names)}
+                {opened || (
+                    <>
+                        <p>{situation(order, collected)}</p>
+                        <div class="buttons">{buttons(allowed.filter(name => !further.includes(name)))}<NextOrder order={order.order} is_main={!main || !allowed.includes(main)} /></div>
+                    </>
+                )}
+            </section>
+            <section class="card"><Bill {...order} /></section>
+            {!opened && further.length > 0 && (
+                <section class="card padded next-step">
+                    <div class="buttons">{buttons(further.filter(name => !rare_actions.includes(name)))}</div>
+                    <div class="buttons rare">{buttons(further.filter(name => rare_actions.includes(name)))}</div>
+                </section>
             )}
-        </section>
+        </>
     );
 }
 
@@ -308,8 +320,7 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
                 <div class="columns">
                     <div class="stack">
                         {order.customer?.note && <Card title={t.orders.note}><p class="customer-note" dir="auto">{order.customer.note}</p></Card>}
-                        <NextStep {...cards} />
-                        <section class="card"><Bill {...order} /></section>
+                        <StepsAndBooks {...cards} />
                     </div>
                     <div class="stack">
                         {!is_plain(order) && <><CustomerCard {...cards} /><Facts order={order} shop={shop} /></>}

@@ -115,7 +115,7 @@ function Ship({order, collected, send, ...rest}: FormProps) {
     return (
         <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} submit={submit}>
             {balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}
-            {collected ? <p class="soft">{texts.final}</p> : field}
+            {!collected && field}
         </Confirm>
     );
 }
@@ -222,7 +222,7 @@ function WriteOff({order, send, ...rest}: FormProps) {
     const {reason, problem, field} = useReason(rest.locked), {submit} = useChecked(!problem, () => send({write_off: true, reason}));
     return (
         <Confirm {...rest} dangerous title={texts.write_off(prices_in(order)(order.balance ?? 0))} button={texts.write_off_button} submit={submit}>
-            <p>{texts.write_off_hint} {texts.final}</p>
+            <p>{texts.write_off_hint}</p>
             {field}
         </Confirm>
     );
@@ -236,6 +236,18 @@ function UndoRefund({order, send, ...rest}: FormProps) {
         <Confirm {...rest} dangerous title={texts.undo_refund} button={texts.undo_button} blocked={!(id in options)} submit={() => send(undefined, 'order', encodeURIComponent(id))}>
             <Choice name="refund" label={texts.refund} options={options} value={id} change={choose} locked={rest.locked} />
             <p>{texts.undo_hint}</p>
+        </Confirm>
+    );
+}
+
+/** The texts for the undoing of a step, as the shop names it. */
+export const undoing_of = (step: string | undefined, collected: boolean) =>
+    (t.orders.undoing as Record<string, typeof t.orders.undoing.shipment | undefined>)[step === 'shipment' && collected ? 'hand_over' : step ?? ''];
+
+function Undo({order, collected, send, ...rest}: FormProps) {
+    return (
+        <Confirm {...rest} dangerous title={undoing_of(order.undoes, collected)?.button ?? t.orders.actions.undo} button={texts.undo_button} submit={() => send({})}>
+            <p>{texts.undo_hint} {texts.undo_step}</p>
         </Confirm>
     );
 }
@@ -266,9 +278,9 @@ function Invoice({order: {customer, lines, tax = []}, shop: {checkout}, replace 
 const ReplaceInvoice = (props: FormProps) => <Invoice {...props} replace />;
 
 function Correct({order, accounts, send, ...rest}: FormProps) {
-    const [{address, ...contact}] = useState(order.customer!); // a colleague may erase it meanwhile
-    const person = usePerson(['name', 'email', ...accounts ? ['phone' as const] : [], ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name', !accounts);
-    const {checked, submit} = useChecked(person.is_valid, () => send(person.body(null)));
+    const [first] = useState(order.customer!), {address, ...contact} = order.customer ?? first; // a colleague may erase it meanwhile
+    const person = usePerson(['name', 'email', ...accounts ? ['phone' as const] : [], ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name', {needs_email: !accounts});
+    const {checked, submit} = useChecked(person.is_valid, () => send(person.patch()));
     return (
         <Confirm {...rest} title={texts.correct} button={t.save} submit={submit}>
             {person.fields(checked, rest.locked)}
@@ -299,7 +311,7 @@ type Form = FunctionComponent<FormProps>;
 /** In the order of their buttons. An action whose body has members needs a form. Others only ask for confirmation, and come last. */
 const forms: Record<WithMembers, Form> & Partial<Record<RouteName, Form>> = {
     pay: Pay, ready: Ready, ship: Ship, return: Return, refund: Refund, cancel: Cancel, invoice: Invoice, correct_tracking: CorrectTracking,
-    pay_more: Pay, undo_payment: UndoPayment, adjust: Adjust, write_off: WriteOff, replace_invoice: ReplaceInvoice,
+    pay_more: Pay, undo_payment: UndoPayment, adjust: Adjust, write_off: WriteOff, replace_invoice: ReplaceInvoice, undo: Undo,
 };
 
 const confirmation = (label: string): Form => ({send, ...rest}) => <Confirm {...rest} title={label} button={label} submit={() => send()}>{null}</Confirm>;

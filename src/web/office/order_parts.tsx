@@ -12,6 +12,7 @@ import {ended} from './actions';
 import {arrival_text, is_late} from './fields';
 import {count_text, parse_copies} from './numbers';
 import {Explained} from './parts';
+import {staff_request} from './session';
 import {Shop} from './shop';
 import {t} from './texts';
 
@@ -28,6 +29,24 @@ export const is_plain = (order: Order) => order.payment === undefined;
 export const is_waiting = (order: Order) => order.status === 'open' && order.lines.some(line => line.waiting);
 export const late_lines = (order: Order) => is_waiting(order) ? order.lines.filter(line => line.waiting && is_late(line.arrives, order.at)) : [];
 
+/** `version` is the entity tag, for If-Match. */
+export type TaggedOrder = Order & {version?: number};
+
+/** A proxy that compresses may change the entity tag "3" to W/"3" or "3-gzip". */
+async function with_version(response: Response): Promise<TaggedOrder> {
+    const version = /\d+/.exec(response.headers.get('ETag') ?? '')?.[0];
+    return {...await response.json() as Order, version: version === undefined ? undefined : Number(version)};
+}
+
+/** A plain purchase has no account, and thus no `actions`. It is paid and completed from the start. */
+export async function read_order(number: number, options?: Options): Promise<TaggedOrder> {
+    const order = await staff_request<TaggedOrder>(`v1/orders/${number}`, {...options, read: with_version});
+    if (!is_plain(order)) return order;
+    const refundable = order.total - (order.refunded ?? 0), has_copies = order.lines.some(line => line.returned !== line.quantity);
+    const possible = {return: has_copies, refund: refundable > 0, undo: order.undoes};
+    return {...order, refundable, actions: (['return', 'refund', 'undo'] as const).filter(name => possible[name])};
+}
+
 /** An answer that is read again after each action. `name` stands for all that `ask` depends on. */
 export function useFresh<T>(name: string | null, ask: (options: Options) => Promise<T>) {
     const actions = ended.use();
@@ -42,6 +61,9 @@ export function OrderProblem({problem}: {problem?: Problem}) {
     const sentence = problem && (t.orders.problems[problem.type.replace('urn:bookstored:', '')] ?? t.orders.problems[problem.status]);
     return sentence ? <Notice kind="bad"><p>{sentence}</p>{problem.type.endsWith(':order-state') && <p lang="en">{problem.detail}</p>}</Notice> : <Explained problem={problem} />;
 }
+
+export const OrderLinks = ({orders}: {orders: number[]}) =>
+    <>{orders.map((order, at) => <span key={order}>{at > 0 && ', '}<a class="order-link" href={link({order})}>{t.orders.order(order)}</a></span>)}</>;
 
 export function Pills({order, shop}: {order: Order; shop: Shop}) {
     const {pills} = t.orders, {status, refunded = 0, paid = order.total, balance = 0} = order;
@@ -135,8 +157,7 @@ export function copies_within(most: number, typed = '0') {
     return count !== undefined && count <= most ? count : undefined;
 }
 
-export function CopiesLine({item, title, hint, most, typed = '0', change, locked, children}:
-    Input & {item: number; title: string; hint: string; most: number; typed?: string; children?: ComponentChildren}) {
+export function CopiesLine({item, title, hint, most, typed = '0', change, locked}: Input & {item: number; title: string; hint: string; most: number; typed?: string}) {
     const count = copies_within(most, typed);
     return (
         <li>
@@ -147,7 +168,6 @@ export function CopiesLine({item, title, hint, most, typed = '0', change, locked
                     readOnly={locked} value={typed} onFocus={event => event.currentTarget.select()} onInput={event => change(event.currentTarget.value)} />
                 <button type="button" aria-label={t.another} disabled={locked || count === most} onClick={() => change(String((count ?? 0) + 1))}>+</button>
             </div>
-            {children}
         </li>
     );
 }

@@ -1,15 +1,17 @@
 /** Lists of orders: by the work that they need, or as a search finds them. */
 import {useEffect, useState} from 'preact/hooks';
 import {is_loading} from '../common/answer';
-import type {Order} from '../common/api';
+import type {Order, StrayPayment} from '../common/api';
 import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options, Refusal} from '../common/request';
 import {go, link} from '../common/route';
 import {prices_in} from '../common/settings';
-import {Pills, Trouble, delivery_text, is_plain, sums_text, useFresh} from './order_parts';
+import {stored} from '../common/signal';
+import {OrderLinks, Pills, Trouble, delivery_text, is_plain, sums_text, useFresh} from './order_parts';
 import {More, PageHead} from './parts';
-import {useStrayPayments} from './payments';
+import {usePlace, useSteps} from './place';
+import {deselect, select, selected, selected_max} from './selection';
 import {staff_request} from './session';
 import {Shop, has_adjustments, time_text} from './shop';
 import {t} from './texts';
@@ -17,6 +19,8 @@ import {t} from './texts';
 const page_orders = 50;
 /** The shop's pages may be short in a search by name, and while it rebuilds an index. */
 const step_requests_max = 10;
+/** The shop answers with at most so many payments at a time. */
+const page_payments = 1000;
 const refresh_ms = 30_000;
 
 /** The shop has an index for each of these. */
@@ -71,6 +75,17 @@ async function search(words: string, steps: number, options: Options): Promise<F
     }
 }
 
+async function read_payments(options: Options) {
+    const payments: StrayPayment[] = [];
+    for (;;) {
+        const page = await staff_request<{payments: StrayPayment[]}>(`v1/payments?after=${payments.at(-1)?.id ?? 0}`, options);
+        payments.push(...page.payments);
+        if (page.payments.length < page_payments) return payments;
+    }
+}
+
+export const useStrayPayments = (ticks = 0) => useFresh(`payments ${ticks}`, read_payments);
+
 /** A number that changes from time to time while the page is visible. A tablet on the counter thus shows new orders. */
 export function useTicks() {
     const [ticks, setTicks] = useState(0);
@@ -81,7 +96,31 @@ export function useTicks() {
     return ticks;
 }
 
-function Row({order, shop, amount}: {order: Order; shop: Shop; amount: number}) {
+function Selector({order}: {order: Order}) {
+    const numbers = selected.use(), checked = numbers.includes(order.order);
+    return (
+        <label class="option selector">
+            <input type="checkbox" aria-label={t.orders.order(order.order)} checked={checked} disabled={!checked && numbers.length >= selected_max}
+                onChange={() => checked ? deselect([order.order]) : select([order])} />
+        </label>
+    );
+}
+
+function SelectionBar({found: {orders, has_more}}: {found: Found}) {
+    const numbers = selected.use(), is_full = numbers.length >= selected_max, words = t.packing;
+    const has_all = is_full || orders.every(({order}) => numbers.includes(order));
+    return (orders.length > 0 || numbers.length > 0) && (
+        <div class="buttons selection">
+            <label class="option">
+                <input type="checkbox" name="all" checked={has_all} onChange={() => has_all ? deselect(numbers) : select(orders)} />
+                {is_full || has_more || orders.length > selected_max ? words.select_most(selected_max) : words.select_all}
+            </label>
+            {numbers.length > 0 && <a class="button main" href="?packing">{words.pack(numbers.length)}</a>}
+        </div>
+    );
+}
+
+function Row({order, shop, amount, selects}: {order: Order; shop: Shop; amount: number; selects?: boolean}) {
     const titles = order.lines.map((line, at) => <span key={line.item}>{at > 0 && ', '}{line.quantity > 1 && `${line.quantity} × `}<bdi>{full_title(line)}</bdi></span>);
     const name = order.customer?.name ?? (is_plain(order) ? '' : t.orders.erased);
     return (
@@ -93,24 +132,36 @@ function Row({order, shop, amount}: {order: Order; shop: Shop; amount: number}) 
             </div>
             <Pills order={order} shop={shop} />
             <p class="sum number">{prices_in(order)(amount)}</p>
+            {selects && <Selector order={order} />}
         </li>
     );
 }
 
-export const Rows = ({orders, shop, debts}: {orders: Order[]; shop: Shop; debts?: boolean}) =>
-    <ul class="orders">{orders.map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.total} />)}</ul>;
+/** The numbers of the list from which an order was opened. */
+export const latest_list = stored<number[]>('office-list', [], Array.isArray, 'sessionStorage');
+
+export function Rows({orders, shop, debts, selects, rows_max}: {orders: Order[]; shop: Shop; debts?: boolean; selects?: boolean; rows_max?: number}) {
+    return (
+        <ul class="orders" onClick={() => { latest_list.value = orders.map(({order}) => order); }}>
+            {orders.slice(0, rows_max).map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.total} selects={selects} />)}
+        </ul>
+    );
+}
 
 function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
-    const [steps, setSteps] = useState(1);
+    const selects = !words && (tab === 'pack' || tab === 'new') && Boolean(shop.checkout?.accounts);
+    const [steps, show_more] = useSteps(selects ? selected_max / page_orders : 1);
     const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, options) : read_tab(tab, steps, options));
     const found = answer.value, debts = !words && debt_tabs.includes(tab);
+    usePlace(found !== undefined);
     return (
         <>
             <Trouble {...answer} />
+            {found && selects && <SelectionBar found={found} />}
             {found?.orders.length === 0 && <div class="empty"><p>{found.has_more ? t.orders.none_yet : words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
-            {found && <Rows orders={found.orders} shop={shop} debts={debts} />}
+            {found && <Rows orders={found.orders} shop={shop} debts={debts} selects={selects} />}
             {debts && Boolean(found?.orders.length) && <p class="list-sum number">{t.orders.sum(sums_text(found!.orders, debt_of))}</p>}
-            <More shown={found?.has_more} more={() => setSteps(steps + 1)} />
+            <More shown={found?.has_more} more={show_more} />
         </>
     );
 }
@@ -139,12 +190,11 @@ export function OverdueOrders() {
     const answer = useFresh(`overdue ${useTicks()}`, options => staff_request<Overdue>('v1/overdue', options)), overdue = answer.value;
     if (is_loading(answer)) return <div aria-busy="true" />;
     if (!overdue || (overdue.pause_seconds === 0 && overdue.orders.length === 0)) return null;
-    const links = overdue.orders.map((order, at) => <span key={order}>{at > 0 && ', '}<a href={link({order})}>{t.orders.order(order)}</a></span>);
     return (
         <Notice kind="warn">
             <p>
                 {overdue.clocks_agree ? t.orders.pause(Math.ceil(overdue.pause_seconds / 3600)) : t.orders.clocks_disagree}
-                {links.length > 0 && <> {t.orders.overdue} {links}</>}
+                {overdue.orders.length > 0 && <> {t.orders.overdue} <OrderLinks orders={overdue.orders} /></>}
             </p>
         </Notice>
     );

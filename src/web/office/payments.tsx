@@ -8,24 +8,14 @@ import {Options, Refusal} from '../common/request';
 import {locale, price} from '../common/settings';
 import {act, ended, forget_result, useAction} from './actions';
 import {Confirm, OrderProblem, Trouble, useFresh} from './order_parts';
+import {useStrayPayments} from './orders';
 import {More, PageHead} from './parts';
 import {staff_request} from './session';
 import {time_text} from './shop';
 import {t} from './texts';
 
-/** The shop answers with at most so many payments at a time. */
-const page_payments = 1000;
 const step = 20;
 const texts = t.payments;
-
-async function read_payments(options: Options) {
-    const payments: StrayPayment[] = [];
-    for (;;) {
-        const page = await staff_request<{payments: StrayPayment[]}>(`v1/payments?after=${payments.at(-1)?.id ?? 0}`, options);
-        payments.push(...page.payments);
-        if (page.payments.length < page_payments) return payments;
-    }
-}
 
 async function read_checkouts(wanted: number, options: Options) {
     const checkouts: Checkout[] = [];
@@ -37,8 +27,6 @@ async function read_checkouts(wanted: number, options: Options) {
     }
     return checkouts;
 }
-
-export const useStrayPayments = (ticks = 0) => useFresh(`payments ${ticks}`, read_payments);
 
 /** The currencies that do not have two decimals in ISO 4217. Browsers have other numbers for some, such as IQD and RSD. */
 const no_decimals = 'BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF'.split(' ');

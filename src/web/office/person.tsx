@@ -10,11 +10,15 @@ export type Part = 'name' | 'email' | 'phone' | 'note' | 'tax_number' | typeof a
 type Typed = Partial<Record<Part, string>>;
 
 const texts = t.orders.forms;
+/** In these countries the postal code follows town and state. */
+const code_last = ['US', 'CA', 'AU', 'NZ', 'GB', 'IE'];
+const usual_country = document.documentElement.dataset['currency'] === 'USD' ? 'US' : '';
 
 /** `needs`: what cannot be left out. Any text needs a name, and a part of an address needs the rest.
- *  `initial` shows in the fields that the staff has not changed. */
-export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address', needs_email = false) {
-    const [typed, setTyped] = useState<Typed>({}), offered = useShop()?.checkout;
+ *  `initial` shows in the fields that the staff has not changed. `kept` stores the typed texts outside the form. */
+export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address',
+    {needs_email, kept}: {needs_email?: boolean; kept?: [Typed, (next: Typed) => void]} = {}) {
+    const own = useState<Typed>({}), [typed, setTyped] = kept ?? own, offered = useShop()?.checkout;
     const text = (part: Part) => typed[part] ?? initial[part] ?? '';
     const value = (part: Part) => part === 'country' ? tidy(text(part)).toUpperCase() : tidy(text(part));
     const is_postal = (part: Part) => address_parts.some(other => other === part);
@@ -34,16 +38,22 @@ export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'nam
         const example = part === 'postal_code' && value(part) !== '' && postal_example(value(part), value('country'));
         return example ? texts.odd_postal_code(example) : part === 'country' ? country_name(value(part)) : undefined;
     };
-    /** `absent` stands for an empty field: null removes a member in a merge patch. */
-    const body = (absent?: null) => {
-        const members = (names: Part[]) => Object.fromEntries(names.map(part => [part, value(part) || absent]));
-        return is_empty ? undefined : {...members(parts.filter(part => !is_postal(part))), ...has_address && {address: members([...address_parts])}};
+    /** `absent` stands for an empty field. */
+    const members = (names: Part[], absent?: null) => {
+        const values = (some: Part[]) => Object.fromEntries(some.map(part => [part, value(part) || absent]));
+        return {...values(names.filter(part => !is_postal(part))), ...has_address && {address: values(names.filter(is_postal))}};
     };
+    const body = () => is_empty ? undefined : members(parts);
+    /** A merge patch of the edited fields, so that a colleague's correction of another one stays. */
+    const patch = () => members(parts.filter(part => part in typed), null);
+    const land = is_country(value('country')) ? value('country') : initial.country ?? usual_country;
+    const labels = {...texts.parts, ...land === 'US' && texts.parts_us};
+    const shown = code_last.includes(land) ? parts.flatMap((part): Part[] => part === 'postal_code' ? [] : part === 'state' ? [part, 'postal_code'] : [part]) : parts;
     const fields = (checked: boolean, locked: boolean) => (
         <div class="row person">
-            {parts.map(part => <Field key={part} name={part} label={texts.parts[part]} value={text(part)} change={next => setTyped({...typed, [part]: next})}
+            {shown.map(part => <Field key={part} name={part} label={labels[part]} value={text(part)} change={next => setTyped({...typed, [part]: next})}
                 hint={hint(part)} problem={checked ? problem(part) : undefined} locked={locked} />)}
         </div>
     );
-    return {is_valid: !parts.some(problem), country: value('country'), lacks_state, value, body, fields};
+    return {is_valid: !parts.some(problem), country: value('country'), lacks_state, value, body, patch, fields};
 }

@@ -1,20 +1,21 @@
-/** The pages for a delivery and for a shelf count. A barcode scanner acts as a keyboard: it types digits and Enter into
+/** The scanner's field and the list of scanned books. A barcode scanner acts as a keyboard: it types digits and Enter into
  *  whatever has the focus, so every field here passes an ISBN on to the list. */
-import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
+import {ComponentChildren} from 'preact';
+import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
-import {edition_label} from '../common/order';
+import {edition_label, full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
 import {price} from '../common/settings';
 import {is_special_copy} from './codes';
-import {count_text, parse_copies, parse_isbn, split_scan} from './numbers';
-import {BookName, Explained, Field, PageHead, focus_scanner} from './parts';
-import {Line, ScanList, book_of, copies_in, is_mistyped, ready_lines} from './scans';
+import {parse_copies, parse_isbn, split_scan} from './numbers';
+import {BookName, Explained, focus_scanner} from './parts';
+import {Line, ScanList, book_of, is_mistyped, scan_lists} from './scans';
 import {t} from './texts';
-import {PutAside} from './waiting';
 
-const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
+/** A scanner types faster. */
+const typing_pause_ms = 300;
 /** Shorter numbers are titles, such as 1984. */
 const is_barcode = (text: string) => /^[\d -]{8,}x?$/i.test(text);
 
@@ -28,43 +29,50 @@ function Matches({words, choose}: {words: string; choose: (book: Book) => void})
             <Explained problem={refused} />
             {value?.books.map(book => (
                 <button key={book.id} type="button" class="button" onClick={() => choose(book)}>
-                    {[book.title, edition_label(book), book.authors?.[0]].filter(Boolean).join(' · ')}
+                    {[full_title(book), book.authors?.[0], book.sku, price(book.cost)].filter(Boolean).join(' · ')}
                 </button>
             ))}
         </div>
     );
 }
 
+/** This is no form, because it may be part of one. */
 function Scanner({list}: {list: ScanList}) {
-    useLayoutEffect(focus_scanner, []);
     // The field is read and emptied at once, not by way of a redraw: the next scan may follow within a millisecond.
-    const submit = (event: SubmitEvent) => {
+    const submit = (event: Event) => {
         event.preventDefault();
-        const field = (event.currentTarget as HTMLFormElement).querySelector('input')!;
+        const field = (event.currentTarget as Element).parentElement!.querySelector('input')!;
         const text = field.value.trim(), code = is_barcode(text) ? text : split_scan(text).isbn ?? text;
         field.value = '';
         if (code) list.scan(code);
     };
     return (
-        <form class="card padded scanner" onSubmit={submit}>
+        <div class="scanner">
             <label for="scan">{t.scan}</label>
             <div class="joined">
-                <input id="scan" class="field" data-scanner autocomplete="off" enterkeyhint="enter" maxLength={100} placeholder={t.scan_hint} />
-                <button class="button">{t.enter}</button>
+                <input id="scan" class="field" data-scanner autocomplete="off" enterkeyhint="enter" maxLength={100} placeholder={t.scan_hint}
+                    onKeyDown={event => { if (event.key === 'Enter' && !event.isComposing) submit(event); }} />
+                <button type="button" class="button" onClick={submit}>{t.enter}</button>
             </div>
-        </form>
+        </div>
     );
 }
 
 function Copies({list, line}: {list: ScanList; line: Line}) {
     const [typed, setTyped] = useState<string>();
-    const least = list.kind === 'count' ? 0 : 1;
+    const least = list.kind === 'count' ? 0 : 1, before = useRef(line.copies);
+    useEffect(() => { // the total follows a typed number, also while its field keeps the focus
+        const copies = parse_copies(typed ?? '');
+        if (copies === undefined || copies < least) return;
+        const timer = setTimeout(() => list.edit(line.id, {copies, mistyped: undefined}), typing_pause_ms);
+        return () => clearTimeout(timer);
+    }, [typed]);
     const commit = (field: HTMLInputElement) => {
         const {rest, isbn} = split_scan(field.value);
         const copies = parse_copies(rest);
         const is_only_scan = is_barcode(rest) || (isbn !== undefined && rest === '');
         if (copies === undefined || copies < least) {
-            if (!is_only_scan) list.edit(line.id, {mistyped: rest.trim()});
+            list.edit(line.id, {copies: before.current, ...!is_only_scan && {mistyped: rest.trim()}});
         } else if (copies !== line.copies || is_mistyped(line)) {
             list.edit(line.id, {copies, mistyped: undefined});
         }
@@ -78,7 +86,7 @@ function Copies({list, line}: {list: ScanList; line: Line}) {
             <button type="button" aria-label={t.fewer} disabled={line.copies <= least} onClick={() => step(-1)}>−</button>
             <input class="number" inputMode="numeric" autocomplete="off" aria-label={t.how_many}
                 value={typed ?? line.mistyped ?? line.copies} aria-invalid={is_mistyped(line)}
-                onFocus={event => event.currentTarget.select()} onInput={event => setTyped(event.currentTarget.value)}
+                onFocus={event => { before.current = line.copies; event.currentTarget.select(); }} onInput={event => setTyped(event.currentTarget.value)}
                 onBlur={event => commit(event.currentTarget)} onKeyDown={event => { if (event.key === 'Enter') { event.preventDefault(); focus_scanner(); } }} />
             <button type="button" aria-label={t.another} onClick={() => step(1)}>+</button>
         </div>
@@ -88,7 +96,7 @@ function Copies({list, line}: {list: ScanList; line: Line}) {
 /** A line whose book is not known yet. */
 function Question({list, line: {id, code, books}}: {list: ScanList; line: Line}) {
     if (!books) return <div><p class="number">{code}</p><p class="soft small">{t.looking_up}</p></div>;
-    const add_book = <a class="button" href={link({new: '', isbn: code, from: list.kind})}>{t.add_this}</a>;
+    const add_book = <a class="button" href={link({new: '', ...parse_isbn(code) && {isbn: code}, from: list.kind})}>{parse_isbn(code) ? t.add_this : t.add_book}</a>;
     if (books.length > 0) {
         return (
             <div class="question">
@@ -104,7 +112,7 @@ function Question({list, line: {id, code, books}}: {list: ScanList; line: Line})
             </div>
         );
     }
-    if (!is_barcode(code)) return <div class="question"><strong class="number">{code}</strong><Matches words={code} choose={book => list.choose(id, book)} /></div>;
+    if (!is_barcode(code)) return <div class="question"><strong class="number">{code}</strong><Matches words={code} choose={book => list.choose(id, book)} />{add_book}</div>;
     return (
         <div class="question">
             <p><strong class="number">{code}</strong><br />{parse_isbn(code) ? t.unknown_isbn : t.bad_scan}</p>
@@ -113,67 +121,61 @@ function Question({list, line: {id, code, books}}: {list: ScanList; line: Line})
     );
 }
 
-function ScannedLine({list, line}: {list: ScanList; line: Line}) {
+/** `details` draws what a page adds to a line whose book is known. */
+interface ListProps { list: ScanList; details?: (line: Line, book: Book) => ComponentChildren }
+
+function ScannedLine({list, line, details}: ListProps & {line: Line}) {
     const book = book_of(line);
     return (
         <li class={line.books && !book ? 'open' : ''}>
             {book ? <BookName book={book} /> : <Question list={list} line={line} />}
-            <Copies list={list} line={line} />
+            {list !== scan_lists.picks && <Copies list={list} line={line} />}
             <button type="button" class="remove" aria-label={`${t.remove}: ${book?.title ?? line.code}`} title={t.remove} onClick={() => list.remove(line.id)}>×</button>
+            {book && details && <div class="stack line-details">{details(line, book)}</div>}
         </li>
     );
 }
 
-function Summary({list}: {list: ScanList}) {
-    const {lines, note, sent} = list.state.use();
-    const ready = ready_lines(lines), texts = t[list.kind];
-    const is_looking_up = lines.some(line => !line.books), mistyped = lines.find(is_mistyped);
-    const take_scan = (event: KeyboardEvent) => {
-        if (event.key !== 'Enter') return;
-        event.preventDefault();
-        const {rest, isbn} = split_scan((event.currentTarget as HTMLInputElement).value);
-        list.change({note: rest});
-        if (isbn) list.scan(isbn);
-        focus_scanner();
-    };
-    const clear = () => { if (confirm(t.really_clear)) list.change({lines: [], note: ''}); };
-    // Moving the focus commits a number of copies that is still being typed, and keeps a scanner's Enter off the button.
-    const book = () => { focus_scanner(); list.book(); };
-    return (
-        <section class="card padded summary">
-            <div><p class="figure number">{copies_text(ready)}</p><p class="soft">{t.of_books(ready.length)}</p></div>
-            <Field name="note" label={texts.note} hint={t.note_hint} value={note} change={text => list.change({note: text})} onKeyDown={take_scan} />
-            {!is_looking_up && ready.length < lines.length && <p class="small invalid">{t.lines_stay(lines.length - ready.length)}</p>}
-            <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || Boolean(mistyped) || ready.length === 0} onClick={book}>
-                {sent ? t.saving : is_looking_up ? t.looking_up : texts.book}
-            </button>
-            {mistyped && <p class="small invalid" role="alert">{book_of(mistyped)?.title ?? mistyped.code}: {t.bad_copies(mistyped.mistyped ?? '')}</p>}
-            {lines.length > 0 && <button type="button" class="button quiet" onClick={clear}>{t.clear}</button>}
-        </section>
-    );
+function Lines({list, details}: ListProps) {
+    const {lines} = list.state.use();
+    useLayoutEffect(() => list.resume(), []);
+    return lines.length > 0 && <ul class="card scanned">{lines.map(line => <ScannedLine key={line.id} list={list} line={line} details={details} />)}</ul>;
 }
 
-export function ScanPage({list}: {list: ScanList}) {
-    const {lines, sent} = list.state.use();
-    const {booked, problem} = list.report.use();
-    const texts = t[list.kind];
-    useEffect(() => list.resume(), [sent !== undefined]); // also for a booking of another tab, which may be closed
-    return (
-        <>
-            <PageHead title={texts.title} hint={texts.hint}><a class="button" href={link({upload: list.kind})}>{texts.upload}</a></PageHead>
-            <div class="columns">
-                <div class="stack">
-                    <Scanner list={list} />
-                    {sent && <Notice kind="info">{t.booking(copies_text(sent.lines))}</Notice>}
-                    {booked && <Notice kind="info">{texts.done} {copies_text(booked)} {t.of_books(booked.length)}.</Notice>}
-                    <Explained problem={problem} />
-                    <PutAside />
-                    {lines.length === 0
-                        ? <p class="card empty">{t.nothing_scanned}</p>
-                        : <ul class="card scanned">{lines.map(line => <ScannedLine key={line.id} list={list} line={line} />)}</ul>}
-                </div>
-                <Summary list={list} />
-            </div>
-        </>
-    );
+/** Takes a scanned ISBN out of any other field of the page, such as a note or a price. */
+function take_scan(list: ScanList, {key, target: field}: KeyboardEvent) {
+    if (key !== 'Enter' || !(field instanceof HTMLInputElement) || !field.matches('.labelled input:read-write')) return;
+    const {rest, isbn} = split_scan(field.value);
+    if (!isbn) return;
+    field.value = rest;
+    field.dispatchEvent(new Event('input'));
+    list.scan(isbn);
+    focus_scanner();
+}
+
+/** `children` stand between the field and the list. */
+export function ScannedBooks({list, details, children}: ListProps & {children?: ComponentChildren}) {
+    useLayoutEffect(() => {
+        const listener = (event: KeyboardEvent) => take_scan(list, event);
+        focus_scanner();
+        addEventListener('keydown', listener);
+        return () => removeEventListener('keydown', listener);
+    }, []);
+    return <><div class="card padded"><Scanner list={list} /></div><Explained problem={list.report.use().problem} />{children}<Lines list={list} details={details} /></>;
+}
+
+export function ClearButton({list, label = t.clear, question = t.really_clear}: {list: ScanList; label?: string; question?: string}) {
+    const {lines, form} = list.state.use();
+    return (lines.length > 0 || form) && <button type="button" class="button quiet" onClick={() => { if (confirm(question)) list.clear(); }}>{label}</button>;
+}
+
+/** Hands each book on as soon as it is known. */
+export function BookFinder({add}: {add: (book: Book) => void}) {
+    const list = scan_lists.picks, found = list.state.use().lines.filter(book_of).at(-1);
+    useLayoutEffect(() => {
+        if (!found) return;
+        add(book_of(found)!);
+        list.remove(found.id);
+    }, [found]);
+    return <><Scanner list={list} /><Lines list={list} /></>;
 }

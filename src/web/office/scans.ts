@@ -1,15 +1,14 @@
-/** The list of a delivery or of a shelf count. A scan enters the list at once, and its book is looked up afterwards. The
- *  list is in localStorage, so it outlives a reload and its tab. */
+/** A list of scanned books: of a sale, a telephone order, a delivery or a shelf count. A scan enters the list at once, and its book is
+ *  looked up afterwards. The browser stores the list, so it outlives its page and a reload. */
 import type {Book, Problem} from '../common/api';
 import {Refusal, random_key} from '../common/request';
 import {signal, stored} from '../common/signal';
+import {after_success} from './actions';
 import {books_with_sku, is_special_copy} from './codes';
 import {parse_isbn} from './numbers';
 import {Key, make, new_key, persist, staff_request} from './session';
 import {t} from './texts';
-import {Served, remember_put_aside} from './waiting';
-
-export type Kind = 'delivery' | 'count';
+import {Served, orders_could_help, remember_put_aside, stock_change} from './waiting';
 
 export interface Line {
     id: string;
@@ -17,15 +16,17 @@ export interface Line {
     scanned?: string; ///< an ISBN as it was scanned, because a SKU may look like one
     copies: number;
     mistyped?: string; ///< typed for `copies`, but no number; it holds up the booking
+    price?: string; ///< a lower one, as typed
     books?: Book[]; ///< those with this code; undefined until the shop has answered
 }
 
 interface State {
     lines: Line[]; ///< the latest first
     note: string;
+    form?: Record<string, string>; ///< the other fields of a telephone order
     key?: Key;
     /** These lines were sent and have no answer yet. Further scans go to `lines`. */
-    sent?: {lines: Line[]; note: string};
+    sent?: {lines: Line[]; note: string; takes?: boolean};
 }
 
 /** The shop's limits for one request. */
@@ -43,8 +44,8 @@ function joined(lines: Line[]) {
     const result = new Map<number | string, Line>();
     for (const line of lines) {
         const name = book_of(line)?.id ?? line.code, first = result.get(name);
-        const mistyped = first?.mistyped ?? line.mistyped;
-        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped} : line);
+        const mistyped = first?.mistyped ?? line.mistyped, price = first?.price ?? line.price;
+        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price} : line);
     }
     return [...result.values()];
 }
@@ -60,32 +61,43 @@ async function books_by_code(lines: Line[]) {
     return found;
 }
 
+export async function books_by_id(ids: number[]) {
+    const books: Book[] = [], rest = [...new Set(ids)];
+    while (rest.length > 0) books.push(...(await staff_request<{books: Book[]}>(`v1/books?ids=${rest.splice(0, lookups_max).join()}`)).books);
+    return books;
+}
+
 const is_state = (value: unknown): value is State => value instanceof Object && Array.isArray((value as State).lines);
 
 export class ScanList {
     readonly state;
-    /** The result of the latest booking. */
-    readonly report = signal<{booked?: Line[]; problem?: Problem}>({});
+    /** The result of the latest booking. `short`: these books have fewer copies than open orders hold. */
+    readonly report = signal<{booked?: Line[]; problem?: Problem; short?: Book[]}>({});
     private is_looking_up = false;
-    private followed_key = '';
 
-    constructor(readonly kind: Kind) {
-        this.state = stored<State>(`office-${kind}`, {lines: [], note: ''}, is_state);
+    /** `page` is the query of the list's page. */
+    constructor(readonly kind: string, readonly page = kind, area: 'localStorage' | 'sessionStorage' = 'sessionStorage') {
+        this.state = stored<State>(`office-${kind}`, {lines: [], note: ''}, is_state, area);
     }
 
-    private get lines() { return this.state.value.lines; }
-    private set lines(lines: Line[]) { this.change({lines: joined(lines)}); }
+    get lines() { return this.state.value.lines; }
+    set lines(lines: Line[]) { this.change({lines: joined(lines)}); }
+
+    clear() { this.change({lines: [], note: '', form: undefined}); }
 
     change(change: Partial<State>) { this.state.value = {...this.state.value, ...change}; }
 
     scan(text: string) {
         const code = parse_isbn(text) ?? text;
         this.lines = [{id: random_key(), code, scanned: text, copies: 1, books: this.lines.find(line => line.code === code)?.books}, ...this.lines];
-        if (this.report.value.booked) this.report.value = {};
+        if (this.report.value.booked || this.report.value.short) this.report.value = {};
         void this.look_up();
     }
 
-    edit(id: string, change: Partial<Line>) { this.lines = this.lines.map(line => line.id === id ? {...line, ...change} : line); }
+    edit(id: string, change: Partial<Line>) {
+        this.lines = this.lines.map(line => line.id === id ? {...line, ...change} : line);
+        if (this.report.value.short) this.report.value = {};
+    }
 
     /** The line loses its code, so that the next scan of this ISBN asks for the variant again. */
     choose(id: string, book: Book) { this.edit(id, {code: '', books: [book]}); }
@@ -96,7 +108,13 @@ export class ScanList {
     resume() {
         this.lines = this.lines.map(line => book_of(line) ? line : {...line, books: undefined});
         void this.look_up();
-        if (this.state.value.sent) void this.finish(true);
+        void this.renew();
+    }
+
+    /** Reads the known books again, for their stock and prices. */
+    async renew() {
+        const books = await persist(() => books_by_id(this.lines.flatMap(line => book_of(line)?.id ?? []))).catch(() => []);
+        if (books.length > 0) this.lines = this.lines.map(line => ({...line, books: line.books?.map(book => books.find(({id}) => id === book.id) ?? book)}));
     }
 
     private async look_up() {
@@ -112,14 +130,24 @@ export class ScanList {
         }
         this.is_looking_up = false;
     }
+}
+
+/** A list that changes the stock. All tabs share it, and it outlives them. */
+export class StockList extends ScanList {
+    private followed_key = '';
+
+    constructor(override readonly kind: 'delivery' | 'count') { super(kind, kind, 'localStorage'); }
+
+    /** Continues a booking that had no answer before a reload, or in another tab, which may be closed by now. */
+    resume_booking() { if (this.state.value.sent) void this.finish(true); }
 
     /** Books the lines whose book is known. Does nothing while a booking or a look-up is under way, or a number is mistyped. */
-    book() {
+    book(takes = false) {
         const {lines, note, sent, key} = this.state.value;
         const ready = ready_lines(lines);
         if (sent || ready.length === 0 || lines.some(line => !line.books || is_mistyped(line))) return;
         const rest = lines.filter(line => !ready.includes(line));
-        this.change({lines: rest, note: rest.length > 0 ? note : '', sent: {lines: ready, note}, key: key ?? new_key()});
+        this.change({lines: rest, note: rest.length > 0 ? note : '', sent: {lines: ready, note, takes}, key: key ?? new_key()});
         this.report.value = {};
         void this.finish(key !== undefined);
     }
@@ -129,19 +157,27 @@ export class ScanList {
         if (this.followed_key === key.key) return;
         this.followed_key = key.key;
         const member = this.kind === 'delivery' ? 'delta' : 'counted';
-        const body = {
+        const change = stock_change({
             reason: [t[this.kind].reason, sent.note.trim()].filter(Boolean).join(' '),
             changes: sent.lines.map(line => ({item: book_of(line)!.id, [member]: line.copies})),
-        };
-        const outcome = await make<Served & {books: Book[]}>({method: 'POST', path: 'v1/stock-changes', body}, key, 'books', sent_before);
+        }, sent.takes);
+        const outcome = await make<Served & {books: Book[]}>(change, key, 'books', sent_before);
         this.followed_key = '';
         if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         if (this.state.value.sent && this.state.value.key?.key === key.key) { // else another tab has had the answer
             const returned = outcome.problem && {lines: joined([...this.lines, ...sent.lines]), note: sent.note};
             this.change({...returned, sent: undefined, key: outcome.problem && outcome.open_key});
         }
-        this.report.value = outcome.problem ? {problem: outcome.problem} : {booked: sent.lines};
+        const {problem} = outcome, short = sent.lines.map(line => book_of(line)!).filter(({id}) => problem?.short?.some(({item}) => item === id));
+        this.report.value = !problem ? {booked: sent.lines} : orders_could_help(change, problem) ? {short} : {problem};
     }
 }
 
-export const scan_lists = {delivery: new ScanList('delivery'), count: new ScanList('count')};
+export const scan_lists = {
+    delivery: new StockList('delivery'), count: new StockList('count'),
+    counter: new ScanList('counter'), order: new ScanList('order', 'order=new'), picks: new ScanList('picks', 'settings=window'),
+};
+
+/** The subject of the action that places a telephone order. Its answer may come while another page is shown. */
+export const new_order = 'new order';
+after_success.set(new_order, () => scan_lists.order.clear());

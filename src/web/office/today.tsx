@@ -46,7 +46,7 @@ function FirstOrders({tab, title, found, shop}: {tab: Tab; title: string; found?
     return found && (
         <section class="card first-orders">
             <div class="card-title"><h2>{title}</h2><a href={link({orders: tab})}>{words.show_all}<span class="unseen">: {title}</span></a></div>
-            {found.orders.length > 0 ? <Rows orders={[...found.orders].sort(packed_last).slice(0, rows_max)} shop={shop} /> : <p class="empty">{found.has_more ? t.orders.none_yet : t.orders.tabs[tab].empty}</p>}
+            {found.orders.length > 0 ? <Rows orders={[...found.orders].sort(packed_last)} rows_max={rows_max} shop={shop} /> : <p class="empty">{found.has_more ? t.orders.none_yet : t.orders.tabs[tab].empty}</p>}
         </section>
     );
 }

@@ -1,36 +1,59 @@
-/** Books that customers wait for: the list for the supplier, and the copies to put aside when they have come. */
+/** Books that customers wait for: the list for the supplier, and the copies that orders get or give up. */
 import {useAnswer} from '../common/answer';
-import type {Book, Order} from '../common/api';
+import type {Book, Order, Problem} from '../common/api';
 import {read_list} from '../common/list';
 import {edition_label, full_title} from '../common/order';
+import {Notice} from '../common/parts';
 import {link} from '../common/route';
 import {stored} from '../common/signal';
+import {save_csv} from './csv';
 import {arrival_text} from './fields';
 import {count_text} from './numbers';
-import {Trouble, is_waiting} from './order_parts';
-import {BookName, PageHead, Paged, save_file} from './parts';
-import {staff_request} from './session';
-import {today} from './shop';
+import {Confirm, Trouble, is_waiting} from './order_parts';
+import {BookName, PageHead, Paged} from './parts';
+import {Change, staff_request} from './session';
 import {t} from './texts';
 
 const words = t.waiting;
 
 interface Copies { order: number; item: number; quantity: number }
 /** The answer to a change of stock. */
-export interface Served { put_aside?: Copies[] }
+export interface Served { put_aside?: Copies[]; taken_from_orders?: Copies[] }
+
+/** `takes`: open orders give up the copies that the stock lacks. */
+export const stock_change = (body: object, takes = false): Change =>
+    ({method: 'POST', path: 'v1/stock-changes', body: {...body, ...takes && {take_from_orders: true}}, may_lack_level: takes});
+
+export const orders_could_help = ({body = {}}: Change, {type}: Problem) => type.endsWith(':out-of-stock') && !('take_from_orders' in body);
+
+export function TakeQuestion({books, take, close}: {books: Book[]; take: () => void; close: () => void}) {
+    return (
+        <Notice kind="warn">
+            <Confirm dangerous title={words.ask_take} button={words.confirm_take} locked={false} submit={take} close={close}>
+                {books.map(book => <BookName key={book.id} book={book} />)}
+                <p>{t.problems['out-of-stock']} {words.about_take}</p>
+            </Confirm>
+        </Notice>
+    );
+}
 
 /** The shop names at most so many in one answer. */
 const put_aside_max = 1000;
-const put_aside = stored<(Copies & {key: string})[]>('office-put-aside', [], Array.isArray);
+const kept_list = (name: string) => stored<(Copies & {key: string})[]>(name, [], Array.isArray);
+const put_aside = kept_list('office-put-aside'), taken = kept_list('office-taken');
 
-/** Keeps the list in the browser until the staff has worked through it. `key` is that of the change, whose answer two tabs may get. */
-export function remember_put_aside({put_aside: added = []}: Served, key: string) {
-    if (added.length === 0 || put_aside.value.some(row => row.key === key)) return;
-    put_aside.value = [...put_aside.value, ...added.map(row => ({...row, key}))].slice(-put_aside_max);
+/** Keeps the lists in the browser until the staff has worked through them. `key` is that of the change, whose answer two tabs may get. */
+export function remember_put_aside(served: Served, key: string) {
+    if ([...put_aside.value, ...taken.value].some(row => row.key === key)) return;
+    for (const [list, opposite, added = []] of [[put_aside, taken, served.put_aside], [taken, put_aside, served.taken_from_orders]] as const) {
+        if (added.length === 0) continue;
+        list.value = [...list.value, ...added.map(row => ({...row, key}))].slice(-put_aside_max);
+        opposite.value = opposite.value.filter(row => !added.some(({order, item, quantity}) => order === row.order && item === row.item && quantity >= row.quantity));
+    }
 }
 
 function PutAsideRow({order: number, item, quantity}: Copies) {
-    const order = useAnswer<Order>(`v1/orders/${number}#${put_aside.use().length}`, staff_request).value, line = order?.lines.find(one => one.item === item);
+    const order = useAnswer<Order>(`v1/orders/${number}#${put_aside.use().length}-${taken.use().length}`, staff_request).value, line = order?.lines.find(one => one.item === item);
     return (
         <tr>
             <td><strong>{count_text(quantity)} × <bdi>{line ? full_title(line) : t.book_number(item)}</bdi></strong></td>
@@ -43,26 +66,29 @@ function PutAsideRow({order: number, item, quantity}: Copies) {
     );
 }
 
-export function PutAside() {
-    const rows = put_aside.use();
+function CopiesOfOrders({list, title, done, more}: {list: typeof put_aside; title: string; done: string; more: preact.JSX.Element}) {
+    const rows = list.use();
     return (
-        <Paged title={words.put_aside} kind="put-aside" all={rows} heads={[t.book, t.customer]}
+        <Paged title={title} kind="put-aside" all={rows} heads={[t.book, t.customer]}
             draw={page => page.map(row => <PutAsideRow {...row} key={`${row.key} ${row.order} ${row.item}`} />)}>
-            {rows.length === put_aside_max && <p class="more"><a href="?orders=pack">{words.more_to_pack}</a></p>}
-            <p class="more"><button type="button" class="button" onClick={() => { put_aside.value = []; }}>{words.all_put_aside}</button></p>
+            {rows.length === put_aside_max && <p class="more">{more}</p>}
+            <p class="more"><button type="button" class="button" onClick={() => { list.value = []; }}>{done}</button></p>
         </Paged>
     );
 }
 
-/** A spreadsheet would run a cell that begins like a formula. */
-const csv_cell = (value: string | number = '') => `"${String(value).replace(/^[=+\-@\t\r]/, "'$&").replaceAll('"', '""')}"`;
+export const PutAside = () => (
+    <>
+        <CopiesOfOrders list={taken} title={words.taken} done={words.taken_seen} more={<a href="?orders=books">{words.to_orders}</a>} />
+        <CopiesOfOrders list={put_aside} title={words.put_aside} done={words.all_put_aside} more={<a href="?orders=pack">{words.more_to_pack}</a>} />
+    </>
+);
 
 function download(books: Book[]) {
-    const rows = [
+    save_csv(words.file, [
         ['isbn', 'sku', 'title', 'variant', 'authors', 'publisher', 'arrives', 'quantity'],
         ...books.map(book => [book.isbn?.replace(/^.../, '$&-'), book.sku, book.title, edition_label(book), book.authors?.join('; '), book.publisher, book.arrives && `'${book.arrives}`, book.waiting]),
-    ];
-    save_file(new Blob(['\ufeff', ...rows.map(row => `${row.map(csv_cell).join()}\r\n`)], {type: 'text/csv'}), `${words.file}-${today()}.csv`);
+    ]);
 }
 
 export function WaitingPage() {

@@ -1,0 +1,63 @@
+/** A book in the customer's hand that the shop would refuse to sell: why, and the way to sell it. */
+import {useEffect, useState} from 'preact/hooks';
+import {useAnswer} from '../common/answer';
+import type {Book} from '../common/api';
+import {Notice} from '../common/parts';
+import {act, forget_result, useAction} from './actions';
+import {count_text} from './numbers';
+import {OrderLinks, Trouble} from './order_parts';
+import {read_tab} from './orders';
+import {Explained, focus_scanner} from './parts';
+import {ScanList, book_of} from './scans';
+import {t} from './texts';
+
+const words = t.counter;
+/** The shop has no index of orders by book, so the page looks through the newest open ones. */
+const searched_steps = 20;
+const holders_max = 5;
+
+export const is_refused = (book: Book, copies: number) => book.listed === false || book.stock < copies;
+
+interface Props { list: ScanList; book: Book }
+
+/** Reads the book again before and after its change: a colleague may have corrected it already. */
+function Correction({list, book, label, change}: Props & {label: string; change: {method: 'POST' | 'PATCH'; path: string; body: object; expected: string}}) {
+    const subject = `book ${book.id}`, {sent, result} = useAction(subject), [is_reading, setReading] = useState(false);
+    useEffect(() => { if (result) void list.renew(); }, [result]);
+    useEffect(() => () => forget_result(subject), []);
+    const correct = async () => {
+        focus_scanner();
+        setReading(true);
+        await list.renew();
+        if (list.lines.map(book_of).some(now => now?.id === book.id && now.version === book.version)) act(subject, {name: 'correct', ...change});
+        setReading(false);
+    };
+    return <><button type="button" class="button" disabled={is_reading || Boolean(sent)} onClick={() => void correct()}>{label}</button><Explained problem={result?.problem} /></>;
+}
+
+export function Unlisted({list, book}: Props) {
+    return <Notice kind="warn"><Correction list={list} book={book} label={t.relist} change={{method: 'PATCH', path: `v1/books/${book.id}`, body: {listed: true}, expected: 'version'}} /></Notice>;
+}
+
+/** Added copies would go to the orders that wait for the book, so those rule a correction out. */
+export function Shortage({list, book, copies}: Props & {copies: number}) {
+    const open = useAnswer(`holders ${book.version}`, (_, options) => read_tab('new', searched_steps, options)), delta = copies - book.stock;
+    const holders = open.value?.orders.filter(({lines}) => lines.some(({item, quantity, returned = 0, waiting = 0}) => item === book.id && quantity > returned + waiting)) ?? [];
+    const is_promised = holders.length > 0 || Boolean(book.reserved) || open.value?.has_more;
+    return (
+        <Notice kind="warn">
+            <p><strong>{words.in_stock(book.stock)}</strong></p>
+            <Trouble {...open} />
+            {holders.slice(0, holders_max).map(({order, customer}) => <p key={order}>{words.put_aside} <OrderLinks orders={[order]} /> <bdi>{customer?.name}</bdi></p>)}
+            {(holders.length > holders_max || open.value?.has_more) && <p><a href="?orders=new">{words.more_holders}</a></p>}
+            {book.reserved ? <p><a href="?payments">{t.reserved(count_text(book.reserved))}</a> · {t.reserved_hint}</p> : null}
+            {book.waiting ? <p><a href="?orders=books">{t.waiting.customers_wait(t.copies(book.waiting, count_text(book.waiting)))}</a> {words.awaited} <a href="?delivery">{t.delivery.menu}</a></p> : open.current && (
+                <>
+                    {is_promised && <p>{words.only_another}</p>}
+                    <Correction list={list} book={book} label={words.correct(t.copies(delta, count_text(delta)))}
+                        change={{method: 'POST', path: 'v1/stock-changes', body: {reason: words.reason, changes: [{item: book.id, delta}]}, expected: 'books'}} />
+                </>
+            )}
+        </Notice>
+    );
+}

@@ -1,0 +1,57 @@
+/** The pages for a delivery and for a shelf count. */
+import {useEffect} from 'preact/hooks';
+import {Notice} from '../common/parts';
+import {link} from '../common/route';
+import {count_text} from './numbers';
+import {Field, PageHead, focus_scanner} from './parts';
+import {ClearButton, ScannedBooks} from './scanning';
+import {Line, StockList, book_of, copies_in, is_mistyped, ready_lines} from './scans';
+import {t} from './texts';
+import {PutAside, TakeQuestion} from './waiting';
+
+const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
+
+function Summary({list}: {list: StockList}) {
+    const {lines, note, sent} = list.state.use();
+    const ready = ready_lines(lines), texts = t[list.kind];
+    const is_looking_up = lines.some(line => !line.books), mistyped = lines.find(is_mistyped);
+    // Moving the focus commits a number of copies that is still being typed, and keeps a scanner's Enter off the button.
+    const book = () => { focus_scanner(); list.book(); };
+    return (
+        <section class="card padded summary">
+            <div><p class="figure number">{copies_text(ready)}</p><p class="soft">{t.of_books(ready.length)}</p></div>
+            <Field name="note" label={texts.note} hint={t.note_hint} value={note} change={text => list.change({note: text})}
+                onKeyDown={event => { if (event.key === 'Enter') focus_scanner(); }} />
+            {!is_looking_up && ready.length < lines.length && <p class="small invalid">{t.lines_stay(lines.length - ready.length)}</p>}
+            <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || Boolean(mistyped) || ready.length === 0} onClick={book}>
+                {sent ? t.saving : is_looking_up ? t.looking_up : texts.book}
+            </button>
+            {mistyped && <p class="small invalid" role="alert">{book_of(mistyped)?.title ?? mistyped.code}: {t.bad_copies(mistyped.mistyped ?? '')}</p>}
+            <ClearButton list={list} />
+        </section>
+    );
+}
+
+export function StockPage({list}: {list: StockList}) {
+    const {lines, sent} = list.state.use();
+    const {booked, short} = list.report.use();
+    const texts = t[list.kind];
+    useEffect(() => list.resume_booking(), [sent !== undefined]);
+    return (
+        <>
+            <PageHead title={texts.title} hint={texts.hint}><a class="button" href={link({upload: list.kind})}>{texts.upload}</a></PageHead>
+            <div class="columns">
+                <div class="stack">
+                    <ScannedBooks list={list}>
+                        {sent && <Notice kind="info">{t.booking(copies_text(sent.lines))}</Notice>}
+                        {booked && <Notice kind="info">{texts.done} {copies_text(booked)} {t.of_books(booked.length)}.</Notice>}
+                        {short && <TakeQuestion books={short} take={() => list.book(true)} close={() => { list.report.value = {}; }} />}
+                        <PutAside />
+                    </ScannedBooks>
+                    {lines.length === 0 && <p class="card empty">{t.nothing_scanned}</p>}
+                </div>
+                <Summary list={list} />
+            </div>
+        </>
+    );
+}
