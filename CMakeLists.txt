@@ -12,6 +12,8 @@ if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
   execute_process(COMMAND ${CMAKE_SOURCE_DIR}/scripts/commit-version
                   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
   string(APPEND BOOKSTORED_VERSION "${commit}")
+elseif(CMAKE_BUILD_TYPE STREQUAL Debug)
+  string(APPEND BOOKSTORED_VERSION +unoptimised)
 endif()
 
 include(Dependencies)

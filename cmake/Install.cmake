@@ -1,4 +1,4 @@
-# What the packages contain, except for the units and the user, which debhelper installs (scripts/package).
+# What the packages contain. They leave out the component systemd, which debhelper installs (scripts/package).
 include(GNUInstallDirs)
 install(TARGETS bookstored bookstorectl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 # Examples, to be copied to /etc/bookstored: an installation never overwrites a configuration that somebody wrote.
@@ -21,3 +21,19 @@ foreach(program bookstored bookstorectl)
   install(FILES packaging/completion/zsh RENAME _${program}
           DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 endforeach()
+# The units name the programs by their paths, which are known only now: `cmake --install` may be given another prefix.
+install(CODE "set(source [[${CMAKE_SOURCE_DIR}/systemd]])
+              set(units [[${CMAKE_BINARY_DIR}/units]])
+              set(programs [[${CMAKE_INSTALL_BINDIR}]])" COMPONENT systemd)
+install(CODE [[
+  get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)
+  get_filename_component(programs "${programs}" ABSOLUTE BASE_DIR "${prefix}")
+  file(GLOB names RELATIVE "${source}" "${source}/*")
+  foreach(name ${names})
+    file(READ "${source}/${name}" unit)
+    string(REPLACE /usr/bin/bookstore "${programs}/bookstore" unit "${unit}")
+    file(WRITE "${units}/${name}" "${unit}")
+  endforeach()]] COMPONENT systemd)
+install(DIRECTORY ${CMAKE_BINARY_DIR}/units/ DESTINATION lib/systemd/system COMPONENT systemd)
+install(FILES packaging/bookstored.sysusers RENAME bookstored.conf DESTINATION lib/sysusers.d COMPONENT systemd)
+install(FILES packaging/bookstored.tmpfiles RENAME bookstored.conf DESTINATION lib/tmpfiles.d COMPONENT systemd)

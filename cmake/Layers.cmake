@@ -101,6 +101,9 @@ function(bookstore_executable name)
   add_executable(${name} src/${name}/main.cpp)
   target_compile_definitions(${name} PRIVATE BOOKSTORED_VERSION="${BOOKSTORED_VERSION}")
   target_link_libraries(${name} PRIVATE bookstore_${ARG_LAYER} bookstore_options)
+  if(MOLD AND CMAKE_BUILD_TYPE STREQUAL Debug)
+    target_link_options(${name} PRIVATE -fuse-ld=mold)
+  endif()
 endfunction()
 
 # Puts the files of a folder into a layer, each also compressed, as bookstore::<name>, an

@@ -3,6 +3,7 @@
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # there are none, and scanning would turn unity builds off
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_VERIFY_INTERFACE_HEADER_SETS ON)
 
@@ -37,6 +38,7 @@ set(BOOKSTORE_FILE_BY_FILE "" CACHE STRING "Layers that are compiled file by fil
 
 set(BOOKSTORE_SANITIZE "" CACHE STRING "Sanitizers for every target, e.g. address,undefined or thread")
 
+find_program(MOLD mold) # links the tests and unoptimised programs sooner
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_SOURCE_DIR MATCHES "[$]") # ccache takes a $ in CCACHE_BASEDIR for a variable
   # Precompiled headers are hashed by content; without these a second build directory or checkout shares nothing.

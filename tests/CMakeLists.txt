@@ -11,7 +11,6 @@ target_compile_options(test_options INTERFACE -O0 $<$<NOT:$<CONFIG:Debug>>:-g0> 
                        -fno-stack-protector $<$<BOOL:${BOOKSTORE_FUZZ}>:-fno-sanitize=fuzzer-no-link>)
 target_compile_options(test_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-ffold-simple-inlines>) # no calls of std::move
 target_link_libraries(test_options INTERFACE bookstore_options)
-find_program(MOLD mold)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
@@ -70,13 +69,17 @@ foreach(layer base record shop import verify consensus storage ${asio_layers})
   endif()
 endforeach()
 set_tests_properties(unit_api unit_roles unit_storage PROPERTIES COST 30) # long tests start first
-target_sources(unit_api PRIVATE unit/api/client.cpp unit/api/outside.cpp unit/api/shop.cpp sim/shop/loop.cpp
-                                sim/shop/network.cpp)
+add_library(api_shop OBJECT unit/api/client.cpp unit/api/outside.cpp unit/api/shop.cpp sim/shop/loop.cpp
+                            sim/shop/network.cpp)
+target_link_libraries(api_shop PRIVATE catch_main bookstore_server bookstore_ctl test_options)
+set_target_properties(api_shop PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
+target_precompile_headers(api_shop REUSE_FROM unit_net)
+target_link_libraries(unit_api PRIVATE api_shop)
 # Only for this file: with an absolute path in its flags, ccache cannot share its object between checkouts.
 set_source_files_properties(unit/cluster/config_manual_test.cpp PROPERTIES
                             COMPILE_DEFINITIONS "PROJECT_FOLDER=\"${CMAKE_SOURCE_DIR}\"")
 set(Python3_ROOT_DIR /usr CACHE PATH "Where to look for Python first; the distribution's is optimised")
-foreach(part sim scenario fuzz browser containers hosts model system) # long compilations first
+foreach(part sim world scenario fuzz browser containers hosts model system) # long compilations first
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})
   endif()
@@ -93,6 +96,7 @@ endif()
 add_executable(make_orders tools/make_orders.cpp)
 target_link_libraries(make_orders PRIVATE bookstore_replication bookstore_shop bookstore_storage bookstore_options)
 set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+add_custom_target(system_helpers DEPENDS slow_sync fake_names make_orders) # what system tests need beside the programs
 
 # For tests/tools/update-openapi.
 add_executable(print_schemas tools/print_schemas.cpp)

@@ -2,25 +2,17 @@
 # Shared by the scripts: where a local cluster lives and how its processes are started and found.
 #
 # A local cluster is a folder ($SHOP_RUN, default run/ in the checkout) that holds `cluster.conf`, a copy of
-# its configuration file, and for each process <role>-<id>/ with `data/`, `log` and `pid`.
+# its configuration file; `options`, those of run-local; and for each process <role>-<id>/ with `data/`, `log` and `pid`.
 
-# Scripts in a folder below scripts/ say where the checkout is: SHOP_TOP.
-top=${SHOP_TOP:-$(cd "$(dirname "$0")/.." && pwd)}
+# shellcheck source=scripts/lib/script.sh
+. "${SHOP_TOP:-$(dirname "$0")/..}/scripts/lib/script.sh"
 run=${SHOP_RUN:-$top/run}
-bin=${SHOP_BIN:-$top/build/release}
+# Processes start in the folder from which run-local was called, and are recognised by the path of their data.
+run=$(realpath -m "$run") bin=$(realpath -m "$bin")
+export no_proxy='*' NO_PROXY='*' # a proxy for the web cannot reach a shop's own addresses
 # When a script gives up waiting for a process to start or to end, in seconds: far more than a busy machine takes.
 timeout=120
 export top run bin timeout
-
-fail() {
-    echo "${0##*/}: $*" >&2
-    exit 1
-}
-
-usage() {
-    echo "usage: $*" >&2
-    exit 2
-}
 
 # replicas FILE: "role id host:port" for each process of the cluster, in the file's order. Like bookstored, it ignores
 # quotes, a byte order mark and invisible characters.
@@ -45,6 +37,26 @@ address() {
 
 frontends() {
     replicas "$run/cluster.conf" | awk '$1 == "frontend" { printf "%s%s", sep, $3; sep = "," }'
+}
+
+# choose_process ARGUMENT...: sets role and id from "catalog 1" or "catalog-1", and words to the number of those arguments.
+# shellcheck disable=SC2034 # for the caller
+choose_process() {
+    case ${1:-}/${2:-} in
+    [a-z]*-[0-9]*/*) role=${1%-*} id=${1##*-} words=1 ;;
+    [a-z]*/[0-9]*) role=$1 id=$2 words=2 ;;
+    *) usage "name a process, such as catalog 1 or catalog-1" ;;
+    esac
+    need_cluster
+    [ -n "$(address "$role" "$id")" ] ||
+        fail "the cluster has no $role-$id, only$(replicas "$run/cluster.conf" | awk '{ printf " %s-%s", $1, $2 }')"
+}
+
+# running: the pids of all processes with their data in the cluster's folder, even if that folder was removed.
+running() {
+    grep -lszF -e "--data-dir=$run/" /proc/[0-9]*/cmdline | cut -d/ -f3 | while read -r pid; do
+        [ "$(cat "/proc/$pid/comm" 2>/dev/null)" != bookstored ] || echo "$pid"
+    done
 }
 
 # pid_of NAME: the pid of a running process of this cluster, or nothing.
@@ -73,9 +85,48 @@ wait_gone() {
 # notice SIGTERM, so it is continued.
 end_process() {
     pid=$(pid_of "$1")
-    kill "$2" "$pid"
+    kill "$2" "$pid" 2>/dev/null || [ -z "$(pid_of "$1")" ] || fail "cannot send a signal to $1 (pid $pid)"
     kill -CONT "$pid" 2>/dev/null || true
     wait_gone "$1" "$timeout" || fail "$1 (pid $pid) is still there $timeout s after kill $2"
+}
+
+# keep_options OPTION...: for every later start. The file has the current folder, the variables BOOKSTORED_*, and the options
+# as --name=value, each on a line.
+keep_options() {
+    (
+        umask 077
+        {
+            pwd
+            env -0 | grep -z '^BOOKSTORED_' | tr '\n\0' '\r\n'
+            while [ $# -gt 0 ]; do
+                case $1 in *=*) option=$1 ;; *) option=$1=${2:-}; [ $# -lt 2 ] || shift ;; esac
+                printf '%s\0' "$option" | tr '\n\0' '\r\n'
+                shift
+            done | grep -v '^--first-start=' || true # true only once
+        } >"$run/options"
+    )
+}
+
+# with_options COMMAND...: becomes that command, with the kept options and variables that the caller does not give again.
+with_options() {
+    given=" $* "
+    [ ! -f "$run/options" ] || while IFS= read -r kept; do
+        kept=$(printf %s "$kept" | tr '\r' '\n')
+        case $kept in
+        /*) cd "$kept" || true ;;
+        BOOKSTORED_*) printenv "${kept%%=*}" >/dev/null || export "${kept?}" ;;
+        *) case $given in *" ${kept%%=*}"[=\ ]*) ;; *) set -- "$@" "$kept" ;; esac ;;
+        esac
+    done <"$run/options"
+    exec "$@"
+}
+
+# check_options ROLE ID [OPTION...]: ends the script with bookstored's message if that would refuse them.
+check_options() {
+    name=$1-$2
+    shift 2
+    said=$(with_options "$bin/bookstored" --check-config --instance="$name" --config="$run/cluster.conf" \
+        --data-dir="$run/$name/data" "$@" 2>&1) || { echo "$said" >&2; exit 2; }
 }
 
 # start ROLE ID [ARGUMENT...]: starts one process in the background.
@@ -87,20 +138,40 @@ start() {
     shift 2
     set -- "$bin/bookstored" --role="$role" --id="$id" --config="$run/cluster.conf" --data-dir="$run/$name/data" "$@"
     [ ! -f "$run/$name/netns" ] || set -- nsenter --net="$(cat "$run/$name/netns")" "$@"
-    setsid "$@" >>"$run/$name/log" 2>&1 </dev/null &
+    (with_options setsid "$@") >>"$run/$name/log" 2>&1 </dev/null &
     echo $! >"$run/$name/pid"
 }
 
-# wait_ready ROLE ID SECONDS: until the process says that it can serve; 1 when it does not in time.
-wait_ready() {
-    where=$(address "$1" "$2")
-    tries=$(($3 * 20))
-    while [ $tries -gt 0 ]; do
-        curl -fs -o /dev/null --max-time 1 "http://$where/readyz" 2>/dev/null && return 0
-        # Not pid_of: on a busy machine the shell that was started has not become bookstored yet.
-        case $(cut -d' ' -f3 "/proc/$(cat "$run/$1-$2/pid")/stat" 2>/dev/null) in '' | [ZX]) return 1 ;; esac
-        sleep 0.05
-        tries=$((tries - 1))
-    done
+# has_ended NAME. Not by pid_of: on a busy machine the shell that was started has not become bookstored yet.
+has_ended() {
+    case $(cut -d' ' -f3 "/proc/$(cat "$run/$1/pid")/stat" 2>/dev/null) in '' | [ZX]) return 0 ;; esac
     return 1
+}
+
+# listens NAME HOST:PORT: whether that process has the port, and not some other program.
+listens() {
+    pid=$(cat "$run/$1/pid")
+    sockets=$(cat "/proc/$pid/net/tcp" "/proc/$pid/net/tcp6" 2>/dev/null |
+        awk -v port="$(printf ':%04X$' "${2##*:}")" '$2 ~ port && $4 == "0A" { print "socket:[" $10 "]" }')
+    [ -n "$sockets" ] && readlink "/proc/$pid/fd/"* 2>/dev/null | grep -qxF "$sockets"
+}
+
+# wait_ready NAME...: until these processes can serve. Fails as soon as one of them ends, with the end of its log.
+wait_ready() {
+    began=$(date +%s) told=''
+    for name; do
+        where=$(address "${name%-*}" "${name##*-}") answer=''
+        until listens "$name" "$where" && answer=$(curl -s --fail-with-body --max-time 1 "http://$where/readyz"); do
+            for other; do
+                ! has_ended "$other" || fail "$other has ended: $(tail -n 1 "$run/$other/log")"
+            done
+            waited=$(($(date +%s) - began))
+            [ $waited -lt $timeout ] || fail "$name cannot serve after $timeout s; see scripts/logs"
+            if [ $waited -ge 5 ] && [ "$answer" != "$told" ]; then
+                told=$answer
+                echo "$answer" | sed -n "s/.*\"detail\":\"\([^\"]*\).*/$name is not ready yet: \1/p" >&2
+            fi
+            sleep 0.1
+        done
+    done
 }

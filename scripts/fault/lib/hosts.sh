@@ -20,7 +20,7 @@ admin_secret=${FAULT_ADMIN_SECRET_FILE:-}
 case $hosts in
 local) config=$run/cluster.conf data=$run ;;
 ssh) config=${FAULT_CONFIG:-/etc/bookstored/bookstored.conf} data=${FAULT_DATA:-/var/lib/bookstored} ;;
-*) usage "FAULT_HOSTS=local|ssh ${0##*/}" ;;
+*) usage "FAULT_HOSTS must be local or ssh" ;;
 esac
 
 need_hosts() {

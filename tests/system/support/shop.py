@@ -29,7 +29,7 @@ from . import http
 from .http import TIMEOUT_S
 
 TOP = Path(__file__).resolve().parents[3]
-BIN = Path(os.environ.get('SHOP_BIN', TOP / 'build' / 'release'))
+BIN = Path(os.environ.get('SHOP_BIN', TOP / 'build' / 'bin'))
 ROLES = ('catalog', 'order', 'frontend')
 # Set by `scripts/test --all`: longer durations, more rounds and further layouts.
 TEST_ALL = os.environ.get('TEST_ALL') == '1'

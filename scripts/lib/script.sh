@@ -1,0 +1,42 @@
+# shellcheck shell=sh
+# Shared by all scripts: --help, errors, and where the programs are. A script's help is the comment at its top.
+
+# Scripts in a folder below scripts/ say where the checkout is: SHOP_TOP.
+top=${SHOP_TOP:-$(cd "$(dirname "$0")/.." && pwd)}
+script=$(cd "$(dirname "$0")" && pwd)/${0##*/}
+
+# build/bin links to the latest build of scripts/build. The others may come from CMake alone.
+for bin in "$top/build/bin" "$top/build/release" "$top/build/dev" "$top/build"; do
+    [ ! -x "$bin/bookstored" ] || break
+done
+bin=${SHOP_BIN:-$bin}
+
+fail() {
+    echo "${0##*/}: $*" >&2
+    exit 1
+}
+
+show_help() {
+    sed -n '1d; /^#/!q; /^# shellcheck/d; s/^# \{0,1\}//p' "$script"
+    [ -z "${more_help:-}" ] || printf '\n%s\n' "$more_help"
+}
+
+# usage PROBLEM
+usage() {
+    echo "${0##*/}: $*" >&2
+    show_help >&2
+    exit 2
+}
+
+need_programs() {
+    [ -x "$bin/bookstored" ] || fail "the programs are not built; run: scripts/build dev bookstored bookstorectl"
+}
+
+# quick_preset: the build that the demo and the first tests share.
+quick_preset() {
+    if [ -x "$top/build/release/bookstored" ] && [ -f "$top/build/release/configure.log" ]; then echo release; else echo dev; fi
+}
+
+for argument; do
+    case $argument in -h | --help) show_help && exit 0 ;; esac
+done
