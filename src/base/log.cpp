@@ -100,6 +100,9 @@ void append_value(std::string& line, std::string_view value) {
 
 } // namespace
 
+Field::Field(std::string_view k, Duration v)
+    : key(k), value(fmt::format("{:.3f}", std::chrono::duration<double, std::milli>(v).count())) {}
+
 void start(std::string_view name, Level level) {
     current() = make_logger(name, level);
 }

@@ -93,6 +93,43 @@ std::vector<std::string> warnings_about(const Config& config, const InForce& in_
 
 constexpr Role all_roles[] = {Role::catalog, Role::order, Role::frontend};
 
+/// Gives the sample shop the original's ports, and a role with one replica its id.
+void add_implied(InForce& in_force, Config& config) {
+    const auto imply = [&](const std::string& option, const std::string& value) {
+        const Key* key = &key_named(option);
+        const Setting setting{key, {value}, {"default"}, option + " = " + value + " (the default)"};
+        if (in_force.emplace(key, setting).second) apply(setting, config);
+    };
+    config.is_sample = config.file.empty() && config.replicas == Replicas{};
+    if (config.is_sample) {
+        imply("catalog.replica", "127.0.0.1:3211");
+        imply("order.replica", "127.0.0.1:3212");
+        imply("frontend.replica", "127.0.0.1:3213");
+    }
+    if (config.of(config.role).size() == 1) imply("id", "0");
+}
+
+/// By the XDG Base Directory Specification, which ignores relative paths.
+std::filesystem::path state_home(const std::vector<std::string>& environment, Role role) {
+    for (const auto& [prefix, below] : {std::pair{"XDG_STATE_HOME=/", ""}, {"HOME=/", ".local/state"}})
+        for (const std::string& variable : environment)
+            if (variable.starts_with(prefix))
+                return std::filesystem::path(variable.substr(variable.find('/'))) / below;
+    const std::string name(to_string(role));
+    throw ConfigError("--data-dir: not given, and HOME is not set; try: bookstored --role=" + name +
+                      " --data-dir=" + name + "-data");
+}
+
+/// The end of an error: a whole command that starts a process.
+std::string example_command(const Config& config, Role role) {
+    const std::string command = "; try: bookstored --role=" + std::string(to_string(role));
+    if (config.file.empty() || config.ids(role).empty()) return command;
+    const std::string id = std::to_string(config.ids(role).front());
+    return command + " --id=" + id + " --config='" + config.file.string() + "' --data-dir='" +
+           (config.data_dir.empty() ? std::string(to_string(role)) + "-" + id : config.data_dir.string()) +
+           "'";
+}
+
 std::string in_ms(base::Duration duration) {
     return std::to_string(std::chrono::duration_cast<base::milliseconds>(duration).count()) + " ms";
 }
@@ -129,7 +166,10 @@ void check_replicas(const Config& config, const AsWritten& as_written) {
             throw ConfigError(section +
                               ".replica: none is given; allowed is one HOST:PORT or more, e.g. a line "
                               "\"replica = 127.0.0.1:3211\" in section [" +
-                              section + "] of the file that --config names");
+                              section +
+                              "] of the file that --config names. For a sample shop without a file, try: "
+                              "bookstored --role=" +
+                              section);
         if (config.ids(role).empty())
             throw ConfigError(as_written(section + ".replica") +
                               ": all are retired; allowed is one HOST:PORT or more");
@@ -317,17 +357,22 @@ Config ConfigReader::read(int argc, const char* const* argv, const std::vector<s
 
     const auto written = [&](std::string_view option) { return as_written(in_force, option); };
     const auto given = [&](std::string_view option) { return in_force.contains(&key_named(option)); };
+    if (given("role")) add_implied(in_force, config);
     const bool place_given = given("role") && given("id");
     // The file is the same on every host and can be checked without a role and id.
     if (!place_given && !config.check_only && !config.print) {
+        if (given("role")) check_replicas(config, written);
         const Key& missing = key_named(given("role") ? "id" : "role");
-        throw ConfigError("--" + missing.option() + ": not given; allowed is " + missing.what_is_allowed());
+        throw ConfigError("--" + missing.option() + ": not given; allowed is " + missing.what_is_allowed() +
+                          example_command(config, given("role") ? config.role : Role::frontend));
     }
     load_secrets(config, written);
     check(config, written, place_given);
     config.warnings = warnings_about(config, in_force);
     complete_checkout(config, written);
-    if (!given("data-dir") && place_given) config.data_dir = "/var/lib/bookstored/" + config.name();
+    if (!given("data-dir") && place_given)
+        config.data_dir = (config.is_sample ? state_home(environment, config.role) : "/var/lib") /
+                          "bookstored" / config.name();
 
     for (const Key& key : all_keys()) {
         const auto found = in_force.find(&key);

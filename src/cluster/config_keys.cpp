@@ -178,10 +178,12 @@ const std::array keys{
     Key{"process", "role", "ROLE", "", "", {}, "catalog, order or frontend",
         "The role of this process: catalog, order or frontend.", &set_role},
     Key{"process", "id", "N", "", "", {0, 1'000}, "",
-        "The number of this process within its role: from 0, in the order of the replica lines.",
+        "The number of this process within its role: from 0, in the order of the replica lines. "
+        "A role with one replica needs none.",
         [](Config& c, uint64_t v) { c.id = static_cast<unsigned>(v); }},
     Key{"process", "data-dir", "DIR", "", "", {}, "the name of a directory",
-        "Directory for all data. Without it: /var/lib/bookstored/ROLE-N.", &set_data_dir},
+        "Directory for all data. Without it: /var/lib/bookstored/ROLE-N; for the sample shop, "
+        "bookstored/ROLE-N in $XDG_STATE_HOME or ~/.local/state.", &set_data_dir},
     Key{"process", "first-start", "0|1", "", "", {}, "0 or 1",
         "1: the data directory must be empty and is given the first catalogue. 0: an empty one means that this "
         "replica lost its disk and gets its data from the others. Without it: a directory with data is resumed, "
@@ -193,7 +195,8 @@ const std::array keys{
         "The address to listen on, when it differs from the replica line, e.g. behind NAT. Without a "
         "port: that of the replica line.", &set_listen},
     Key{"process", "log-level", "LEVEL", "info", "", {}, "trace, debug, info, warning, error or off",
-        "The least important messages that are still logged: trace, debug, info, warning, error or off.", &set_log_level},
+        "The least important messages that are still logged: trace, debug, info, warning, error or off. "
+        "debug shows each request at each tier.", &set_log_level},
     Key{"process", "drain-ms", "MS", "8000", "ms", {0, 10 * minute_ms}, "",
         "How long requests may take to end after SIGTERM. Keep it below the service manager's time-out.",
         [](Config& c, uint64_t v) { c.drain_time = ms(v); }},
@@ -513,8 +516,10 @@ std::string_view title_of(std::string_view section) {
 } // namespace
 
 std::string help_text() {
-    std::string out = "Usage: bookstored --role=ROLE --id=N --config=FILE [OPTION]...\n"
+    std::string out = "Usage: bookstored --role=ROLE [--id=N] [--config=FILE] [OPTION]...\n"
                       "The replicated stock and order service of a bookshop.\n\n"
+                      "Without a file, --role=catalog, --role=order and --role=frontend are a sample\n"
+                      "shop on http://127.0.0.1:3213/. Start all three, in any order.\n\n"
                       "Every option but the first eight may also stand in the configuration file and\n"
                       "in the environment: --http.idle-ms=5000 is\n\n"
                       "    [http]\n"

@@ -2,18 +2,17 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
+#include <span>
 
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
 #include <boost/url/pct_string_view.hpp>
+#include <boost/version.hpp>
 
 #include "http/wire.hpp"
 
 namespace bookstore::http {
-
-using std::literals::operator""sv;
 
 // Targets
 
@@ -87,6 +86,7 @@ bool parse_target(std::string_view target, Request& request) {
     request.path.clear();
     if (target == "*" && request.verb == Verb::options) {
         request.path = "*";
+        request.query.clear();
         return true;
     }
     target = without_authority(target);
@@ -108,186 +108,45 @@ bool has_malformed_query(const Request& request) {
     return !percent_decode(std::string_view(request.target).substr(query), false, decoded);
 }
 
-// The fast parser
-
-namespace {
-
-/// A table of the characters that may occur in a place: every byte of a head is looked up in one.
-class CharSet {
-public:
-    template <typename Predicate>
-    explicit constexpr CharSet(Predicate has) {
-        for (int c = 0; c < 128; ++c)
-            members_[static_cast<std::size_t>(c)] = has(static_cast<char>(c));
-    }
-    bool has_all_of(std::string_view text) const {
-        for (const char c : text)
-            if (!members_[static_cast<unsigned char>(c)]) return false;
-        return true;
-    }
-
-private:
-    std::array<bool, 256> members_{};
-};
-
-/// '#', and '%' in a path, need checks that RequestParser makes.
-constexpr CharSet target_chars([](char c) { return c > ' ' && c < '\x7f' && c != '#'; });
-constexpr CharSet value_chars([](char c) { return (c >= ' ' && c < '\x7f') || c == '\t'; });
-
-/// Fields that no handler reads. Cookie counts only beside Authorization, which this parser does not take.
-constexpr auto ignored_fields = std::to_array<std::string_view>({
-    "Accept",
-    "Accept-Language",
-    "Cache-Control",
-    "Cookie",
-    "DNT",
-    "Forwarded",
-    "Pragma",
-    "Priority",
-    "Referer",
-    "Sec-CH-UA",
-    "Sec-CH-UA-Mobile",
-    "Sec-CH-UA-Platform",
-    "Sec-Fetch-Dest",
-    "Sec-Fetch-Mode",
-    "Sec-Fetch-Site",
-    "Sec-Fetch-User",
-    "Upgrade-Insecure-Requests",
-    "User-Agent",
-    "Via",
-    "X-Forwarded-For",
-    "X-Forwarded-Host",
-    "X-Forwarded-Port",
-    "X-Forwarded-Proto",
-    "X-Real-IP",
-    "X-Varnish",
-});
-
-bool is_ignored(std::string_view name) {
-    return std::any_of(ignored_fields.begin(), ignored_fields.end(),
-                       [&](std::string_view field) { return iequals(field, name); });
-}
-
-/// Takes a line off the front of `in`, without its end. Nothing when the end has not come.
-std::optional<std::string_view> take_line(std::string_view& in) {
-    constexpr auto line_end = "\r\n"sv;
-    const auto end = in.find('\r');
-    if (end == std::string_view::npos || in.substr(end, line_end.size()) != line_end) return std::nullopt;
-    const auto line = in.substr(0, end);
-    in.remove_prefix(end + line_end.size());
-    return line;
-}
-
-/// Digits and nothing else, no more of them than a length within any limit has.
-std::optional<std::size_t> parse_length(std::string_view digits) {
-    constexpr std::size_t digits_max = 9;
-    std::size_t length = 0;
-    const auto [end, failed] = std::from_chars(digits.data(), digits.data() + digits.size(), length);
-    if (failed != std::errc{} || end != digits.data() + digits.size() || digits.size() > digits_max)
-        return std::nullopt;
-    return length;
-}
-
-/// Sets a field that may occur once; false when it is set already, or `value` is none.
-template <typename T>
-bool set_once(std::optional<T>& field, std::optional<T> value) {
-    if (field || !value) return false;
-    field = value;
-    return true;
-}
-
-/// Each function takes one part, and returns false when that part is not for the fast parser.
-struct FastParser {
-    FastRequest request{};
-    int hosts = 0;
-    std::optional<std::size_t> length{};
-
-    bool take_request_line(std::string_view& in) {
-        constexpr auto version = " HTTP/1.1"sv;
-        if (in.starts_with("GET ")) {
-            request.verb = Verb::get;
-        } else if (in.starts_with("POST ")) {
-            request.verb = Verb::post;
-        } else {
-            return false;
-        }
-        in.remove_prefix(in.find(' ') + 1);
-        const auto line = take_line(in);
-        if (!line || !line->ends_with(version)) return false;
-        request.target = line->substr(0, line->size() - version.size());
-        const auto path = request.target.substr(0, request.target.find('?'));
-        if (path == "/robots.txt" || path == "/sitemap.xml") return false; // their routes read Host
-        return path.starts_with('/') && path.find('%') == std::string_view::npos &&
-               target_chars.has_all_of(request.target);
-    }
-    bool take_field(std::string_view line) {
-        const auto colon = line.find(':');
-        if (colon == std::string_view::npos) return false;
-        const auto name = line.substr(0, colon);
-        if (!value_chars.has_all_of(line.substr(colon + 1))) return false;
-        const auto value = trimmed(line.substr(colon + 1));
-        if (iequals(name, "Host")) return ++hosts == 1;
-        if (iequals(name, "Connection")) return iequals(value, "keep-alive");
-        // Only the page for unknown addresses and the routes of papers read Accept.
-        if (value.starts_with("text/html") && request.target != "/" && !request.target.starts_with("/?") &&
-            !request.target.starts_with("/v1/"))
-            return false;
-        if (value.starts_with("text/plain") && request.target.find("/papers/") != std::string_view::npos)
-            return false;
-        return (request.verb == Verb::post && take_post_field(name, value)) || is_ignored(name) ||
-               (iequals(name, "Origin") && set_once(request.origin, std::optional(value))) ||
-               (iequals(name, "Accept-Encoding") && set_once(request.accept_encoding, std::optional(value)));
-    }
-    bool take_post_field(std::string_view name, std::string_view value) {
-        if (iequals(name, "Content-Length")) return set_once(length, parse_length(value));
-        if (iequals(name, "Content-Type")) return set_once(request.content_type, std::optional(value));
-        return iequals(name, "Idempotency-Key") && set_once(request.idempotency_key, std::optional(value));
-    }
-    bool take_body(std::string_view& in, std::size_t bytes_max) {
-        if (length.has_value() != (request.verb == Verb::post)) return false;
-        const std::size_t bytes = length.value_or(0);
-        if (bytes > bytes_max || bytes > in.size()) return false;
-        request.body = in.substr(0, bytes);
-        in.remove_prefix(bytes);
-        return true;
-    }
-};
-
-} // namespace
-
-std::optional<FastRequest> parse_fast(std::string_view in, std::size_t body_bytes_max) {
-    FastParser parser;
-    auto rest = in;
-    if (!parser.take_request_line(rest)) return std::nullopt;
-    for (;;) {
-        const auto line = take_line(rest);
-        if (!line) return std::nullopt;
-        if (line->empty()) break;
-        if (!parser.take_field(*line)) return std::nullopt;
-    }
-    if (parser.hosts != 1 || !parser.take_body(rest, body_bytes_max)) return std::nullopt;
-    parser.request.bytes = in.size() - rest.size();
-    return parser.request;
-}
-
-void FastRequest::copy_to(Request& request) const {
-    request.verb = verb;
-    request.target = target;
-    parse_target(target, request); // which cannot fail: the path is not percent-encoded
-    std::size_t count = 0;
-    const auto add = [&](std::string_view name, std::optional<std::string_view> value) {
-        if (!value) return;
-        auto& header = reuse(request.headers, count++);
-        header.first = name;
-        header.second = *value;
+bool is_cacheable(const Request& request) {
+    // Cookie counts only beside Authorization.
+    static constexpr auto harmless = std::to_array<std::string_view>({
+        "Host",
+        "Accept",
+        "Accept-Encoding",
+        "Accept-Language",
+        "Cache-Control",
+        "Connection",
+        "Cookie",
+        "DNT",
+        "Forwarded",
+        "Origin",
+        "Pragma",
+        "Priority",
+        "Referer",
+        "Sec-CH-UA",
+        "Sec-CH-UA-Mobile",
+        "Sec-CH-UA-Platform",
+        "Sec-Fetch-Dest",
+        "Sec-Fetch-Mode",
+        "Sec-Fetch-Site",
+        "Sec-Fetch-User",
+        "Upgrade-Insecure-Requests",
+        "User-Agent",
+        "Via",
+        "X-Forwarded-For",
+        "X-Forwarded-Host",
+        "X-Forwarded-Port",
+        "X-Forwarded-Proto",
+        "X-Real-IP",
+        "X-Varnish",
+    });
+    const auto is_harmless = [](const auto& header) {
+        return std::ranges::any_of(harmless,
+                                   [&](std::string_view name) { return iequals(name, header.first); });
     };
-    add("Content-Type", content_type);
-    add("Idempotency-Key", idempotency_key);
-    add("Origin", origin);
-    add("Accept-Encoding", accept_encoding);
-    request.headers.resize(count);
-    request.captures.clear();
-    request.body = body;
+    return request.verb == Verb::get && request.target.starts_with('/') &&
+           std::ranges::all_of(request.headers, is_harmless);
 }
 
 // Beast's parser, with the checks that a public server needs on top of it
@@ -304,7 +163,10 @@ class MessageParser : public beast::basic_parser<is_request> {
 public:
     using beast_view = boost::beast::string_view;
 
-    explicit MessageParser(ParserLimits limits) : header_bytes_max_(limits.header_bytes_max) {
+    /// Fills `headers` and `body`, which outlive the parser, and reuses their memory.
+    MessageParser(ParserLimits limits, Headers& headers, std::string& body)
+        : headers_(headers), body_(body), header_bytes_max_(limits.header_bytes_max) {
+        body_.clear();
         this->header_limit(static_cast<std::uint32_t>(limits.header_bytes_max));
         this->body_limit(limits.body_bytes_max);
         this->eager(true);
@@ -318,14 +180,16 @@ public:
         if (in.empty() || (this->is_header_done() && this->chunked() && in.size() < final_chunk_bytes))
             return ParseState::need_more;
         in.remove_prefix(this->put(boost::asio::buffer(in), ec));
+        drop_former_headers();
         if (ec && ec != beast::error::need_more) return ParseState::failed;
         return this->is_done() ? ParseState::done : ParseState::need_more;
     }
 
-    Headers headers;
-    std::string body;
-
 protected:
+    void drop_former_headers() { headers_.resize(header_count_); }
+#if BOOST_VERSION >= 109000
+    void on_trailer_field_impl(beast::field, beast_view, beast_view, error_code&) override {}
+#endif
     void on_field_impl(beast::field field, beast_view name, beast_view value, error_code& ec) override {
         if (this->is_header_done()) return;                     // trailer fields are not used
         count_header_bytes(name.size() + value.size() + 3, ec); // ":" and the line's end
@@ -342,14 +206,14 @@ protected:
     }
     void on_body_init_impl(const boost::optional<std::uint64_t>& length, error_code&) override {
         constexpr std::uint64_t reserved_max = 1u << 20; // a length is a promise only
-        if (length) body.reserve(static_cast<std::size_t>(std::min(*length, reserved_max)));
+        if (length) body_.reserve(static_cast<std::size_t>(std::min(*length, reserved_max)));
     }
     std::size_t on_body_impl(beast_view piece, error_code&) override {
-        body.append(piece.data(), piece.size());
+        body_.append(piece.data(), piece.size());
         return piece.size();
     }
     std::size_t on_chunk_body_impl(std::uint64_t, beast_view piece, error_code&) override {
-        body.append(piece.data(), piece.size());
+        body_.append(piece.data(), piece.size());
         return piece.size();
     }
     void on_chunk_header_impl(std::uint64_t, beast_view, error_code&) override {}
@@ -371,15 +235,21 @@ private:
             std::to_array<std::string_view>({"If-Match", "If-None-Match", "Idempotency-Key"});
         const auto is = [name](std::string_view other) { return iequals(other, name); };
         if (std::ranges::any_of(joined, is)) {
-            const auto first = std::ranges::find_if(headers, is, &Headers::value_type::first);
-            if (first != headers.end()) {
+            const auto filled = std::span(headers_).first(header_count_);
+            const auto first = std::ranges::find_if(filled, is, &Headers::value_type::first);
+            if (first != filled.end()) {
                 first->second.append(", ").append(value);
                 return;
             }
         }
-        headers.emplace_back(name, value);
+        auto& added = reuse(headers_, header_count_++);
+        added.first.append(name);
+        added.second.append(value);
     }
 
+    Headers& headers_;
+    std::string& body_;
+    std::size_t header_count_ = 0;
     std::size_t header_bytes_max_;
     std::size_t header_bytes_ = 0;
     bool has_length_ = false;
@@ -388,13 +258,21 @@ private:
 
 class RequestMessage final : public MessageParser<true> {
 public:
-    /// `own_limit` outlives the message.
-    RequestMessage(ParserLimits limits, const RequestParser::BodyLimit& own_limit)
-        : MessageParser(limits), body_bytes_max_(limits.body_bytes_max), own_limit_(own_limit) {
+    /// `own_limit` and `filled` outlive the message.
+    RequestMessage(ParserLimits limits, const RequestParser::BodyLimit& own_limit, Request& filled)
+        : MessageParser(limits, filled.headers, filled.body),
+          request(filled),
+          body_bytes_max_(limits.body_bytes_max),
+          own_limit_(own_limit) {
         body_limit(boost::none); // until limit_body()
+        request.captures.clear();
+        request.client.clear();
+        request.person.reset();
+        request.is_public = false;
+        request.route = {};
     }
 
-    Request request;
+    Request& request;
     int hosts = 0;
     bool expects_continue = false;
     bool is_1_0() const { return version_1_0; }
@@ -406,7 +284,7 @@ private:
         request.verb = parse_verb({method.data(), method.size()});
         request.target.assign(target.data(), target.size());
         if (!http::parse_target(request.target, request)) ec = beast::error::bad_target;
-        headers.reserve(8);
+        request.headers.reserve(8);
         count_header_bytes(method.size() + target.size() + sizeof "  HTTP/1.1\r\n" - 1, ec);
     }
     void on_response_impl(int, beast_view, int, error_code&) override {}
@@ -426,11 +304,11 @@ private:
     bool limit_body() {
         const std::uint64_t length = content_length().value_or(0);
         if (own_limit_ && (chunked() || length > body_bytes_max_)) {
-            request.headers = headers;
+            drop_former_headers();
             const auto limit = own_limit_(request, chunked() ? std::nullopt : std::optional(length));
             if (!limit) return false;
             body_bytes_max_ = std::max(body_bytes_max_, *limit);
-            if (length <= *limit) body.reserve(static_cast<std::size_t>(length));
+            if (length <= *limit) request.body.reserve(static_cast<std::size_t>(length));
         }
         body_limit(body_bytes_max_);
         return length <= body_bytes_max_;
@@ -460,6 +338,7 @@ private:
 struct RequestParser::Impl {
     ParserLimits limits;
     BodyLimit body_limit;
+    Request request;
     std::optional<RequestMessage> message;
     error_code failure;
     bool consumed = false; ///< a part of this request
@@ -474,7 +353,7 @@ RequestParser::RequestParser(ParserLimits limits, BodyLimit body_limit) : impl_(
 RequestParser::~RequestParser() = default;
 
 void RequestParser::start() {
-    impl_->message.emplace(impl_->limits, impl_->body_limit);
+    impl_->message.emplace(impl_->limits, impl_->body_limit, impl_->request);
     impl_->consumed = impl_->is_head = false;
 }
 
@@ -486,11 +365,8 @@ ParseState RequestParser::feed(std::string_view& in) {
     return state;
 }
 
-Request RequestParser::take() {
-    auto& message = *impl_->message;
-    message.request.headers = std::move(message.headers);
-    message.request.body = std::move(message.body);
-    return std::move(message.request);
+Request& RequestParser::request() {
+    return impl_->request;
 }
 
 bool RequestParser::header_done() const {
@@ -534,9 +410,10 @@ struct ResponseParser::Impl {
     std::optional<ResponseMessage> message;
     error_code failure;
     bool started = false;
+    Response response = {};
 
     void start() {
-        message.emplace(limits);
+        message.emplace(limits, response.headers, response.body);
         message->skip(to_head);
         started = false;
     }
@@ -575,10 +452,8 @@ bool ResponseParser::keep_alive() const {
 }
 
 Response ResponseParser::take() {
-    Response response;
+    Response response = std::move(impl_->response);
     response.status = impl_->message->status;
-    response.headers = std::move(impl_->message->headers);
-    response.body = std::move(impl_->message->body);
     response.content_type = std::string(find_header(response.headers, "Content-Type").value_or(""));
     return response;
 }

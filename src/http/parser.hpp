@@ -1,8 +1,6 @@
 #pragma once
 /// \file
-/// From bytes to messages. Requests have two parsers with the same result: parse_fast() takes the plain ones,
-/// which are nearly all, out of the buffer in one pass; RequestParser, on top of Beast's parser, takes
-/// everything else.
+/// From bytes to messages, with Beast's parser.
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -19,28 +17,6 @@ struct ParserLimits {
     std::size_t header_bytes_max;
     std::size_t body_bytes_max;
 };
-
-/// A request as views into the buffer that it came in.
-struct FastRequest {
-    Verb verb = Verb::get;   ///< get or post
-    std::string_view target; ///< as sent, in origin form, nothing in its path percent-encoded
-    std::optional<std::string_view> content_type;
-    std::optional<std::string_view> idempotency_key;
-    std::optional<std::string_view> origin;
-    std::optional<std::string_view> accept_encoding{};
-    std::string_view body;
-    std::size_t bytes = 0; ///< of the whole request
-
-    /// Makes `request` equal to what RequestParser would give, but for ignored fields. Reuses its memory.
-    void copy_to(Request& request) const;
-};
-
-/// The request at the front of `in`, if it has come completely, is well-formed HTTP/1.1 with one Host, and
-/// has no other fields than those above and the ones that nothing here reads: what browsers, tools and
-/// proxies send along. A POST needs a Content-Length of at most `body_bytes_max`; a GET may have none, nor
-/// any other field of a body. Everything else, be it wrong, unusual or incomplete, gives nothing, and
-/// RequestParser decides. Both always agree (tests/fuzz/fast_request_fuzz.cpp).
-std::optional<FastRequest> parse_fast(std::string_view in, std::size_t body_bytes_max);
 
 enum class ParseState { need_more, done, failed };
 
@@ -62,8 +38,9 @@ public:
     /// Consumes from the front of `in`. After need_more, call it again only with more bytes.
     ParseState feed(std::string_view& in);
 
-    /// After `done`. The request is moved out.
-    Request take();
+    /// Always the same object: whole after `done`, and until start(). The next request reuses its memory.
+    Request& request();
+    Request take() { return std::move(request()); }
 
     bool header_done() const;
     bool keep_alive() const; ///< as the version and `Connection` say
@@ -107,6 +84,10 @@ private:
 /// sequence or an encoded NUL. A query with one of these gives no parameters; the route decides about it.
 bool parse_target(std::string_view target, Request& request);
 bool has_malformed_query(const Request& request);
+
+/// Whether a cached response may answer `request`: a GET that has only the fields that browsers, tools and
+/// proxies always send, and so no credential, condition or body.
+bool is_cacheable(const Request& request);
 
 /// Appends `text` decoded to `out`. False on a bad sequence or a NUL.
 bool percent_decode(std::string_view text, bool plus_is_space, std::string& out);

@@ -59,21 +59,15 @@ private:
     std::function<void(Response&)> edit_;
 };
 
-/// The key of a reservation is a secret.
-std::string_view path_for_log(std::string_view path) {
-    return path.starts_with("/v1/reservations/") ? "/v1/reservations/{key}" : path;
-}
-
 Response failed(std::string_view method, std::string_view path, std::string_view reason) {
-    base::log::error("handler failed",
-                     {{"method", method}, {"path", path_for_log(path)}, {"reason", reason}});
+    base::log::error("handler failed", {{"method", method}, {"path", path}, {"reason", reason}});
     return problem(500, "The request failed; this server's log has the reason.");
 }
 
 /// Sends the response of `handler`, or 500 when it throws.
 boost::asio::awaitable<void> run(const Handler::Coroutine& handler, Request request, Responder responder) {
     const std::string_view method = to_string(request.verb);
-    const std::string path = request.path;
+    const std::string_view path = request.route;
     std::optional<std::string> fault;
     Response response;
     try {
@@ -99,7 +93,7 @@ Responder Responder::edited_by(std::function<void(Response&)> edit) && {
 Handler::Callback Handler::adapt(Function function) {
     return [function = std::move(function)](Request& request, Responder responder) {
         const std::string_view method = to_string(request.verb);
-        const std::string path = request.path;
+        const std::string_view path = request.route;
         Response response;
         try {
             response = function(std::move(request));
@@ -208,6 +202,16 @@ bool serves(const Route& route, Verb verb) {
     return route.verb == verb || (verb == Verb::head && route.verb == Verb::get);
 }
 
+bool is_in_api(const std::vector<Route>& routes, std::string_view path) {
+    return std::ranges::any_of(routes, [path](const Route& route) {
+        return route.in_api && path.starts_with(route.pattern.substr(0, route.pattern.find('/', 1) + 1));
+    });
+}
+
+bool reads_client(const Route& route) {
+    return route.limits_clients || route.access == Access::invited;
+}
+
 bool is_for_staff(const Route& route) {
     return route.access == Access::administrator || route.access == Access::owner;
 }
@@ -288,6 +292,8 @@ Router::Router(std::vector<Route> routes, Credentials credentials)
     const auto is_exact = [](const Route& route) { return route.pattern.find('{') == std::string::npos; };
     const auto first = std::stable_partition(routes_.begin(), routes_.end(), is_exact);
     exact_count_ = static_cast<std::size_t>(first - routes_.begin());
+    for (std::size_t at = 0; at < routes_.size(); ++at)
+        if (routes_[at].for_buyers || reads_client(routes_[at])) marked_.push_back(at);
 }
 
 void Router::limit_wrong_tokens(base::Scheduler& scheduler) {
@@ -354,6 +360,47 @@ bool Router::serves_in_reserve(const Request& request) const {
     });
 }
 
+const Route* Router::find_marked(const Request& request) const {
+    for (const std::size_t at : marked_)
+        if (serves(routes_[at], request.verb) && matches(routes_[at].pattern, request.path, nullptr))
+            return &routes_[at];
+    return nullptr;
+}
+
+bool Router::is_from_buyer(const Request& request) const {
+    const Route* route = find_marked(request);
+    return route != nullptr && route->for_buyers;
+}
+
+bool Router::needs_client(const Request& request) const {
+    const Route* route = find_marked(request);
+    return route != nullptr && reads_client(*route);
+}
+
+std::string_view Router::path_for_log(std::string_view path) const {
+    for (const Route& route : routes_)
+        if (route.pattern.ends_with("{key}") && matches(route.pattern, path, nullptr)) return route.pattern;
+    return path;
+}
+
+std::string Router::describe(Request& request) const {
+    const Route* route = find(request);
+    std::string text = std::string(to_string(request.verb)) + ' ';
+    if (route == nullptr) return text + "(no route)";
+    if (route->in_reserve || route->access == Access::internal) return "";
+    const auto is_number = [](const std::string& value) {
+        return value.size() < 20 && value.find_first_not_of("0123456789") == std::string::npos;
+    };
+    text += std::ranges::all_of(request.captures, is_number) ? path_for_log(request.path) : route->pattern;
+    char separator = '?';
+    for (const auto& [name, value] : request.query) {
+        const auto known = std::ranges::find(route->parameters, name, &Parameter::name);
+        if (known != route->parameters.end() && known->type == "integer" && is_number(value))
+            text += std::exchange(separator, '&') + name + '=' + value;
+    }
+    return text;
+}
+
 Response Router::not_served(const Request& request) const {
     auto allow = allowed(request.path);
     if (request.path == "*") return {204, "", {{"Allow", std::move(allow)}}, ""};
@@ -367,7 +414,7 @@ std::optional<Response> Router::refuse(const Route& route, const Request& reques
     if (!route.any_query && has_malformed_query(request))
         return problem(400, "The query holds a bad percent sequence; write a percent sign as %25.");
     if (!admits(route, request)) return not_admitted(route, request);
-    if (route.pattern.starts_with("/v1/")) {
+    if (route.in_api) {
         if (auto refusal = refuse_parameters(route.parameters, request)) return refusal;
     }
     if (!route.safe && request.verb == Verb::head) return text_response("");
@@ -441,12 +488,13 @@ void Router::dispatch(Request& request, Responder responder) const {
         Response refusal = not_served(request);
         const auto other = std::ranges::find_if(routes_, &Route::takes_unknown);
         if (refusal.status == 404 && other != routes_.end() && serves(*other, request.verb) &&
-            !request.path.starts_with("/v1/"))
+            !is_in_api(routes_, request.path))
             return other->handler(request, std::move(responder));
         return std::move(responder).send(std::move(refusal));
     }
     if (auto refusal = refuse(*found, request)) return std::move(responder).send(std::move(*refusal));
     const Route& route = *found;
+    request.route = route.pattern;
     if (guard_ && route.access == Access::invited) {
         if (auto refusal = guard_->refuse(request.client, TokenGuard::Limit::of_client))
             return std::move(responder).send(std::move(*refusal));
@@ -460,7 +508,7 @@ void Router::dispatch(Request& request, Responder responder) const {
             });
     }
     if (is_for_staff(route) && changes(route)) {
-        const auto log_change = [name = administrator(credentials_, request).value_or(""),
+        const auto log_change = [this, name = administrator(credentials_, request).value_or(""),
                                  method = to_string(request.verb), path = request.path](Response& response) {
             const std::string_view changed = path_for_log(response.header("Location").value_or(path));
             base::log::info("change by an administrator", {{"administrator", name},

@@ -25,19 +25,6 @@ constexpr std::size_t discarded_bytes_max = 1u << 20;
 constexpr base::Duration discarding_time = base::seconds(1);
 constexpr base::Duration discarding_time_draining = base::milliseconds(100);
 
-/// Checkouts and sign-ins are limited for each client.
-bool is_limited_by_client(Verb verb, std::string_view path) {
-    return verb == Verb::post && (path.starts_with("/v1/checkouts") || path.starts_with("/v1/sign-in"));
-}
-
-/// Quotes, checkouts and purchases. A reader can repeat a request, but a buyer who waits may leave.
-bool is_from_buyer(const Request& request) {
-    const std::string_view path = request.path;
-    return path == "/buy" || path.starts_with("/v1/checkouts") || path.starts_with("/v1/stripe/") ||
-           (request.verb == Verb::post &&
-            (path == "/v1/quotes" || path == "/v1/orders" || path == "/v1/reservations"));
-}
-
 /// A browser asks whether a script of another origin may send a request (Fetch, section 3.3).
 bool is_preflight(const Request& request) {
     return request.verb == Verb::options && request.header("Origin") &&
@@ -138,57 +125,69 @@ bool Session::serve_next() {
         while (used_ < filled_ && (buffer_[used_] == '\r' || buffer_[used_] == '\n'))
             ++used_;
         if (used_ == filled_) return receive();
-        const std::string_view unparsed(buffer_.data() + used_, filled_ - used_);
-        const auto fast = parse_fast(unparsed, manager_->limits.body_bytes_max);
-        // The fast parser drops the header in which a proxy names the client.
-        if (fast && !is_limited_by_client(fast->verb, fast->target)) return serve_fast(*fast);
     }
     return parse();
 }
 
-bool Session::serve_fast(const FastRequest& fast) {
-    const bool admitted = has_turn_ || manager_->request_scheduler.take_briefly(arrived_);
-    if (!admitted && !in_reserve_) { // parsed again when its turn has come
-        fast.copy_to(request_);
-        return wait_for_turn();
-    }
-    if (fast.verb == Verb::get && manager_->cached_responder && stays_open() && !overdue_) {
-        const auto origin = manager_->common_headers.find_origin(fast.origin);
-        const int status = manager_->cached_responder(fast.target, fast.accept_encoding.value_or(""),
-                                                      arrived_, manager_->common_lines(origin), out_);
-        if (status != 0) {
-            used_ += fast.bytes;
-            has_turn_ = false;
-            ++in_a_row_;
-            manager_->metrics.answered_from_cache(status);
-            return out_.size() < cached_bytes_max || flush();
-        }
-    }
-    if (!flush()) return false;
-    fast.copy_to(request_);
-    request_.client.clear();
-    used_ += fast.bytes;
-    options_ = {};
-    // A POST takes little time here: its work is done by other processes. A GET that is not cached may take
-    // long.
-    has_turn_ = has_turn_ || (admitted && fast.verb == Verb::post);
-    return begin_request();
+/// Whether request_ takes only microseconds here: the cache may have its answer, or other processes do its
+/// work.
+bool Session::is_brief() const {
+    if (!options_.keep_alive || options_.http_1_0 || may_upload_) return false;
+    if (request_.verb != Verb::post) return is_cacheable(request_);
+    return !request_.header("Authorization") && manager_->router.is_from_buyer(request_) &&
+           !manager_->router.needs_client(request_);
 }
 
+bool Session::answer_from_cache() {
+    if (request_.verb != Verb::get || !manager_->cached_responder || !stays_open() || overdue_) return false;
+    const auto origin = manager_->common_headers.find_origin(request_.header("Origin"));
+    const int status =
+        manager_->cached_responder(request_.target, request_.header("Accept-Encoding").value_or(""), arrived_,
+                                   manager_->common_lines(origin), out_);
+    if (status == 0) return false;
+    has_turn_ = false;
+    ++in_a_row_;
+    manager_->metrics.answered_from_cache(status);
+    log_answer(status);
+    return true;
+}
+
+void Session::log_answer(int status) {
+    if (described_.empty()) return;
+    base::log::debug(std::exchange(described_, {}),
+                     {{"status", status}, {"ms", manager_->scheduler.now() - arrived_}});
+}
+
+/// A request that has to wait for its turn, or for cached responses to leave, stays in the buffer and is
+/// parsed again.
 bool Session::parse() {
-    if (!flush()) return false;
-    if (!std::exchange(parsing_, true)) parser_.start();
     std::string_view unparsed(buffer_.data() + used_, filled_ - used_);
+    if (!unparsed.starts_with("GET ") && !flush()) return false;
+    const bool is_new = !std::exchange(parsing_, false);
+    if (is_new) parser_.start();
     const auto state = parser_.feed(unparsed);
-    to_head_ = parser_.is_head();
-    used_ = filled_ - unparsed.size();
+    const std::size_t end = filled_ - unparsed.size();
     if (state == ParseState::done) {
-        parsing_ = false;
-        request_ = parser_.take();
-        name_client(request_);
         options_ = {parser_.keep_alive(), parser_.is_http_1_0(), parser_.is_upgrade()};
+        if (base::log::enabled(base::log::Level::debug)) described_ = manager_->router.describe(request_);
+    }
+    if (state == ParseState::done && is_new && is_brief()) {
+        const bool admitted = has_turn_ || manager_->request_scheduler.take_briefly(arrived_);
+        if (!admitted && !in_reserve_) return wait_for_turn();
+        if (answer_from_cache()) {
+            used_ = end;
+            return out_.size() < cached_bytes_max || flush();
+        }
+        if (request_.verb == Verb::post) has_turn_ = admitted; // a GET that is not cached may take long
+    }
+    if (!out_.empty()) return flush();
+    to_head_ = parser_.is_head();
+    used_ = end;
+    if (state == ParseState::done) {
+        name_client(request_);
         return begin_request();
     }
+    parsing_ = true;
     if (state == ParseState::failed) {
         if (body_refusal_) return reject(*body_refusal_, Rejection::body_bytes);
         const int status = parser_.failure_status();
@@ -229,7 +228,7 @@ std::optional<std::size_t> Session::limit_body(Request& head, std::optional<std:
 }
 
 void Session::name_client(Request& request) {
-    if (!request.header("Authorization") && !is_limited_by_client(request.verb, request.path)) return;
+    if (!request.header("Authorization") && !manager_->router.needs_client(request)) return;
     request.client = forwarded_client(request).value_or("");
     if (!request.client.empty()) return;
     error_code gone;
@@ -267,8 +266,8 @@ bool Session::dispatch() {
     }
     if (in_reserve_ && !manager_->router.serves_in_reserve(request_))
         return reject(full_response(), Rejection::connections);
-    const auto slice =
-        is_from_buyer(request_) ? RequestScheduler::long_slice_time : RequestScheduler::slice_time;
+    const auto slice = manager_->router.is_from_buyer(request_) ? RequestScheduler::long_slice_time
+                                                                : RequestScheduler::slice_time;
     if (!has_turn_ && !manager_->request_scheduler.take(since_, slice)) return wait_for_turn();
     has_turn_ = has_request_ = false;
     if (std::exchange(overdue_, false)) {
@@ -294,7 +293,7 @@ bool Session::wait_for_turn() {
         self->serve();
     };
     using Urgency = RequestScheduler::Urgency;
-    const Urgency urgency = is_from_buyer(request_)                        ? Urgency::buyer
+    const Urgency urgency = manager_->router.is_from_buyer(request_)       ? Urgency::buyer
                             : manager_->router.serves_in_reserve(request_) ? Urgency::urgent
                                                                            : Urgency::normal;
     manager_->request_scheduler.wait(urgency, run);
@@ -441,6 +440,7 @@ bool Session::respond(Response response) {
                                                 : Connection::persistent;
     append_response_head(out_, response, connection, manager_->common_lines(origin_), to_head_);
     status_ = response.status;
+    log_answer(status_);
     held_ = std::move(response.held);
     if (!to_head_ && response.body.size() <= copied_body_bytes_max) {
         out_ += response.body;
@@ -512,6 +512,7 @@ bool Session::written() {
 /// Writes a response after which the connection ends. A client that does not take a few hundred bytes at once
 /// is not waited for. False when the connection is broken.
 bool Session::write_last(const Response& response) {
+    log_answer(response.status);
     std::string text;
     append_response_head(text, response, Connection::close, manager_->common_lines(origin_));
     const std::string_view unparsed(buffer_.data() + used_, filled_ - used_);
@@ -525,7 +526,7 @@ bool Session::write_last(const Response& response) {
 bool Session::reject(const Response& response, Rejection why) {
     manager_->metrics.rejected(why);
     if (phase_ != Phase::handling) // a part of the request may name its origin
-        origin_ = manager_->common_headers.find_origin(parser_.take().header("Origin"));
+        origin_ = manager_->common_headers.find_origin(parsing_ ? request_.header("Origin") : std::nullopt);
     if (write_last(response)) drain_input();
     return false;
 }

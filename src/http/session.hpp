@@ -62,7 +62,6 @@ private:
 
     // Each returns whether serve() goes on: false when something is waited for, or the connection ends.
     bool serve_next();
-    bool serve_fast(const FastRequest& fast);
     bool parse();
     bool begin_body();
     bool receive();
@@ -77,6 +76,9 @@ private:
     bool yield();
     bool reject(const Response& response, Rejection why);
 
+    bool is_brief() const;
+    bool answer_from_cache();
+    void log_answer(int status);
     /// See RequestParser::BodyLimit.
     std::optional<std::size_t> limit_body(Request& head, std::optional<std::uint64_t> length);
     void name_client(Request& request);
@@ -111,7 +113,8 @@ private:
     std::size_t upload_bytes_ = 0; ///< counted for Limits::uploads_bytes_max until the response is written
     bool may_upload_ = false;      ///< the request has the credential of a route with a body limit of its own
 
-    Request request_; ///< the one being handled; kept for its memory
+    Request& request_ = parser_.request(); ///< the one being parsed or handled
+    std::string described_;                ///< request_ for the debug log; empty: it is not logged
     ConnectionOptions options_;
     std::size_t origin_ = 0;         ///< of request_: see CommonHeaders
     bool to_head_ = false;           ///< the request is a HEAD; known from its first bytes on

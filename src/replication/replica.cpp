@@ -446,6 +446,13 @@ void Node::stop_leading() {
 
 void Node::entry_applied(const consensus::Entry& entry, PackedStrings& outcomes) {
     contents.applied(number(entry.index));
+    if (base::log::enabled(base::log::Level::debug) && options.log_applied &&
+        entry.kind == consensus::EntryKind::command) {
+        const auto commands = read_views(*entry.payload);
+        base::log::debug("applied a write",
+                         {{"version", number(entry.index)}, {"commands", commands->size()}});
+        std::ranges::for_each(*commands, std::ref(options.log_applied));
+    }
     batcher.applied(entry, outcomes);
 }
 

@@ -83,7 +83,15 @@ public:
         count_detours();
     }
 
+    void log_as(Method method, std::string_view name) override { logged_names_[method] = name; }
     void on_call(Method method, CallHandler handler) override {
+        if (logged_names_.contains(method))
+            handler = [this, name = logged_names_[method],
+                       serve = std::move(handler)](std::string request, base::TimePoint deadline) {
+                Answer answer = serve(std::move(request), deadline);
+                return base::log::enabled(base::log::Level::debug) ? logged(name, std::move(answer))
+                                                                   : std::move(answer);
+            };
         calls_[method] = handler;
         direct_.on_call(method, std::move(handler));
     }
@@ -114,6 +122,14 @@ public:
     }
 
 private:
+    Answer logged(std::string_view name, Answer pending) const {
+        const base::TimePoint began = scheduler_.now();
+        auto answer = co_await std::move(pending);
+        base::log::debug(name, {{"result", answer ? "answered" : answer.error().message()},
+                                {"ms", scheduler_.now() - began}});
+        co_return answer;
+    }
+
     struct Route {
         Peer peer;
         Peer relay{};                 ///< without a name: the way is direct
@@ -312,6 +328,7 @@ private:
     std::map<net::Endpoint, std::shared_ptr<Route>> routes_; ///< a running check shares its route
     std::size_t searches_ = 0;
     std::unordered_map<Method, CallHandler> calls_;
+    std::map<Method, std::string_view> logged_names_;
     std::unordered_map<Method, MessageHandler> messages_;
 };
 

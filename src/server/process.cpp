@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <map>
 #include <memory>
 #include <optional>
 #include <system_error>
@@ -198,6 +199,15 @@ void require_credentials_for(const std::vector<Systemd::Socket>& sockets, const 
             cluster::require_credentials(config, "the socket " + to_string(socket.address) + " of systemd");
 }
 
+std::map<std::string, net::Endpoint> other_processes(const cluster::Config& config) {
+    std::map<std::string, net::Endpoint> others;
+    for (const auto role : {cluster::Role::catalog, cluster::Role::order, cluster::Role::frontend})
+        for (const unsigned id : config.ids(role))
+            others[roles::process_name(role, id)] = config.of(role)[id];
+    others.erase(config.name());
+    return others;
+}
+
 void use_up_permit(const cluster::Config& config) {
     std::error_code error;
     std::filesystem::remove(config.permit(), error);
@@ -226,6 +236,7 @@ private:
     }
     void listen();
     void send_notices();
+    boost::asio::awaitable<void> name_missing_processes();
     void wait_for_signal();
     void on_stop_signal();
     /// Applies the configuration as it is now: all of it or nothing. Returns why nothing, or an empty text.
@@ -396,6 +407,7 @@ int Process::run() {
     const std::jthread entrance = checks_entrance ? watch_entrance(config_.file, metrics_) : std::jthread();
     systemd_.ready();
     watch_readiness();
+    net::spawn(loop_.get_executor(), "missing processes", [this] { return name_missing_processes(); });
     loop_.run();
     return status_;
 }
@@ -434,6 +446,32 @@ void Process::send_notices() {
             co_await notice_client_.send(address, std::move(request), scheduler_->now() + interval);
         });
     }
+}
+
+/// Until this process is ready. The sample shop goes on until it is whole: a catalog alone is ready, but no
+/// shop.
+boost::asio::awaitable<void> Process::name_missing_processes() {
+    constexpr base::Duration interval = base::seconds(1);
+    std::string told;
+    for (;;) {
+        co_await net::sleep_until(*scheduler_, scheduler_->now() + interval);
+        if (stopping_ || (was_ready_ && !config_.is_sample)) co_return;
+        std::string missing;
+        for (const auto& [name, address] : other_processes(config_)) {
+            const auto answer = co_await call_process(transport_, address, roles::method::read_clock,
+                                                      roles::no_request, scheduler_->now() + interval);
+            if (answer || roles::lacks_method(answer)) continue;
+            missing += missing.empty() ? "" : ", ";
+            missing += config_.is_sample ? "bookstored --role=" + name.substr(0, name.find('-')) : name;
+        }
+        if (missing.empty()) break;
+        if (std::exchange(told, missing) == missing) continue;
+        base::log::info(config_.is_sample
+                            ? "the sample shop waits for its other roles"
+                            : "waiting for other processes; a new shop needs all its replicas once",
+                        {{"missing", missing}});
+    }
+    if (config_.is_sample) base::log::info("all three roles of the sample shop run");
 }
 
 void Process::wait_for_signal() {
@@ -590,6 +628,10 @@ int run(const cluster::Config& configured, Reread reread) {
     if (is_rehearsal(config)) config.name_prefix = "Rehearsal: ";
     if (config.retired()) config.former_address = former_address(config);
     base::log::start(config.name(), config.log_level);
+    if (config.is_sample)
+        base::log::info("no configuration is given: this is one of the three processes of a sample shop",
+                        {{"shop", "http://" + to_string(config.of(cluster::Role::frontend).front()) + "/"},
+                         {"data", config.data_dir.string()}});
     std::signal(SIGPIPE, SIG_IGN);
     raise_descriptor_limit();
     return_large_buffers();

@@ -51,7 +51,7 @@ Outcome outcome_of(std::string_view bytes, std::size_t piece) {
             buffer += bytes.substr(0, piece);
             bytes.remove_prefix(std::min(piece, bytes.size()));
         }
-        note(outcome.requests, parser.take());
+        note(outcome.requests, parser.request());
     }
     return outcome;
 }

@@ -27,6 +27,7 @@ foreach(file ${system_tests})
   set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT 1800
     ENVIRONMENT "${system_environment}")
 endforeach()
+set_tests_properties(system_story_test PROPERTIES LABELS "system;quick" COST 100)
 # It needs the programs of the last release in RELEASED_BIN.
 set_tests_properties(system_upgrade_test PROPERTIES LABELS "system;long")
 

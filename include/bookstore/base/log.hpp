@@ -25,6 +25,8 @@ struct Field {
     Field(std::string_view k, const char* v) : key(k), value(v) {}
     Field(std::string_view k, const std::string& v) : key(k), value(v) {}
     Field(std::string_view k, bool v) : key(k), value(v ? "true" : "false") {}
+    /// In milliseconds, with three decimals.
+    Field(std::string_view k, Duration v);
     template <typename T>
         requires std::integral<T> || std::floating_point<T>
     Field(std::string_view k, T v) : key(k), value(std::to_string(v)) {}

@@ -102,9 +102,10 @@ struct Config {
     bool empty_catalog = false;         ///< [shop] start-empty: without catalog_file, a new shop has no books
     std::optional<net::Endpoint> listen; ///< [process] listen; port 0: that of this process's replica line
     base::log::Level log_level = base::log::Level::info;
-    bool check_only = false;      ///< --check-config
-    bool check_ready = false;     ///< --check-ready
-    bool print = false;           ///< --print-config
+    bool is_sample = false;   ///< no file and no replica is given: the shop of three processes on 127.0.0.1
+    bool check_only = false;  ///< --check-config
+    bool check_ready = false; ///< --check-ready
+    bool print = false;       ///< --print-config
     std::vector<KeyInForce> keys; ///< all, in the order of etc/bookstored.conf
     /// Settings that are accepted but should be changed, one line each: where, why, and what to write
     /// instead.

@@ -34,15 +34,15 @@ struct Request {
     std::vector<std::pair<std::string, std::string>> query; ///< percent-decoded, '+' is a space, in order
     std::vector<std::string> captures;                      ///< values of the route's {name}s, in order
     /// Names as sent; look up with header(). Several lines of a field that handlers read as a list are one.
-    /// Fields that no handler reads may be missing, such as User-Agent: see src/http/parser.cpp.
     Headers headers;
     std::string body;
     base::TimePoint deadline; ///< for the response
     bool is_public = false;   ///< came through a listener for the public
     /// The client's IP address: that of the connection, or the one that a trusted proxy names.
-    /// Only set with Authorization, for checkouts and for sign-ins.
+    /// Only set with Authorization, and where Router::needs_client().
     std::string client = {};
     std::optional<Person> person = {}; ///< the holder of the token; set by the router
+    std::string_view route = {};       ///< its pattern, which holds no secret; set by the router
 
     /// The first header of that name (case-insensitive), or nothing.
     std::optional<std::string_view> header(std::string_view name) const;

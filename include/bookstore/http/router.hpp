@@ -86,7 +86,7 @@ enum class Access {
 struct Route {
     Verb verb;
     /// "/v1/books/{id}": a {name} matches one non-empty segment. "/v1/books?topic&limit" also adds
-    /// parameters.
+    /// parameters. Logs never show the value of a {key}.
     std::string pattern;
     Handler handler;
     Access access = Access::open;
@@ -98,11 +98,14 @@ struct Route {
     std::size_t body_bytes_max = 0;
     /// Null: only Credentials count. Outlives the router, whose routes have one directory at most.
     StaffDirectory* staff = nullptr;
-    /// Below /v1, a request with any other query parameter, or with one given twice, gets 400.
+    /// In an API, a request with any other query parameter, or with one given twice, gets 400.
     std::vector<Parameter> parameters = {};
     bool any_query = false; ///< even a query that cannot be decoded is ignored
-    /// An open route that also gets each GET outside /v1 whose path no route has.
+    /// An open route that also gets each GET outside an API whose path no route has.
     bool takes_unknown = false;
+    bool in_api = false;     ///< the first segment of its path belongs to an API
+    bool for_buyers = false; ///< served first: a reader can repeat a request, but a buyer who waits may leave
+    bool limits_clients = false; ///< the handler reads Request::client
 };
 
 /// What a listener for the public serves of `routes`: the open ones, which ignore credentials there.
@@ -138,8 +141,16 @@ public:
 
     /// Whether a connection over the limit may ask for it.
     bool serves_in_reserve(const Request& request) const;
+    bool is_from_buyer(const Request& request) const;
+    /// Whether the route limits each client, or counts wrong codes.
+    bool needs_client(const Request& request) const;
+    /// "GET /books/7?limit=5" for a log, with no value of the client's except the numbers that the route
+    /// declares. Empty for a health check or other monitoring.
+    std::string describe(Request& request) const;
 
 private:
+    const Route* find_marked(const Request& request) const;
+    std::string_view path_for_log(std::string_view path) const;
     std::optional<std::string_view> staff_token(const Request& request) const;
     boost::asio::awaitable<void> identify(std::string token, Request request, Responder responder) const;
     void dispatch(Request& request, Responder responder) const;
@@ -150,8 +161,9 @@ private:
     std::optional<Response> refuse(const Route& route, const Request& request) const;
     bool admits(const Route& route, const Request& request) const;
 
-    std::vector<Route> routes_; ///< those without a {name} first
-    std::size_t exact_count_;   ///< how many those are
+    std::vector<Route> routes_;       ///< those without a {name} first
+    std::size_t exact_count_;         ///< how many those are
+    std::vector<std::size_t> marked_; ///< the few routes that are for buyers or need the client
     Credentials credentials_;
     StaffDirectory* staff_ = nullptr;
     std::shared_ptr<TokenGuard> guard_; ///< null: wrong tokens are not limited

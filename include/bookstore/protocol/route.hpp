@@ -156,6 +156,7 @@ private:
             all.push_back({verb, std::move(pattern), bind(context, rules, handler), rules.access, rules.safe,
                            rules.in_reserve, rules.body_bytes_max, nullptr,
                            parameters_of(arguments_of(handler)), rules.any_query});
+            all.back().in_api = all.back().pattern.starts_with("/v1/");
         };
     }
 

@@ -90,6 +90,8 @@ struct ReplicaOptions {
     base::Duration scrub_every = base::seconds(86'400); ///< from the start of one pass to the next
     /// Asked about the first command of each proposal from another process. False: it gets not_ready.
     std::function<bool(std::string_view command)> admits{};
+    /// Called for each applied command while the log level is debug. Without it, writes are not logged.
+    std::function<void(std::string_view command)> log_applied{};
 };
 
 /// The contents of a replica's folder before the replica starts.

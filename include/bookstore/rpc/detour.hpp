@@ -62,6 +62,8 @@ public:
 
     /// The other processes. Only these get a detour, serve as relays, and may use this process as one.
     virtual void set_peers(const std::vector<Peer>& peers) = 0;
+    /// The debug log gets a line for each answered call of `method`. Before on_call(); `name` is a literal.
+    virtual void log_as(Method method, std::string_view name) = 0;
 };
 
 } // namespace bookstore::rpc

@@ -309,6 +309,9 @@ json::object to_json(const BenchPlan& plan, const Results& results) {
 }
 
 void report(Context& context, const Load& load) {
+#ifndef __OPTIMIZE__
+    context.err << "This build is unoptimised: its figures are several times worse than a release build's.\n";
+#endif
     if (context.json()) {
         context.print_json(to_json(load.plan, load.results));
         return;

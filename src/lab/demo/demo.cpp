@@ -179,6 +179,10 @@ public:
     awaitable<int> run() {
         const std::int64_t customers = context_.options.number("customers", 3, 1, 100);
         const base::Duration time = context_.options.duration("seconds", base::seconds(86'400));
+#ifndef __OPTIMIZE__
+        print("This build is unoptimised, and so several times slower. For full speed: scripts/build release "
+              "bookstored bookstorectl");
+#endif
         print("The lab:  " + page_.url() + "\nThe shop: " + shop_url() + "\nThe back office: " + shop_url() +
               "office\nIts settings: " + shop_url() + "office?settings");
         open_in_browser(page_.url());

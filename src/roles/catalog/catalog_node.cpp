@@ -16,6 +16,7 @@
 #include "roles/catalog/query_service.hpp"
 #include "roles/catalog/reservation_service.hpp"
 #include "roles/group/backup_source.hpp"
+#include "roles/group/debug_log.hpp"
 #include "roles/group/group_member.hpp"
 #include "roles/group/roster_keeper.hpp"
 #include "roles/link/change_route.hpp"
@@ -141,6 +142,10 @@ replication::ReplicaOptions CatalogNode::options() {
     options.admits = [this, is_timely = std::move(options.admits)](std::string_view command) {
         return is_timely(command) && journal_.admits(command);
     };
+    if (index_)
+        options.log_applied = [this, logged = shop::EntryNumber{}](std::string_view) mutable {
+            log_entries(state_.waiting_entries(std::max(logged, state_.journal().confirmed.number)), logged);
+        };
     return options;
 }
 

@@ -12,6 +12,7 @@
 #include <bookstore/protocol/json.hpp>
 
 #include "roles/catalog/book_search.hpp"
+#include "roles/group/debug_log.hpp"
 
 namespace bookstore::roles::catalog {
 namespace {
@@ -238,6 +239,7 @@ boost::asio::awaitable<base::result<QueryAnswer>> QueryService::answer(Query que
     }
     auto answer = co_await answer_in_turn(query, deadline);
     if (answer) answer->times.catalog = scheduler_.now() - began;
+    log_query(query, answer);
     co_return answer;
 }
 

@@ -115,6 +115,14 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
       files_(context.scheduler, context.config.currency),
       watcher_(context, monitor_, settings_, metrics_, [this] { return status(); }, std::move(alarm)) {}
 
+/// Quotes, checkouts and purchases.
+bool is_for_buyers(const http::Route& route) {
+    const std::string_view path = route.pattern;
+    return path == "/buy" || path.starts_with("/v1/checkouts") || path.starts_with("/v1/stripe/") ||
+           (route.verb == http::Verb::post &&
+            (path == "/v1/quotes" || path == "/v1/orders" || path == "/v1/reservations"));
+}
+
 std::vector<http::Route> FrontendNode::routes() {
     using namespace frontend;
     using enum http::Verb;
@@ -156,7 +164,9 @@ std::vector<http::Route> FrontendNode::routes() {
           [](Request&) { return http::json_response(std::string(openapi_json)); });
     for (http::Route& each : routes.all) {
         each.staff = &staff_;
-        if (each.verb == post && each.pattern == "/v1/checkouts") watcher_.count_checkouts(each);
+        each.for_buyers = is_for_buyers(each);
+        each.limits_clients = each.verb == post && each.pattern == "/v1/checkouts";
+        if (each.limits_clients) watcher_.count_checkouts(each);
     }
     return std::move(routes.all);
 }

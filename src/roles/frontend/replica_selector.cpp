@@ -8,6 +8,8 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
 
+#include "roles/group/debug_log.hpp"
+
 namespace bookstore::roles::frontend {
 
 using base::Errc;
@@ -149,6 +151,7 @@ Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
                                                                            : std::nullopt);
     if (!attempt) attempt = co_await attempts.next();
     for (; attempt; attempt = co_await attempts.next()) {
+        log_call(called, attempt->replica);
         auto answer = co_await context.transport.call(*attempt->endpoint, called, request, attempt->deadline);
         if (answer || (lacks_method(answer) && !finds_order)) {
             attempts.answered(*attempt);

@@ -6,6 +6,7 @@
 #include <bookstore/replication/protocol.hpp>
 
 #include "roles/group/clock_exchange.hpp"
+#include "roles/group/debug_log.hpp"
 
 namespace bookstore::roles {
 
@@ -38,6 +39,12 @@ replication::ReplicaOptions replica_options(const NodeContext& context, cluster:
     options.admits = [time = context.time, group](std::string_view command) {
         return is_timely(*time, group, command);
     };
+    if (group == cluster::Role::order && context.config.role == group)
+        options.log_applied = [logged = shop::EntryNumber{}](std::string_view bytes) mutable {
+            const auto command = shop::decode_order_command(bytes);
+            if (const auto* follow = command ? std::get_if<shop::FollowJournal>(&*command) : nullptr)
+                log_entries(follow->page, logged);
+        };
     return options;
 }
 

@@ -8,6 +8,8 @@
 
 #include <bookstore/net/loop.hpp>
 
+#include "roles/group/debug_log.hpp"
+
 namespace bookstore::roles::order {
 namespace {
 
@@ -66,15 +68,6 @@ struct NotSold {
     Answer operator()(const auto&) const { return Errc::protocol_error; }
 };
 
-/// Results of purchases, as the metric names them.
-constexpr std::array<std::string_view, 8> results{"bought",   "out_of_stock",  "unknown_item", "key_reused",
-                                                  "repeated", "total_changed", "unknown",      "refused"};
-
-std::size_t result_of(const Answer& answer) {
-    if (!answer) return base::outcome_is_unknown(answer.error()) ? 6 : 7;
-    return static_cast<std::size_t>(answer->result);
-}
-
 } // namespace
 
 struct PurchaseExecutor::Batch {
@@ -89,10 +82,10 @@ struct PurchaseExecutor::Batch {
 PurchaseExecutor::PurchaseExecutor(base::Scheduler& scheduler, PurchaseBackends& backends,
                                    base::Metrics& metrics)
     : scheduler_(scheduler), backends_(backends) {
-    for (std::size_t i = 0; i < results.size(); ++i)
+    for (std::size_t i = 0; i < purchase_results.size(); ++i)
         finished_[i] = &metrics.counter("bookstored_purchases_executed_total",
                                         "Purchases executed by this replica, by how they ended",
-                                        {{"result", std::string(results[i])}});
+                                        {{"result", std::string(purchase_results[i])}});
 }
 
 awaitable<std::vector<Answer>> PurchaseExecutor::execute(std::vector<Purchase> purchases,
@@ -108,7 +101,8 @@ awaitable<std::vector<Answer>> PurchaseExecutor::execute(std::vector<Purchase> p
     const auto now = scheduler_.now();
     for (const std::size_t i : batch.admitted) {
         limit_.finished(now - began, deadline - began, in_flight_, now);
-        finished_[result_of(batch.answers[i])]->Increment();
+        finished_[purchase_result(batch.answers[i])]->Increment();
+        log_purchase(batch.purchases[i], batch.answers[i], now - began);
     }
     in_flight_ -= batch.admitted.size();
     co_return std::move(batch.answers);

@@ -92,18 +92,15 @@ public:
             refusal = allowance.refusal;
             return refusal ? std::nullopt : std::optional(allowance.bytes_max);
         };
-        http::Request request;
-        if (const auto fast = http::parse_fast(bytes, 0); fast && fast->verb == http::Verb::get) {
-            fast->copy_to(request);
-            if (auto cached = test::cached_response(self_->cached_responder, request, loop_.now()))
-                return respond(std::move(*cached));
-        }
         http::RequestParser parser({config_.http.header_bytes_max, config_.http.body_bytes_max}, limit_body);
         parser.start();
         if (parser.feed(bytes) != http::ParseState::done)
             return respond(refusal ? *refusal
                                    : http::problem(parser.failure_status(), parser.failure_detail()));
-        request = parser.take();
+        http::Request request = parser.take();
+        if (http::is_cacheable(request))
+            if (auto cached = test::cached_response(self_->cached_responder, request, loop_.now()))
+                return respond(std::move(*cached));
         request.client = http::forwarded_client(request).value_or("127.0.0.1");
         request.deadline = loop_.now() + config_.http.request_time;
         loop_.deliver([&] { router.handle(request, http::Responder(loop_.executor(), respond)); });

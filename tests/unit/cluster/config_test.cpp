@@ -387,11 +387,35 @@ TEST_CASE("a missing file and a file that is not INI are errors", "[cluster][con
 TEST_CASE("role and id are required", "[cluster][config]") {
     const TemporaryFile file(one_host);
     CHECK(complaint({"--id=0", "--config=" + file.name()}) ==
-          "--role: not given; allowed is catalog, order or frontend");
+          "--role: not given; allowed is catalog, order or frontend; try: bookstored --role=frontend --id=0 "
+          "--config='" +
+              file.name() + "' --data-dir='frontend-0'");
     CHECK(complaint({"--role=order", "--config=" + file.name()}) ==
-          "--id: not given; allowed is a whole number from 0 to 1000");
+          "--id: not given; allowed is a whole number from 0 to 1000; try: bookstored --role=order --id=0 "
+          "--config='" +
+              file.name() + "' --data-dir='order-0'");
     CHECK(complaint({"--role=order", "--id=2", "--config=" + file.name()}) ==
           "--id=2: allowed is 0 to 1, for section [order] names 2 replicas");
+}
+
+TEST_CASE("a role alone is a part of the sample shop, with its data in the user's home",
+          "[cluster][config]") {
+    const auto sample = read({"--role=order"}, {"HOME=/home/a", "XDG_STATE_HOME=relative"});
+    CHECK(sample.is_sample);
+    CHECK(to_string(sample.self()) == "127.0.0.1:3212");
+    CHECK(sample.data_dir == "/home/a/.local/state/bookstored/order-0");
+    CHECK(read({"--role=catalog"}, {"HOME=/home/a", "XDG_STATE_HOME=/s"}).data_dir ==
+          "/s/bookstored/catalog-0");
+    CHECK_THAT(complaint({"--role=order"}),
+               Catch::EndsWith("try: bookstored --role=order --data-dir=order-data"));
+    CHECK_THAT(complaint({}), Catch::EndsWith("try: bookstored --role=frontend"));
+    CHECK_THAT(complaint({"--role=order", "--order.replica=127.0.0.1:1"}),
+               Catch::StartsWith("catalog.replica: none"));
+
+    const TemporaryFile file(one_host);
+    const auto configured = read({"--role=frontend", "--config=" + file.name()}, {"HOME=/home/a"});
+    CHECK_FALSE(configured.is_sample);
+    CHECK(configured.data_dir == "/var/lib/bookstored/frontend-0");
 }
 
 TEST_CASE("every replica needs its own address", "[cluster][config]") {

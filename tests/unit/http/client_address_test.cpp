@@ -30,7 +30,10 @@ public:
 private:
     static Response name_client(const Request& request) { return text_response(request.client); }
 
-    Router router_{{{Verb::post, "/v1/checkouts", &name_client}, {Verb::post, "/other", &name_client}}, {}};
+    Router router_{
+        {{.verb = Verb::post, .pattern = "/v1/checkouts", .handler = &name_client, .limits_clients = true},
+         {Verb::post, "/other", &name_client}},
+        {}};
     Server server_{loop, *scheduler, router_, {}, metrics};
     net::Endpoint where_ = server_.listen({"127.0.0.1", 0});
 };

@@ -25,16 +25,17 @@ http::Handler named(std::string name) {
 }
 
 std::vector<http::Route> table() {
-    return {{Verb::get, "/v1/books/{id}", named("book")},
-            {Verb::get, "/v1/books?topic&limit", named("books")},
-            {Verb::get, "/search?topic", named("found")},
-            {Verb::get, "/v1/books/new", named("new")},
-            {Verb::patch, "/v1/books/{id}", named("change"), Access::administrator},
-            {Verb::get, "/v1/{kind}/{id}/log", named("log")},
-            {Verb::get, "/resync", named("resync"), Access::cluster},
-            {Verb::post, "/orders", named("order")},
-            {Verb::get, "/buy", named("bought"), Access::open, false},
-            {Verb::get, "/", named("root")}};
+    return {
+        {.verb = Verb::get, .pattern = "/v1/books/{id}", .handler = named("book"), .in_api = true},
+        {.verb = Verb::get, .pattern = "/v1/books?topic&limit", .handler = named("books"), .in_api = true},
+        {Verb::get, "/search?topic", named("found")},
+        {Verb::get, "/v1/books/new", named("new")},
+        {Verb::patch, "/v1/books/{id}", named("change"), Access::administrator},
+        {Verb::get, "/v1/{kind}/{id}/log", named("log")},
+        {Verb::get, "/resync", named("resync"), Access::cluster},
+        {Verb::post, "/orders", named("order")},
+        {Verb::get, "/buy", named("bought"), Access::open, false},
+        {Verb::get, "/", named("root")}};
 }
 
 Response ask(Request request, http::Credentials known = {"inside", {{"alice", "first"}, {"bob", "second"}}}) {

@@ -13,6 +13,8 @@
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/net/loop.hpp>
 
+#include "roles/group/debug_log.hpp"
+
 namespace bookstore::roles::frontend {
 
 using std::chrono::microseconds;
@@ -53,6 +55,7 @@ base::result<InvalidationAnswer> LeasedCache::invalidate(const Invalidation& mes
     }
     if (message.term == announced_term_) announced_index_ = std::max(announced_index_, message.index);
     ++changes_;
+    log_invalidation(message);
     for (const Tag& tag : message.tags)
         cache_.invalidate(tag, message.index);
     if (std::ranges::count(message.tags, settings_tag()) > 0 && message.index > settings_ticket_.fence) {
@@ -72,6 +75,7 @@ int LeasedCache::respond(std::string_view target, std::string_view accept_encodi
     if (body.size() >= http::large_body_bytes) return 0;
     http::append_prepared_head(out, compressed ? cached->gzip_head : cached->head, common_lines);
     out += body;
+    log_cache_hit(cached->tags);
     return cached->status;
 }
 

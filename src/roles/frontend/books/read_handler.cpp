@@ -13,6 +13,7 @@
 #include <bookstore/net/loop.hpp>
 
 #include "roles/frontend/routes.hpp"
+#include "roles/group/debug_log.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -100,6 +101,7 @@ Checking<ReadHandler::Found> ReadHandler::find(const Query& query, base::TimePoi
             level > 1 && level > selector_.levels.of(cluster::Role::catalog))
             co_return selector_.levels.refusal(level);
         if (const auto* cached = cache_.find(key)) {
+            log_cache_hit(cached->tags);
             Found found = found_in(*cached, nullptr);
             if (!target.empty() && found.body.size() < http::large_body_bytes)
                 cache_.name_target(key, target);
@@ -109,6 +111,7 @@ Checking<ReadHandler::Found> ReadHandler::find(const Query& query, base::TimePoi
         net::Promise<FetchResult> waiter;
         const auto fetch_deadline = join_or_start(key, query, deadline, waiter);
         const auto fetched = co_await std::move(waiter).wait();
+        if (fetched) log_cache_miss(query, (*fetched)->replica);
         if (fetched) co_return found_in((*fetched)->answer, fetched->get());
         // The fetch had the earlier deadline of another read.
         if (fetch_deadline < deadline && context_.scheduler.now() < deadline) continue;

@@ -9,6 +9,7 @@
 
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/routes.hpp"
+#include "roles/group/debug_log.hpp"
 
 namespace bookstore::roles::frontend {
 
@@ -111,7 +112,10 @@ private:
         handler_.batcher_.send(attempt.replica, shared_from_this(), attempt.deadline);
     }
     void complete(const Answer& answer) {
-        handler_.metrics_.purchase_finished(answer, handler_.context_.scheduler.now() - began_);
+        const base::Duration took = handler_.context_.scheduler.now() - began_;
+        handler_.metrics_.purchase_finished(answer, took);
+        log_purchase(purchase, answer, took,
+                     attempt_.endpoint != nullptr ? std::optional(attempt_.replica) : std::nullopt);
         if (!answer) handler_.events_.purchase_failed();
         --handler_.in_flight_;
         auto response = handler_.response(to_response_, answer, purchase.key);
