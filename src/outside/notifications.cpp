@@ -82,6 +82,8 @@ bool may_concern_customer(const shop::Entry& entry) {
         return entry.refund > 0 || (entry.booking && std::reduce(entry.booking->charges.begin(),
                                                                  entry.booking->charges.end()) < 0);
     if (entry.invoice) return entry.invoice->whole;
+    if (entry.undone) return entry.undone->step != shop::step_kind::write_off;
+    if (entry.type == customer_changed) return std::ranges::count(entry.changed, "email") > 0;
     if (entry.adjustment) return !entry.adjustment->write_off;
     return std::ranges::count(std::array{order_shipped, order_cancelled, order_reopened, order_ready,
                                          order_withdrawn, tracking_changed},

@@ -258,6 +258,9 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
                                                   const std::optional<shop::Billing>& billing) {
     if (entry.type == shop::entry_type::order_paid && (!order.is_unpaid() || order.is_cancelled()))
         return std::nullopt;
+    // The page of such a shop calls it a cancellation, whose mail follows.
+    if (entry.type == shop::entry_type::order_withdrawn && order.waits() && !settings.offers_withdrawal())
+        return std::nullopt;
     Values values = order_values(settings, order);
     add_entry(values, entry);
     if (!entry.returned.empty()) add_titles(values["entry"].as_object()["returned"], order);
@@ -268,7 +271,10 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     values["has_returned"] = !entry.returned.empty();
     values["lapsed"] = entry.reason == "unpaid"; // the staff's own reason is not meant for the customer
     values["refund_follows"] = order.by_totals && !order.lapsed;
-    if (!settings.url.empty())
+    values["offers_withdrawal"] = settings.offers_withdrawal();
+    if (entry.undone) values["undoes"].emplace_object()[entry.undone->step] = true;
+    // A former e-mail address may be a stranger's.
+    if (!settings.url.empty() && entry.type != shop::entry_type::customer_changed)
         values["link"] = settings.url + "/#/order/" + std::to_string(number(order.number)) + "/" +
                          http::percent_encode(order.key);
     boost::json::array& pages = values["enclosures"].emplace_array();
@@ -278,7 +284,8 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
         pages.push_back(Values{{"title", title}, {"lines", json_of(lines)}});
     };
     for (const shop::OwnerPage& page : enclosures)
-        enclose(page.title, plain_text_of(page.markdown, settings.url));
+        if (page.name != "withdrawal" || settings.offers_withdrawal())
+            enclose(page.title, plain_text_of(page.markdown, settings.url));
     if (entry.invoice) {
         Printer printer(Format::text);
         printer.add_invoice(settings, order, *entry.invoice, billing);

@@ -32,6 +32,20 @@ void add_shares(SalesSum& sum, const shop::OrderView& order, std::int64_t sign,
     }
 }
 
+bool counts_as_refund(const shop::OrderView& before, const shop::Entry& entry, const shop::OrderView& after,
+                      shop::Basis basis) {
+    using namespace shop::entry_type;
+    if (before.received() - before.refundable() != after.received() - after.refundable()) return true;
+    // Without an account, a return also moves earlier refunds to its lines.
+    if (!after.has_account() && entry.type != order_placed && !before.is_unpaid()) return true;
+    const std::string& type = entry.undone ? entry.undone->type : entry.type;
+    if (type == order_returned || type == order_adjusted)
+        return basis == shop::Basis::supplied || (after.by_totals && before.refunded > 0);
+    // After the supply, a payment can only take a reduction back, such as a write-off.
+    return (type == order_paid || type == order_unpaid) && basis == shop::Basis::supplied && after.purposes &&
+           after.status == shop::order_status::completed;
+}
+
 bool has_no_sales(const SalesPart& part) {
     return part.orders == 0 && part.figures == SalesFigures{};
 }
@@ -66,22 +80,18 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
                  .method = std::string(shop::money_method::stripe),
                  .currency = entry.currency}};
     }
-    const bool gives_back = before.received() - before.refundable() != after.received() - after.refundable();
-    // Without an account, a return also moves earlier refunds to its lines.
-    const bool moves_refunds =
-        !after.has_account() && entry.type != shop::entry_type::order_placed && !before.is_unpaid();
-    const bool is_reduction =
-        entry.type == shop::entry_type::order_returned || entry.type == shop::entry_type::order_adjusted;
-    const bool lowers =
-        is_reduction && (basis == shop::Basis::supplied || (after.by_totals && before.refunded > 0));
-    const auto column =
-        gives_back || moves_refunds || lowers ? &SalesFigures::refunds : &SalesFigures::takings;
+    // An undo counts where its step did. The step's refunds are undone in earlier entries.
+    const std::string refunded_by =
+        entry.undone && entry.step && !entry.step->methods.empty() ? entry.step->methods.front() : "";
+    const auto column = !refunded_by.empty() || counts_as_refund(before, entry, after, basis)
+                            ? &SalesFigures::refunds
+                            : &SalesFigures::takings;
     SalesSum sum;
     if (entry.type != shop::entry_type::order_placed) add_shares(sum, before, -1, column, by_book, basis);
     add_shares(sum, after, 1, column, by_book, basis);
     std::vector<SalesPart> parts = sum.parts();
     for (SalesPart& part : parts) {
-        if (!by_book) part.method = shop::method_of(after, entry);
+        if (!by_book) part.method = refunded_by.empty() ? shop::method_of(after, entry) : refunded_by;
         part.currency = after.currency;
         part.test = after.test.value_or(false);
     }

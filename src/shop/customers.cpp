@@ -229,6 +229,15 @@ bool Customers::has_open_checkout(std::uint64_t id) const {
     return key != nullptr && key->use == Use::open_checkout;
 }
 
+std::uint64_t Customers::id_of(std::uint64_t key_hash) const {
+    const auto known = by_key_.find(key_hash);
+    return known == by_key_.end() ? 0 : known->second;
+}
+
+std::uint64_t Customers::former_email_key(const std::string& entry_key) {
+    return base::hash64("\n" + entry_key); // no checkout's key has a line break
+}
+
 base::Selection Customers::select_rows(std::uint64_t after, std::size_t limit) {
     return {OrderState::customers_table, static_cast<std::int64_t>(after), limit};
 }

@@ -90,12 +90,15 @@ void Outbox::restore(std::uint8_t table, const base::Row& row, EntryNumber last_
 }
 
 bool Outbox::follows_another(const UnsentMail& mail) const {
-    if (mail.order == OrderNumber{}) return false;
+    const auto stands_alone = [](const UnsentMail& one) {
+        return one.order == OrderNumber{} || one.about == entry_type::customer_changed; // to a former address
+    };
+    if (stands_alone(mail)) return false;
     return std::any_of(by_order_.lower_bound({mail.order, 0}), by_order_.lower_bound({mail.order, mail.id}),
                        [&](const auto& key) {
                            const UnsentMail* other = find(key.second);
                            return other != nullptr && other->is_waiting() &&
-                                  other->recipient == mail.recipient;
+                                  other->recipient == mail.recipient && !stands_alone(*other);
                        });
 }
 

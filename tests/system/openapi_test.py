@@ -34,6 +34,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'saveSettings': {'notice': 'Hello'}, 'inviteStaff': {'name': 'packer'}, 'signIn': {'code': 'none'},
           'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}},
           'previewSignIn': {'code': 'none'}, 'mailSignInLink': {'email': 'nobody@books.example'},
+          'quoteSample': {'notice': 'Hello'},
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
@@ -43,10 +44,11 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
             'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv',
             'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about',
+            'rows': 'all=take', 'cost': 900, 'class': 'books', 'country': 'DE', 'state': 'SH',
             'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue', 'waiting': 'true'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
-                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund', 'confirmAgain')     # each call gets a new order
+                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund', 'undoStep', 'confirmAgain')     # each call gets a new order
 PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder', 'getPaper')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
 NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getPaper', 'withdrawOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
@@ -141,6 +143,7 @@ REFUSALS = [
     *((name, 409, dict(number=1, body={'refund': 99_999} if name == 'returnOrder' else None)) for name in ORDER_CHANGES),
     *((name, 412, {'If-Match': '"999999"'}) for name in ORDER_CHANGES),
     *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES),
+    ('quoteSample', 404, dict(country='FR')),
     ('saveSettings', 400, dict(body={'copies_max': -1})),
     *((name, 412, {'If-Match': '"999999"'}) for name in ('getSettings', 'saveSettings')),
     *((name, status, arguments) for name in ('saveSettings', 'sendTestMail', 'inviteStaff', 'signIn', 'previewSignIn', 'mailSignInLink')
@@ -249,7 +252,7 @@ class OpenApi(unittest.TestCase):
             return self.ask('createOrder', 'frontend').json()['order']
         if name == 'number' and operation in ORDER_CHANGES:
             number = self.checkout(delivery='pickup' if operation == 'markReady' else 'post')['order']
-            if earlier := {'undoPayment': 'payOrder', 'correctTracking': 'shipOrder'}.get(operation):
+            if earlier := {'undoPayment': 'payOrder', 'correctTracking': 'shipOrder', 'undoStep': 'shipOrder'}.get(operation):
                 self.ask(earlier, 'frontend', number=number)
             return number
         if operation == 'removeStaff':

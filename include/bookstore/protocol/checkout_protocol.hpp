@@ -87,12 +87,13 @@ struct ReadOrder {
     bool with_mails = false;   ///< only with `with_customer`
     bool with_account = false; ///< without it, see OrderView::strip_derived()
     bool with_shipment = false;
+    bool with_erasure = false; ///< only with `with_customer`
     static constexpr auto fields() {
         using R = ReadOrder;
         return list(&R::number, &R::payment_id, &R::until, &R::with_customer,
                     field(&R::with_mails, {.since = shop::release_0_2_level}),
                     field(&R::with_account, {.since = shop::release_0_2_level}),
-                    field(&R::with_shipment, shop::rules_0_3));
+                    field(&R::with_shipment, shop::rules_0_3), field(&R::with_erasure, shop::rules_0_4));
     }
 };
 struct ReadOrderAnswer {
@@ -102,13 +103,24 @@ struct ReadOrderAnswer {
     shop::EntryNumber seen{};   ///< the answer has all entries up to here
     std::vector<shop::UnsentMail> unsent_mails = {};
     std::optional<base::WallTime> shipped_at = {};
+    bool erased = false; ///< also if `customer` remains as the recipient of an invoice
     static constexpr auto fields() {
         using A = ReadOrderAnswer;
         return list(&A::order, &A::customer, &A::payment_known, &A::seen,
                     field(&A::unsent_mails, {.since = shop::release_0_2_level}),
-                    field(&A::shipped_at, shop::rules_0_3));
+                    field(&A::shipped_at, shop::rules_0_3), field(&A::erased, shop::rules_0_4));
     }
 };
+
+/// shop::flags_of(), and the flag that time alone raises. An order that waits has no deadline, so it could
+/// keep other books from sale for months without a payment.
+inline std::vector<std::string> flags_at(const shop::OrderView& order, base::WallTime now) {
+    std::vector<std::string> flags = shop::flags_of(order);
+    if (order.waits() && order.is_unpaid() && now > shop::later_by(order.at, order.pay_seconds) &&
+        std::ranges::any_of(order.lines, &shop::OrderLine::on_shelf))
+        flags.emplace_back("holds_copies");
+    return flags;
+}
 
 /// An order as the API shows it.
 struct ShownOrder : shop::OrderView {
@@ -123,6 +135,7 @@ struct ShownOrder : shop::OrderView {
     std::vector<std::string> address_lines = {};
     std::string tracking_url = {}, delivery_label = {};
     std::optional<std::int64_t> reduced_total = {}; ///< the sum of the charges, unless that is `total`
+    std::string undoes = {};                        ///< the shop::step_kind that an undo would take back
     static constexpr auto fields() {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
@@ -139,11 +152,12 @@ struct ShownOrder : shop::OrderView {
                     field("flags", &S::flags, added), field("address_lines", &S::address_lines, added),
                     field("tracking_url", &S::tracking_url, added),
                     field("delivery_label", &S::delivery_label, added),
-                    field("reduced_total", &S::reduced_total, added));
+                    field("reduced_total", &S::reduced_total, added),
+                    field("undoes", &S::undoes, shop::rules_0_4));
     }
 
-    /// Adds what follows from the account. See shop::actions_of() for the last two.
-    void complete(const std::string& shop_currency, bool for_staff, bool accounts, bool totals = false) {
+    /// Adds what follows from the account.
+    void complete(const std::string& shop_currency, bool for_staff) {
         if (!is_checkout()) return;
         derive();
         if (currency.empty()) currency = shop_currency;
@@ -153,10 +167,7 @@ struct ShownOrder : shop::OrderView {
         if (const auto sum = std::reduce(present.begin(), present.end()); sum != total) reduced_total = sum;
         for (shop::Adjustment& one : adjustments)
             if (!for_staff) one.reason.clear();
-        if (!for_staff) return;
-        refund_max = shop::refund_max(*this);
-        actions = shop::actions_of(*this, accounts, totals);
-        flags = shop::flags_of(*this);
+        if (for_staff) refund_max = shop::refund_max(*this);
     }
 
     static ShownOrder of(shop::OrderView order, std::optional<shop::Customer> person,

@@ -147,6 +147,7 @@ void for_each_order_route(const auto& visit) {
     visit(OrderRoute<json::NewInvoice>{invoice, post, "invoices", "invoice replace_invoice", 201});
     visit(OrderRoute<json::NewAdjustment>{adjust, post, "adjustments", "adjust write_off", 201});
     visit(OrderRoute<json::OneRefund>{undo_refund, delete_, "refunds/{id}", ""});
+    visit(OrderRoute<json::NoMembers>{undo, post, "undo", "undo"});
 }
 
 } // namespace bookstore::roles

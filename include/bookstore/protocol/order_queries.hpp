@@ -19,7 +19,7 @@ struct ListOrders {
     static constexpr std::size_t page_bytes_max = 1u << 20; ///< a page ends with the order that exceeds it
 
     std::string status = {}, payment = {}, email = {};
-    bool flagged = false;      ///< only orders with shop::flags_of()
+    bool flagged = false;      ///< only orders with flags_at()
     bool newest = false;       ///< falling numbers
     shop::OrderNumber after{}; ///< 0: from the start
     std::uint64_t limit = 0;   ///< 1 to limits::page_orders_max
@@ -42,7 +42,7 @@ inline bool has_need(const shop::OrderView& order, const std::optional<shop::Cus
     if (order.waits()) return need.empty();
     if (need == "payment" || need == "overdue") return order.is_unpaid() && !order.is_cancelled();
     const bool is_collected = order.country ? order.country->empty() : !customer || !customer->address;
-    return need.empty() || (order.is_open() && (!order.is_unpaid() || is_collected));
+    return need.empty() || (order.is_open() && (is_collected ? !order.ready_at : !order.is_unpaid()));
 }
 
 /// Also the document of GET /v1/orders.

@@ -106,6 +106,10 @@ public:
     /// Whether a ForgetCustomers with this time would change anything.
     bool has_keys_before(base::WallTime time) const;
     bool has_open_checkout(std::uint64_t id) const;
+    /// The id of the data that was stored under this StoreCustomer::key_hash; 0: unknown or forgotten.
+    std::uint64_t id_of(std::uint64_t key_hash) const;
+    /// The key_hash of the e-mail address that the entry customer.changed with this key has replaced.
+    static std::uint64_t former_email_key(const std::string& entry_key);
     /// The sorted keys of the emptied rows whose data a selection may still return, from memory or disk.
     std::vector<std::uint64_t> emptied_rows() const { return rows_.emptied(); }
 

@@ -39,6 +39,7 @@ void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std:
     if (!entry.tracking.empty()) parts.push_back("tracking \"" + entry.tracking + "\"");
     if (entry.booking && !entry.booking->method.empty()) parts.push_back(entry.booking->method);
     if (entry.adjustment) parts.push_back("by " + amount(entry.adjustment->amount, decimals));
+    if (entry.undone) parts.push_back(entry.undone->step + " of entry " + decimal(entry.undone->entry));
     if (entry.invoice) parts.push_back("number " + entry.invoice->number);
     if (entry.tax_change) parts.push_back("country " + entry.tax_change->to.country);
     if (!entry.dispute.empty()) parts.push_back("dispute " + entry.dispute);
@@ -55,6 +56,9 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
         parts.push_back("total " + amount(*entry.total, decimals) + (currency.empty() ? "" : " " + currency));
     for (const auto& [item, delta] : entry.stock)
         parts.push_back("item " + decimal(item) + (delta < 0 ? " " : " +") + std::to_string(delta));
+    for (const auto& [item, delta] : entry.shortfall_deltas())
+        parts.push_back("item " + decimal(item) + " shortfall " + (delta < 0 ? "" : "+") +
+                        std::to_string(delta));
     for (const shop::QueueDelta& change : entry.queue_deltas())
         for (const auto& [name, delta] :
              {std::pair(" waiting ", change.waiting), {" orderable ", change.orderable}})

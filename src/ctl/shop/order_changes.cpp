@@ -81,6 +81,11 @@ awaitable<int> ship_order(Context& context) {
     return send_options<Action::correct_tracking>(context);
 }
 
+awaitable<int> undo_last_step(Context& context) {
+    const http::ClientRequest request = order_change(context, Action::undo);
+    return change_and_print(context, request, remedy_by_key(request));
+}
+
 awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
     const http::Response response = co_await fetch(context.shop, order_path(context));
     co_return parse<roles::ShownOrder>(response);
@@ -382,6 +387,8 @@ constexpr CommandOption adjust_options[] = {
     {"key", "K", "The same key again is the same adjustment."},
 };
 
+constexpr CommandOption undo_options[] = {{"key", "K", "The same key again takes back no further step."}};
+
 constexpr CommandOption erase_options[] = {{"keep-invoices", "", "The recipients of invoices stay."}};
 
 constexpr CommandOption return_options[] = {
@@ -501,13 +508,29 @@ const Command adjust_command{
     .run = &adjust_charge,
 };
 
+const Command undo_command{
+    .name = "undo",
+    .synopsis = "NUMBER",
+    .summary = "Takes back the staff's last step in an order.",
+    .details =
+        "The step is a shipment, a cancellation, a return, an adjustment or a write-off. A customer who was\n"
+        "told of it gets a mail. The shop refuses if a later change depends on the step, if Stripe was "
+        "asked\n"
+        "to move money for it, or if the customer is erased. `paid --undo` takes back a payment.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = undo_options,
+    .arguments_min = 1,
+    .run = &undo_last_step,
+};
+
 const Command customer_command{
     .name = "customer",
     .synopsis = "NUMBER FIELD=VALUE...",
     .summary = "Corrects the name, e-mail or address of an order.",
     .details = "Fields: name, email, phone, note, line1, line2, postal_code, city, state, country. An empty\n"
                "value removes an optional one. The tax follows the address. A new e-mail address gets\n"
-               "the confirmation. Needs the admin credential when the shop has one.\n",
+               "the confirmation, and the former one a notice.\n"
+               "Needs the admin credential when the shop has one.\n",
     .arguments_min = 2,
     .arguments_max = 11,
     .run = &correct_customer,
@@ -527,10 +550,10 @@ const Command erase_command{
 } // namespace
 
 std::vector<const Command*> order_commands() {
-    return {&orders_command, &sell_command,    &paid_command,     &ready_command,
-            &ship_command,   &cancel_command,  &return_command,   &adjust_command,
-            &slip_command,   &receipt_command, &invoice_command,  &customer_command,
-            &erase_command,  &sales_command,   &payments_command, &mails_command};
+    return {&orders_command,   &sell_command,    &paid_command,     &ready_command, &ship_command,
+            &cancel_command,   &return_command,  &adjust_command,   &undo_command,  &slip_command,
+            &receipt_command,  &invoice_command, &customer_command, &erase_command, &sales_command,
+            &payments_command, &mails_command};
 }
 
 } // namespace bookstore::ctl

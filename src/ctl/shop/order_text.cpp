@@ -119,6 +119,7 @@ std::string facts_of(const ShownOrder& order, int decimals) {
             invoice.number + ", " + amount(invoice.total, decimals));
     add("currency", order.currency);
     if (order.actions) add("possible", boost::replace_all_copy(boost::join(*order.actions, ", "), "_", " "));
+    add("undoes", boost::replace_all_copy(order.undoes, "_", "-"));
     for (const shop::UnsentMail& mail : order.unsent_mails)
         add("not sent", mail.about + " to the " + mail.recipient + " (" + mail.status + "): " + mail.reason);
     return text;

@@ -164,8 +164,11 @@ Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline)
 
 Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
     const auto repeat = command.is_repeatable() ? cluster::Repeat::always : cluster::Repeat::if_refused;
+    const bool undoes = command.action == shop::ChangeOrder::Action::undo;
     const ReadOrder wanted{.number = command.order,
-                           .with_shipment = feature_level() >= shop::release_0_3_level};
+                           .with_customer = undoes,
+                           .with_shipment = feature_level() >= shop::release_0_3_level,
+                           .with_erasure = undoes};
     for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
         auto found = co_await read(wanted, deadline);
         if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
@@ -173,6 +176,7 @@ Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::Tim
         command.known = std::move(found->order).value_or(shop::OrderView());
         if (!command.opens_account) command.known.strip_derived();
         command.seen = found->seen;
+        command.customer_erased = found->erased;
         // `shipped_at` needs release_0_3_level in both groups. Only a frontend knows that; it sets the
         // issuer.
         if (command.issuer || command.known.by_totals) command.shipped_at = found->shipped_at;

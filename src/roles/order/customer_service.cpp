@@ -71,7 +71,14 @@ awaitable<base::result<StoredCustomer>> read_current_row(OrderReplica& replica, 
     co_return current;
 }
 
-/// "Müller" finds "Muller" and "Mueller", and each of these finds "Müller".
+/// An erasure has left only the recipient of an invoice.
+bool has_only_recipient(const shop::CustomerRow& row) {
+    if (row.row == row.customer || !row.data) return false;
+    const shop::Customer& data = *row.data;
+    return data.billing && data == shop::Customer::of(*data.billing);
+}
+
+/// "Müller" finds "Muller" and "Mueller", and each of these finds "Müller". "obrien" finds "O’Brien".
 class NamePattern {
 public:
     explicit NamePattern(std::string_view sought) {
@@ -84,11 +91,8 @@ public:
     }
 
     bool matches(const shop::CustomerRow& row) const {
-        if (!row.data) return false;
+        if (!row.data || has_only_recipient(row)) return false;
         const shop::Customer& data = *row.data;
-        // An erasure has left only the recipient of an invoice.
-        if (row.row != row.customer && data.billing && data == shop::Customer::of(*data.billing))
-            return false;
         const std::string name = folded(data.name, spellings[0]) + " " + folded(data.name, spellings[1]);
         const auto occurs = [&](const std::string& word) { return name.find(word) != std::string::npos; };
         return std::ranges::any_of(choices_,
@@ -100,7 +104,8 @@ private:
 
     static std::string folded(std::string_view text, base::Umlauts umlauts) {
         std::string plain = base::fold(text, umlauts);
-        std::erase(plain, base::character_boundary);
+        for (const char sign : {base::character_boundary, '\'', '`', '-', '.'})
+            std::erase(plain, sign);
         return plain;
     }
 
@@ -110,8 +115,9 @@ private:
 struct OrderOfCustomer {
     shop::EntryNumber placed{}; ///< 0: there is no order
     shop::OrderNumber number{};
-    bool is_cancelled = false, is_owing = false;
+    bool is_cancelled = false, has_balance = false;
     bool has_invoice = false; ///< that names this customer
+    base::WallTime changed_at{};
 };
 
 class CustomerService final : public Service {
@@ -167,7 +173,8 @@ private:
     awaitable<base::result<void>> erase_old_rows(base::WallTime now);
     /// Adds the erasures for a page of rows to `command`. Returns the last row; 0: no later one is old.
     awaitable<base::result<std::uint64_t>> find_old_rows(std::uint64_t after, shop::ChangeCustomers& command);
-    /// Spares open orders and debtors, and leaves an invoice its address. `old` is by row.
+    /// Spares orders that are open, have a balance or have changed lately, and leaves an invoice its address.
+    /// `old` is by row.
     awaitable<base::result<void>> add_erasures(const std::map<std::uint64_t, StoredCustomer>& old,
                                                shop::ChangeCustomers& command);
 
@@ -287,8 +294,12 @@ awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t
     CO_TRY(history, co_await reader.history(rows.front(), deadline));
     const shop::OrderView order = state_after(rows.front(), history);
     if (!history.empty())
-        found = {history.front().number, order.number, order.is_cancelled(), shop::balance_of(order) > 0,
-                 std::ranges::count(order.issued(), id, &shop::Invoice::billing) > 0};
+        found = {history.front().number,
+                 order.number,
+                 order.is_cancelled(),
+                 shop::balance_of(order) != 0,
+                 std::ranges::count(order.issued(), id, &shop::Invoice::billing) > 0,
+                 history.back().at};
     co_return found;
 }
 
@@ -414,7 +425,8 @@ CustomerService::add_erasures(const std::map<std::uint64_t, StoredCustomer>& old
             continue;
         CO_TRY(order, co_await order_of(row.customer, step_deadline()));
         if (order.placed != shop::EntryNumber{} && !order.has_invoice) rest.reset();
-        if (!order.is_owing) command.changes.push_back(row.change(std::move(rest)));
+        if (!order.has_balance && order.changed_at < time_before(command.at, settings_.keep_customers))
+            command.changes.push_back(row.change(std::move(rest)));
     }
     co_return base::result<void>();
 }
@@ -428,6 +440,13 @@ std::unique_ptr<Service> make_customer_service(const ServiceContext& context) {
 awaitable<base::result<std::optional<shop::Customer>>> read_customer(OrderReplica& replica, std::uint64_t id,
                                                                      base::TimePoint deadline) {
     CO_TRY(current, co_await read_current_row(replica, id, deadline));
+    co_return std::move(current.data);
+}
+
+Call<std::optional<shop::Customer>> read_whole_customer(OrderReplica& replica, std::uint64_t id,
+                                                        base::TimePoint deadline) {
+    CO_TRY(current, co_await read_current_row(replica, id, deadline));
+    if (has_only_recipient(current)) current.data.reset();
     co_return std::move(current.data);
 }
 

@@ -53,7 +53,8 @@ awaitable<void> Follower::run() {
         const auto applied = co_await replica_.read_barrier(deadline());
         if (!applied) co_return;
         applied_term_ = task_.term();
-        shares_shop_id_ = packs_orders_ = false;
+        shares_shop_id_ = false;
+        rules_level_ = 0;
     }
     for (bool more = active(); more;) {
         more = co_await step();
@@ -94,15 +95,20 @@ awaitable<bool> Follower::step() {
         is_behind_ = false;
     if (!catalog || !active()) co_return false;
 
-    if (catalog->waiting) shares_shop_id_ = packs_orders_ = false; // it is new, restored or recovered
+    if (catalog->waiting) { // it is new, restored or recovered
+        shares_shop_id_ = false;
+        rules_level_ = 0;
+    }
     const bool identified = co_await share_shop_id(catalog->level);
     // A running shop goes on without an id, for example while a full disk refuses the command.
     if (!identified && catalog->waiting) co_return false;
     // Both groups need the level: this one answers for the reservations that the catalog then forgets.
-    if (!packs_orders_ &&
-        std::min(catalog->level, replica_.feature_level()) >= shop::PackOrders::feature_level) {
-        shop::CatalogCommand pack = shop::PackOrders{shop::tariff_at_counter(context_.config.settings)};
-        packs_orders_ = co_await propose(std::move(pack));
+    if (const std::uint64_t level = std::min(catalog->level, replica_.feature_level());
+        level > rules_level_ && level >= shop::PackOrders::feature_level) {
+        shop::CatalogCommand pack = shop::PackOrders{shop::tariff_at_counter(context_.config.settings),
+                                                     level >= shop::release_0_4_level};
+        const bool packed = co_await propose(std::move(pack));
+        if (packed) rules_level_ = level;
     }
 
     const bool linked = catalog->journal.started && catalog->page.after == cursor_;

@@ -63,8 +63,9 @@ private:
     bool is_behind_ = false; ///< and that has been reported
     base::LogLimit log_limit_{};
     std::uint64_t applied_term_ = 0; ///< this leader has applied all entries before this term
-    bool shares_shop_id_ = false, packs_orders_ = false;
-    shop::Cursor cursor_; ///< of the group, when the step began
+    bool shares_shop_id_ = false;
+    std::uint64_t rules_level_ = 0; ///< of the last shop::PackOrders
+    shop::Cursor cursor_;           ///< of the group, when the step began
     base::TimePoint next_reconciliation_{}, next_confirmation_{};
     LeaderTask task_;
 };

@@ -20,7 +20,7 @@ using OrderSet = boost::icl::interval_set<std::uint64_t>;
 using storage::sqlite::Statement;
 
 /// Raise it when the tables, the postings, the figures or the flags change: replicas then build a new file.
-constexpr std::uint64_t ledger_format = 2;
+constexpr std::uint64_t ledger_format = 3;
 
 constexpr const char* ledger_schema = R"(
     PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
@@ -80,9 +80,9 @@ OrderSet set_of_orders(const std::vector<shop::OrderRange>& ranges) {
     return set;
 }
 
-/// By OrderIndex.
+/// By OrderIndex. The flagged orders include those that will get a flag in time.
 std::array<bool, 5> indexes_of(const shop::OrderView& order) {
-    return {!shop::flags_of(order).empty(), order.is_unpaid() && !order.is_cancelled(),
+    return {!flags_at(order, base::WallTime{INT64_MAX}).empty(), order.is_unpaid() && !order.is_cancelled(),
             has_need(order, {}, "packing"), order.is_unpaid(), order.is_cancelled()};
 }
 
@@ -197,6 +197,7 @@ void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, co
         .run();
     if (entry.type == shop::entry_type::order_shipped)
         sql("UPDATE orders SET shipped_at = ? WHERE number = ?", entry.at, row.number).run();
+    if (entry.reopens()) sql("UPDATE orders SET shipped_at = 0 WHERE number = ?", row.number).run();
     const auto was = indexes_of(before), is = indexes_of(after);
     for (std::size_t kind = 0; kind < is.size(); ++kind) {
         if (is[kind] && !was[kind]) sql("INSERT INTO indexes VALUES(?, ?)", kind, row.number).run();

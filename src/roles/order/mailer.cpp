@@ -14,6 +14,7 @@
 #include <bookstore/outside/notifications.hpp>
 #include <bookstore/papers/papers.hpp>
 #include <bookstore/protocol/settings.hpp>
+#include <bookstore/shop/customers.hpp>
 #include <bookstore/shop/outbox.hpp>
 
 #include "roles/order/journal_follower.hpp"
@@ -55,8 +56,19 @@ public:
     /// A mail that nobody needs any more counts as sent. One that is not in the outbox never expires, because
     /// the staff would not learn of that.
     awaitable<Attempt> send(UnsentMail mail, bool is_in_outbox = true) {
+        EditCustomer former;
+        const Attempt attempt = co_await deliver(std::move(mail), is_in_outbox, former.id);
+        const base::TimePoint deadline = context_.node.scheduler.now() + JournalFollower::handle_time;
+        if (former.id != 0 && attempt.is_last()) // after a failure, ForgetCustomers erases the address
+            static_cast<void>(co_await context_.link.ask(method::edit_customer, former, deadline));
+        co_return attempt;
+    }
+
+private:
+    /// A notice to a former e-mail address sets `former` to the id of that address.
+    awaitable<Attempt> deliver(UnsentMail mail, bool is_in_outbox, std::uint64_t& former) {
         const NodeContext& node = context_.node;
-        auto written = co_await write(mail, node.scheduler.now() + JournalFollower::handle_time);
+        auto written = co_await write(mail, former, node.scheduler.now() + JournalFollower::handle_time);
         if (!written && written.error() == base::Errc::not_found)
             co_return Attempt{MailResult::refused, "a restore has lost the order", "lost_order"};
         if (!written)
@@ -79,20 +91,28 @@ public:
                           reply.has_message};
     }
 
-private:
     shop::Settings settings() const {
         return settings_of(context_.node.config, context_.replica.state().settings());
     }
 
-    /// Without a recipient when the order has no e-mail address, or there is nothing to tell.
-    Call<outside::Mail> write(UnsentMail mail, base::TimePoint deadline) {
-        if (mail.entry == shop::EntryNumber{}) co_return write_about_account(mail);
+    /// The entry `first`, or the next one if the journal lacks it.
+    Call<shop::Entry> entry_from(shop::EntryNumber first, base::TimePoint deadline) {
         const base::Selection selection =
-            shop::OrderState::select_entries(shop::EntryNumber{number(mail.entry) - 1}, 1);
+            shop::OrderState::select_entries(shop::EntryNumber{number(first) - 1}, 1);
         CO_TRY(stored, co_await read_entries(context_.replica, selection, deadline));
-        if (stored.entries.empty() || stored.entries.front().entry.number != mail.entry)
-            co_return base::Errc::storage_failed;
-        shop::Entry entry = stored.entries.front().entry;
+        if (stored.entries.empty()) co_return base::Errc::storage_failed;
+        co_return std::move(stored.entries.front().entry);
+    }
+
+    /// Without a recipient when the order has no e-mail address, or there is nothing to tell.
+    Call<outside::Mail> write(UnsentMail mail, std::uint64_t& former, base::TimePoint deadline) {
+        if (mail.entry == shop::EntryNumber{}) co_return write_about_account(mail);
+        CO_TRY(entry, co_await entry_from(mail.entry, deadline));
+        if (entry.number != mail.entry) co_return base::Errc::storage_failed;
+        if (const auto undone = entry.undone.value_or(shop::Undone()).entry; entry.undone && !entry.queue) {
+            CO_TRY(step, co_await entry_from(undone, deadline));
+            if (step.number == undone && !outside::may_concern_customer(step)) co_return outside::Mail();
+        }
         // A second confirmation shows the order as it is now, and needs a Message-ID of its own.
         const bool is_second =
             mail.about == shop::email_corrected || mail.about == shop::confirmation_repeated;
@@ -117,6 +137,11 @@ private:
         if (mail.is_for_staff())
             co_return outside::make_mail(config, used->name, entry,
                                          papers::letter_to_staff(sender, entry, found.order), std::nullopt);
+        if (entry.type == shop::entry_type::customer_changed) {
+            former = context_.replica.state().customers().id_of(shop::Customers::former_email_key(entry.key));
+            CO_TRY(address, co_await read_customer(context_.replica, former, deadline));
+            if (found.customer) found.customer = shop::Customer{"", address.value_or(shop::Customer()).email};
+        }
         if (!found.order || !found.customer) co_return outside::Mail();
         CO_TRY(enclosures, co_await enclosures_of(entry, deadline));
         base::result<std::optional<shop::Billing>> billing;
@@ -433,7 +458,10 @@ private:
         if (refused) mail.status = shop::mail_status::failed;
         mail.reason = attempt.reason.substr(0, shop::failure_bytes_max);
         std::ranges::replace_if(mail.reason, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
-        const bool leaves = attempt.result == MailResult::sent || (refused && MUTANT("drops-refused-mail"));
+        // A former address has often been corrected because it does not exist.
+        const bool may_fail =
+            mail.about == shop::entry_type::customer_changed || MUTANT("drops-refused-mail");
+        const bool leaves = attempt.result == MailResult::sent || (refused && may_fail);
         shop::ChangeMails command{leaves ? Action::remove : Action::update};
         command.mails.push_back(mail);
         if (leaves) {

@@ -13,8 +13,9 @@
 namespace bookstore::roles::order {
 namespace {
 
-bool passes_filters(const shop::OrderView& order, bool has_unsent_mails, const ListOrders& wanted) {
-    const bool flagged = has_unsent_mails || !shop::flags_of(order).empty();
+bool passes_filters(const shop::OrderView& order, bool has_unsent_mails, const ListOrders& wanted,
+                    base::WallTime now) {
+    const bool flagged = has_unsent_mails || !flags_at(order, now).empty();
     return (wanted.status.empty() || order.status == wanted.status) &&
            (wanted.payment.empty() || order.payment == wanted.payment) && (flagged || !wanted.flagged);
 }
@@ -191,7 +192,7 @@ Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, s
     std::optional<ShownOrder> shown;
     std::vector<shop::UnsentMail> mails;
     if (wanted.with_mails) mails = context_.replica.state().outbox().problems(order.number);
-    if (!passes_filters(order, !mails.empty(), wanted)) co_return shown;
+    if (!passes_filters(order, !mails.empty(), wanted, context_.node.scheduler.wall_now())) co_return shown;
     CO_TRY(customer, co_await read_customer(context_.replica, order.customer, deadline));
     if (!has_need(order, customer, wanted.needs)) co_return shown;
     if (!wanted.with_mails) order.strip_derived();

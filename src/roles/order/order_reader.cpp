@@ -35,7 +35,8 @@ bool is_whole_history(const shop::Order& row, const std::vector<Entry>& history,
 /// The order is that of a checkout, but `history` does not place it.
 bool lacks_placement(const shop::Order& row, const std::vector<Entry>& history) {
     const auto needs_checkout = [](const Entry& entry) {
-        return entry.type != shop::entry_type::order_returned;
+        using namespace shop::entry_type;
+        return entry.type != order_returned && entry.type != refund_undone && entry.type != order_undone;
     };
     const bool has_checkout = !history.empty() && is_placement(history.front());
     return !has_checkout && (row.shipping > 0 || std::ranges::any_of(history, needs_checkout));
@@ -78,14 +79,20 @@ Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadli
         co_return answer;
     answer.order = state_after(row.front(), entries, answer.seen);
     if (!wanted.with_account) answer.order->strip_derived();
-    for (const Entry& entry : entries)
+    for (const Entry& entry : entries) {
         if (wanted.with_shipment && entry.type == shop::entry_type::order_shipped)
             answer.shipped_at = entry.at;
+        if (entry.reopens()) answer.shipped_at.reset();
+    }
     if (wanted.with_mails) answer.unsent_mails = replica_.state().outbox().problems(wanted.number);
 
     if (wanted.with_customer && answer.order->customer != 0) {
         CO_TRY(customer, co_await read_customer(replica_, answer.order->customer, deadline));
         answer.customer = std::move(customer);
+    }
+    if (wanted.with_erasure) {
+        CO_TRY(whole, co_await read_whole_customer(replica_, answer.order->customer, deadline));
+        answer.erased = answer.order->customer != 0 && !whole;
     }
     co_return answer;
 }

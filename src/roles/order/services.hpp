@@ -46,6 +46,9 @@ std::unique_ptr<Service> make_payment_service(const ServiceContext& context);
 /// The personal data with this id, as far as this replica has applied it. Nothing when it is erased.
 boost::asio::awaitable<base::result<std::optional<shop::Customer>>>
 read_customer(OrderReplica& replica, std::uint64_t id, base::TimePoint deadline);
+/// The same, but also nothing when an erasure has left the recipient of an invoice.
+Call<std::optional<shop::Customer>> read_whole_customer(OrderReplica& replica, std::uint64_t id,
+                                                        base::TimePoint deadline);
 /// At most `limit` orders above `after` whose customer has this e-mail address, by number. Ignores case.
 boost::asio::awaitable<base::result<std::vector<shop::OrderNumber>>>
 orders_of_customer(OrderReplica& replica, std::string email, shop::OrderNumber after, std::size_t limit,

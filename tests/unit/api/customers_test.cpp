@@ -90,6 +90,8 @@ TEST_CASE_METHOD(NamedOrders, "orders are found by parts of a name, or by an inv
                                                           {"uller", "[1]"},
                                                           {"gross, firma", "[1]"},
                                                           {"cafe o'test", "[2]"},
+                                                          {"otest", "[2]"},
+                                                          {"mullergross", "[1]"},
                                                           {"24", "[3]"},
                                                           {"田書", "[4]"},
                                                           {invoice, "[2]"},

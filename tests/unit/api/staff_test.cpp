@@ -177,7 +177,8 @@ TEST_CASE("no route shows a person the key, code or token of another", "[api][st
             const std::string path = filled("/v1/orders/$", made.number("/order"));
             boost::replace_all(target, "/v1/orders/{number}", path);
             if (target != "POST " + path + "/payment") send("POST " + path + "/payment");
-            if (target == "PATCH " + path + "/shipment") send("POST " + path + "/shipment");
+            if (target == "PATCH " + path + "/shipment" || (of_order && target.ends_with("/undo")))
+                send("POST " + path + "/shipment");
             if (target.ends_with("/refunds/{id}"))
                 boost::replace_all(
                     target, "{id}",

@@ -109,11 +109,12 @@ TEST_CASE("every copy that comes free goes to the head of the queue", "[api][wai
     SECTION("a count") {
         staff.post("/v1/stock-changes", R"({"changes": [{"item": 2, "counted": 3}]})").expect(200, for_first);
     }
-    SECTION("a file, whose undoing takes no copy from an order") {
-        const Answer file =
-            staff.post("/v1/book-batches", R"({"purpose": "delivery", "books": [{"id": 2, "stock": 1}]})")
-                .expect(200, for_first);
-        staff.post(filled("/v1/imports/$/undo", file.number("/import")), "{}").expect(200, R"({"kept": 1})");
+    SECTION("a file that is undone, and booked again") {
+        const std::string note = R"({"purpose": "delivery", "books": [{"id": 2, "stock": 1}]})";
+        const Answer file = staff.post("/v1/book-batches", note).expect(200, for_first);
+        staff.post(filled("/v1/imports/$/undo", file.number("/import")), "{}")
+            .expect(200, R"({"from_orders": 1})");
+        staff.post("/v1/book-batches", note).expect(200, for_first);
     }
     SECTION("a cancellation") {
         staff.post("/v1/orders/1/cancellation", "{}").expect(200);
@@ -131,7 +132,7 @@ TEST_CASE("every copy that comes free goes to the head of the queue", "[api][wai
     staff.post("/v1/orders/3/shipment").expect(200);
 }
 
-TEST_CASE("the time to pay begins when the order is complete", "[api][waiting]") {
+TEST_CASE("the time to pay begins when the order is complete, and its book is out", "[api][waiting]") {
     Preorders at("unpaid-days = 7\nunpaid-max = 1\n");
     at.place(maps());
     at.place(maps(2)); // the shop's limit does not count the first
@@ -141,9 +142,14 @@ TEST_CASE("the time to pay begins when the order is complete", "[api][waiting]")
     at.shop.skip(std::chrono::days(30));
     at.deliver(2);
     at.shows(R"({"status": "open", "pay_by": null, "lines": [{"waiting": 1}]})");
+    const bool is_out = GENERATE(false, true);
+    if (is_out) at.edit(R"({"arrives": "2026-03-01"})").expect(200);
     at.deliver(2).expect(200, R"({"books": [{"stock": 1}]})");
-    CHECK(at.shows(R"({"lines": [{"waiting": null}]})").text("/pay_by").starts_with("2026-03-09T22:59:5"));
-    CHECK_THAT(at.last_mail(), Contains("Your order 2 is complete") && Contains("by March 9, 2026"));
+    CHECK_THAT(at.shows(R"({"lines": [{"waiting": null}]})").text("/pay_by"),
+               Catch::StartsWith(is_out ? "2026-03-09T22:59:5" : "2026-04-22T22:59:5"));
+    CHECK_THAT(at.last_mail(),
+               Contains("Your order 2 is complete") &&
+                   Contains(is_out ? "by March 9, 2026. " : "by April 23, 2026")); // summer time
     CHECK(at.needing("payment") == "[1,2]");
 }
 

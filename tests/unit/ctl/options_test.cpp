@@ -93,7 +93,7 @@ TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(complaint({}) == "no command is given; see bookstorectl --help");
     CHECK(complaint({"lend"}) ==
           "'lend': not a command; allowed are search, lookup, buy, order, orders, sell, paid, ready, "
-          "ship, cancel, return, adjust, slip, receipt, invoice, "
+          "ship, cancel, return, adjust, undo, slip, receipt, invoice, "
           "customer, erase, sales, payments, mails, import, export, set, price, "
           "unlist, restock, count, images, journal, setup, settings, staff, init, host, "
           "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "

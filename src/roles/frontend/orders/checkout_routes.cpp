@@ -116,11 +116,8 @@ std::uint32_t client_number(const cluster::Config& config, const http::Request& 
 }
 
 /// Papers name the day by which to pay, so the time ends in that day's last second.
-std::int64_t seconds_to_pay(const cluster::Config& config, const shop::Settings& settings,
-                            base::WallTime now) {
+std::int64_t seconds_to_pay(const shop::Settings& settings, base::WallTime now) {
     using namespace std::chrono;
-    const base::Duration simulated = config.checkout.short_unpaid_time;
-    if (simulated != base::Duration{} && !settings.is_saved()) return simulated / seconds(1);
     const sys_days today(
         floor<days>(milliseconds(static_cast<std::int64_t>(base::local_time(now, settings.time_zone)))));
     const base::WallTime end = base::start_of_day(today + days(settings.unpaid_days + 1), settings.time_zone);
@@ -173,8 +170,7 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
 
     shop::NewCheckout checkout{wanted.payment, wanted.delivery, *tariff.value, config.currency,
                                config.checkout.url};
-    checkout.seconds =
-        later ? seconds_to_pay(config, settings, caller.now) : config.checkout.hold / base::seconds(1);
+    checkout.seconds = later ? seconds_to_pay(settings, caller.now) : config.checkout.hold / base::seconds(1);
     checkout.anonymous = !wanted.customer;
     if (caller.accounts) checkout.sale = sale_facts(config, settings, wanted, to.country, caller.now);
     if (const shop::Delivery* line = settings.find_delivery(wanted.delivery, to.country);

@@ -1,5 +1,8 @@
 // PATCH and DELETE /v1/orders/{number}/customer.
+#include <boost/algorithm/string/join.hpp>
+
 #include <bookstore/protocol/customer_patch.hpp>
+#include <bookstore/shop/customers.hpp>
 
 #include "roles/frontend/orders/order_routes.hpp"
 
@@ -63,6 +66,64 @@ Checking<void> tax_old_order(const RouteContext& context, const http::Request& r
     co_return taxed;
 }
 
+std::vector<std::string> corrected_members(const shop::Customer& before, const shop::Customer& after) {
+    std::vector<std::string> names;
+    if (before.name != after.name) names.emplace_back("name");
+    if (before.email != after.email) names.emplace_back("email");
+    if (before.address != after.address) names.emplace_back("address");
+    if (before.phone != after.phone) names.emplace_back("phone");
+    if (before.note != after.note) names.emplace_back("note");
+    return names;
+}
+
+/// Keeps the address for its notice, unless the confirmation has failed to reach it: then it is mistyped.
+Checking<void> store_former_email(const RouteContext& context, const shop::ChangeOrder& correction,
+                                  std::string email, base::TimePoint deadline) {
+    if (email.empty() || context.config.mail.server.empty()) co_return Checked<void>();
+    const MailsRequest wanted{correction.order};
+    CO_TRY(unsent, co_await context.link.ask(method::unsent_mails, wanted, deadline));
+    for (const shop::UnsentMail& mail : unsent.mails)
+        if (mail.about == shop::entry_type::order_placed && !mail.is_for_staff()) co_return Checked<void>();
+    const shop::StoreCustomer former{shop::Customers::former_email_key(correction.terms.key),
+                                     {"former address", std::move(email)},
+                                     correction.terms.at};
+    CO_TRY(stored, co_await context.link.store(former, deadline));
+    if (!std::holds_alternative<shop::CustomerStored>(stored)) co_return base::Errc::overloaded;
+    co_return Checked<void>();
+}
+
+/// Enters the correction of `before` into the journal, and gives the order in `found` its new version. The
+/// entry precedes the change, so no failure can leave a change without one.
+Checking<void> note_correction(const RouteContext& context, const http::Request& request,
+                               shop::Customer before, ReadOrderAnswer& found) {
+    const shop::Customer after = patched_customer(before, request.body).value.value_or(before);
+    if (!found.order || after == before || !context.levels.has(shop::release_0_4_level))
+        co_return Checked<void>();
+    shop::ChangeOrder command{shop::ChangeOrder::Action::note_correction, found.order->number,
+                              boost::join(corrected_members(before, after), " ")};
+    command.opens_account = true;
+    command.terms.author = author_of(context.node, request);
+    command.terms.key = context.node.random.uuid();
+    command.terms.at = command.terms.author.at;
+    if (request.header("If-Match").value_or("*") != "*")
+        command.terms.expected.emplace(1, found.order->version);
+    if (before.email != after.email)
+        CO_CHECK(co_await store_former_email(context, command, before.email, request.deadline));
+    CO_TRY(noted, co_await make_order_change(context, std::move(command), request.deadline));
+    found.order = std::move(noted.order);
+    co_return Checked<void>();
+}
+
+/// A correction raises the version, so its repetition needs no match (RFC 9110, 13.1.1).
+Checked<void> check_version(const http::Request& request, const ReadOrderAnswer& found) {
+    if (!found.order) return unknown_order();
+    if (!fails_if_match(request, entity_tag(found.order->version))) return {};
+    if (request.verb == http::Verb::patch && found.customer &&
+        patched_customer(*found.customer, request.body).value == found.customer)
+        return {};
+    return http::problem(412, "The order has changed; read it again.");
+}
+
 /// Corrects the data with the merge patch in the body, or erases it.
 Handling edit_customer_of_order(const RouteContext& context, http::Request& request, Erasure path) {
     std::optional<std::string> patch;
@@ -71,10 +132,7 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
     const ReadOrder wanted{path.order, "", {}, patch || !path.keep.empty()};
     auto found = co_await context.link.read(wanted, request.deadline);
     if (!found) co_return found.error();
-    if (!found->order) co_return unknown_order();
-    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
-    if (fails_if_match(request, entity_tag(found->order->version)))
-        co_return http::problem(412, "The order has changed; read it again.");
+    CO_CHECK(check_version(request, *found));
     if (patch) CO_CHECK(co_await check_address(context, request, *found));
     if (patch) CO_CHECK(co_await tax_old_order(context, request, *found));
 
@@ -83,6 +141,9 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
     EditCustomer edit{order.customer, patch, patch ? found->customer : std::nullopt};
     base::result<EditCustomerAnswer> answer;
     for (bool again = true; again; edit.seen = answer ? answer->customer : std::nullopt) {
+        const shop::Customer seen = edit.seen.value_or(shop::Customer());
+        if (edit.seen && path.keep.empty())
+            CO_CHECK(co_await note_correction(context, request, seen, *found));
         const auto call = edit.seen ? method::edit_seen_customer : method::edit_customer;
         answer = co_await context.link.ask(call, edit, request.deadline);
         again = answer ? answer->outdated : edit.seen && lacks_method(answer);

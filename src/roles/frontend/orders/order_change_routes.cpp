@@ -34,20 +34,6 @@ Checked<void> prepare_change(const RouteContext& context, const http::Request& r
     return context.levels.fit(command, context.link);
 }
 
-/// Returns the order as the command has left it.
-Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::ChangeOrder command,
-                                            base::TimePoint deadline) {
-    const bool repeatable = command.is_repeatable();
-    const auto outcome = co_await context.link.change(command, deadline);
-    if (!outcome) co_return order_change_failure(outcome.error(), repeatable);
-    const auto* changed = std::get_if<shop::OrderChanged>(&*outcome);
-    if (changed == nullptr) co_return change_response(*outcome, 0);
-    const ReadOrder wanted{command.order, "", changed->entry, true};
-    auto found = co_await context.link.read(wanted, deadline);
-    if (!found || !found->order) co_return order_change_failure(base::Errc::outcome_unknown, repeatable);
-    co_return std::move(*found);
-}
-
 /// Gives a payment with a date its time.
 Checked<void> set_time(shop::Payment& payment, const std::string& time_zone, base::WallTime now) {
     if (payment.date.empty()) return {};
@@ -63,7 +49,8 @@ Handling change_order(const RouteContext& context, const http::Request& request,
                       int status) {
     using enum shop::ChangeOrder::Action;
     CO_CHECK(prepare_change(context, request, command));
-    if (command.action == pay && command.opens_account) { // an order that opens again gets a new invoice
+    // An order that opens again gets a new invoice.
+    if ((command.action == pay || command.action == undo) && command.opens_account) {
         CO_TRY(view, co_await context.settings.read(request.deadline));
         command.issuer = issuer_of(view->settings, command.terms.author.at);
         if (command.payment)
@@ -189,8 +176,8 @@ Handling suggest_refund(const RouteContext& context, http::Request& request, Pla
     const std::optional<shop::OrderView>& order = found.order;
     if (!order) co_return unknown_order();
     const std::vector<shop::SoldLine> all(order->lines.begin(), order->lines.end());
-    co_return json::SuggestedRefund{
-        shop::suggested_refund(*order, planned.lines.value_or(shop::lines_asked(all)))};
+    co_return json::SuggestedRefund{shop::suggested_refund(
+        *order, planned.lines.value_or(shop::lines_asked(all)), context.levels.has(shop::release_0_4_level))};
 }
 
 struct PaymentsAfter : FindStrayPayments {
@@ -248,6 +235,19 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
     route(get, "/v1/payments", for_staff, &list_stray_payments);
     route(post, "/v1/payments/{payment_id}/refund", for_staff, &change_stray_payment);
     route(post, "/v1/payments/{payment_id}/settlement", for_staff, &change_stray_payment);
+}
+
+Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::ChangeOrder command,
+                                            base::TimePoint deadline) {
+    const bool repeatable = command.is_repeatable();
+    const auto outcome = co_await context.link.change(command, deadline);
+    if (!outcome) co_return order_change_failure(outcome.error(), repeatable);
+    const auto* changed = std::get_if<shop::OrderChanged>(&*outcome);
+    if (changed == nullptr) co_return change_response(*outcome, 0);
+    const ReadOrder wanted{command.order, "", changed->entry, true};
+    auto found = co_await context.link.read(wanted, deadline);
+    if (!found || !found->order) co_return order_change_failure(base::Errc::outcome_unknown, repeatable);
+    co_return std::move(*found);
 }
 
 Checking<void> follow_country(const RouteContext& context, const http::Request& request,

@@ -218,9 +218,17 @@ void order_list_routes(Routes& routes, const RouteContext& context) {
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
                     const http::Request& request) {
     if (request.person) order.key.clear();
-    order.complete(context.config.currency, is_staff(context.config, request), context.levels.has_accounts(),
-                   context.levels.has_totals());
+    const bool staff = is_staff(context.config, request);
+    order.complete(context.config.currency, staff);
     if (order.is_checkout()) papers::describe_delivery(settings, order);
+    if (!staff) return;
+    auto actions = shop::actions_of(order, context.levels.has_accounts(), context.levels.has_totals());
+    if (order.customer != 0 && !order.person) std::erase(actions, "undo");
+    if (const shop::StaffStep* step = shop::last_step(order);
+        step != nullptr && std::ranges::count(actions, "undo") > 0)
+        order.undoes = step->kind;
+    if (order.is_checkout()) order.actions = std::move(actions);
+    order.flags = flags_at(order, context.node.scheduler.wall_now());
 }
 
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,

@@ -19,6 +19,9 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
 /// The order that `found` has, with its entity tag.
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
                            int status = 200);
+/// Returns the order as the command has left it.
+Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::ChangeOrder command,
+                                            base::TimePoint deadline);
 /// Gives the order in `found` the tax of its corrected customer's address. After a failure, the request can
 /// be repeated.
 Checking<void> follow_country(const RouteContext& context, const http::Request& request,
