@@ -137,6 +137,10 @@ void each_compound(std::string_view text, Take take) {
     }
 }
 
+bool is_korean_syllable(char32_t letter) {
+    return letter >= 0xac00 && letter <= 0xd7a3;
+}
+
 /// Korean joins nouns without a blank, so a word is also found from each of its syllables on.
 void append_korean_endings(std::string& out, std::string_view word) {
     constexpr std::size_t ending_bytes_max = 60;
@@ -145,10 +149,23 @@ void append_korean_endings(std::string& out, std::string_view word) {
         const std::string_view ending = rest;
         const auto letter = base::take_code_point(rest);
         if (!letter) return;
-        const bool is_syllable = *letter >= 0xac00 && *letter <= 0xd7a3;
-        if (is_syllable && ending.size() < word.size() && ending.size() <= ending_bytes_max)
+        if (is_korean_syllable(*letter) && ending.size() < word.size() && ending.size() <= ending_bytes_max)
             (out += same_place).append(ending);
     }
+}
+
+/// People leave out the blanks between initials, and between Korean words. `runs` has the joined words that
+/// end before `word`: "jr" and "r" before the third letter of "J. R. R.".
+void append_joined_runs(std::string& out, std::vector<std::string>& runs, std::string_view word) {
+    constexpr std::size_t words_max = 6;
+    std::string_view rest = word;
+    const char32_t first = word.empty() ? U'0' : base::take_code_point(rest).value_or(U'0');
+    const bool is_initial = rest.empty() && first > U'9';
+    if (!is_initial && !is_korean_syllable(first)) return runs.clear();
+    if (runs.size() == words_max) runs.erase(runs.begin());
+    for (std::string& run : runs)
+        (out += same_place).append(run.append(word));
+    runs.emplace_back(word);
 }
 
 /// Appends the words that find a compound.
@@ -295,8 +312,10 @@ std::string TextQuery::text() const {
 
 TextWords::TextWords(std::string_view text) {
     const auto append = [](std::string& out, std::string_view part) {
+        std::vector<std::string> runs;
         each_compound(part, [&](const Compound& compound, const Compound* variant, bool) {
             append_words(out, compound, variant);
+            append_joined_runs(out, runs, compound.joined);
         });
     };
     line_.reserve(text.size() + 32);

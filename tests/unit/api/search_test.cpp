@@ -47,6 +47,24 @@ TEST_CASE("lists follow every change", "[api][search]") {
     CHECK(ids(guest, "stock_max=0") == "[1,2]");
 }
 
+TEST_CASE("initials and Korean words are found without their blanks", "[api][search]") {
+    Shop shop({.books = books});
+    shop.staff.patch("/v1/books/1", R"({"title": "Plan B", "authors": ["J. R. Penhallow"]})").expect(200);
+    shop.staff.patch("/v1/books/2", R"({"authors": ["J R R Tolkien", "Ann Penhallow Lee"]})").expect(200);
+    shop.staff.patch("/v1/books/3", R"({"title": "바다 위의 작은 집"})").expect(200);
+    shop.staff.patch("/v1/books/4", R"({"title": "A B C D E F G"})").expect(200);
+    for (const auto& [words, found] : {std::pair{"jr penhallow plan", "[1]"},
+                                       {"jrr tolkien", "[2]"},
+                                       {"rj penhallow", "[]"},
+                                       {"바다위의작은집", "[3]"},
+                                       {"바다위", "[3]"},
+                                       {"작은집", "[3]"},
+                                       {"바다집", "[]"},
+                                       {"abcdef", "[4]"},
+                                       {"abcdefg", "[]"}})
+        CHECK(ids(shop.guest, "q=" + http::percent_encode(words)) == found);
+}
+
 TEST_CASE("lists refuse wrong queries, and the cursor of another order", "[api][search]") {
     Shop shop({.books = books});
     for (const std::string query : {"sort=best", "sort=title&after=2", "sort=title&after=", "in_stock=1",
