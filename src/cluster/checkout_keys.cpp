@@ -85,9 +85,9 @@ PriceLine price_line(const std::string& value) {
     return line;
 }
 
-void set_sell_without_payment(Config& config, const std::string& text) {
+bool says_yes(const std::string& text) {
     if (text != "yes" && text != "no") throw std::invalid_argument(text);
-    config.checkout.sell_without_payment = text == "yes";
+    return text == "yes";
 }
 
 void set_deliveries(Config& config, const Values& values) {
@@ -212,7 +212,7 @@ const std::array checkout_table{
         &set_shop_lines<&shop::Settings::payments>},
     Key{"checkout", "sell-without-payment", "yes|no", "no", "", {}, "yes or no",
         "Whether everybody may take copies for nothing after payment is removed. no: the shop is closed then.",
-        &set_sell_without_payment},
+        SetText{[](Config& c, const std::string& v) { c.checkout.sell_without_payment = says_yes(v); }}},
     Key{"checkout", "delivery", "OPTION", "", "", {},
         "NAME PRICE [COUNTRY...] with a decimal point and no commas, e.g. pickup 0 or post 3.90 DE AT",
         "NAME PRICE [COUNTRY...]: a way to get the books. Without countries it needs no address. May be repeated.",
@@ -223,6 +223,9 @@ const std::array checkout_table{
         &set_taxes},
     Key{"checkout", "prices", "with-tax|without-tax", "with-tax", "", {}, "with-tax or without-tax",
         "Whether prices include the tax, or the checkout adds it.", &set_shop_text<&shop::Settings::prices>},
+    Key{"checkout", "withdrawal", "yes|no", "yes", "", {}, "yes or no",
+        "Whether pages and mails offer customers to withdraw from an order.",
+        SetText{[](Config& c, const std::string& v) { c.settings.withdrawal = says_yes(v); }}},
     Key{"checkout", "url", "URL", "", "", {}, "https://HOST or http://HOST without ? and #, e.g. https://books.example",
         "The shop's address for customers, for links in mails and the way back from Stripe.", &set_shop_url},
     // A session at Stripe lives for 24 hours at most.
@@ -245,7 +248,7 @@ const std::array checkout_table{
     Key{"checkout", "privacy-url", "URL", "", "", {}, link_allowed,
         "The shop's privacy notice; the checkout links to it.", &set_shop_text<&shop::Settings::privacy_url>},
     Key{"checkout", "keep-customers-days", "DAYS", "730", "days", {0, 36'500}, "",
-        "Name, e-mail and address are erased this long after the checkout, unless the order is open or has a debt. 0: never.",
+        "Name, e-mail and address are erased this long after the order's last change, unless it is open or has a balance. 0: never.",
         &set_checkout_time<&Checkout::keep_customers, std::chrono::days>},
     Key{"checkout", "erase-within-seconds", "S", "86400", "s", {1, 2'592'000}, "",
         "Erased personal data has left the files of every running replica after this time.",

@@ -187,9 +187,6 @@ public:
             if (!is_web_link(to) && (!to.starts_with('/') || to.starts_with("//") || to.starts_with("/\\")))
                 fail({path + "to", "url", "must be an address such as /?book=12, or begin with https://"});
         }
-        for (std::size_t i = 0; i < redirects.size(); ++i)
-            if (seen.contains(redirects[i].to))
-                fail({"redirects." + std::to_string(i) + ".to", "loop", "leads to another redirect"});
     }
 
     void check_payments(const Settings& settings, bool allows_stripe) {
@@ -209,6 +206,7 @@ public:
 
     /// Also empties the members that have their default.
     void check_money(Settings& settings) {
+        if (settings.offers_withdrawal()) settings.withdrawal.reset();
         if (settings.prices == "with-tax") settings.prices.clear();
         if (!settings.prices.empty() && !settings.adds_tax())
             fail({"prices", "choice", "must be with-tax or without-tax", {}, {}, settings.prices});

@@ -66,10 +66,10 @@ class Setup(unittest.TestCase):
 
     def test_a_new_shop_in_dollars_adds_tax_unless_it_is_told_otherwise(self) -> None:
         self.assertIn('--prices=with-tax changes that', ctl(*self.command, BASICS[0], '--currency=USD'))
-        self.assertIn('\nprices = without-tax\n', self.config.read_text())
-        ctl(*self.command, '--prices=with-tax')
+        self.assertIn('\nprices = without-tax\nwithdrawal = no\n', self.config.read_text())
+        ctl(*self.command, '--prices=with-tax', '--withdrawal=yes')
         self.assertIn('Nothing has changed', ctl(*self.command, '--currency=USD'))
-        self.assertIn('\nprices = with-tax\n', self.config.read_text())
+        self.assertIn('\nprices = with-tax\nwithdrawal = yes\n', self.config.read_text())
 
     def test_a_refusal_changes_nothing(self) -> None:
         self.assertIn('--currency is missing', ctl(*self.command, BASICS[0], status=2))

@@ -101,6 +101,7 @@ struct Settings : Seller {
     std::vector<std::string> hours = {};                         ///< lines
     std::vector<std::string> cover_origins = {}; ///< in addition to those of the configuration file
     std::vector<Redirect> redirects = {};
+    std::optional<bool> withdrawal = {}; ///< false: pages and mails offer none
 
     static constexpr std::array staff_methods{money_method::bank, money_method::cash, money_method::card};
 
@@ -137,7 +138,8 @@ struct Settings : Seller {
                     field("cover_origins", &S::cover_origins,
                           {.max = 20, .since = release_0_3_level, .optional = true}),
                     field("redirects", &S::redirects,
-                          {.max = 500, .since = release_0_3_level, .optional = true}));
+                          {.max = 500, .since = release_0_3_level, .optional = true}),
+                    field("withdrawal", &S::withdrawal, {.since = release_0_4_level, .optional = true}));
     }
     bool operator==(const Settings&) const = default;
 
@@ -145,6 +147,7 @@ struct Settings : Seller {
     bool has_checkout() const { return !payments.empty(); }
     bool always_invoices() const { return invoices == "always"; }
     bool adds_tax() const { return prices == "without-tax"; }
+    bool offers_withdrawal() const { return withdrawal.value_or(true); }
     bool lets_staff_take(std::string_view method) const {
         return !staff_payments || std::ranges::count(*staff_payments, method) > 0;
     }

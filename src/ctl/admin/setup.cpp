@@ -24,6 +24,7 @@ struct SetupQuestion {
     std::string_view option, key, text;
     std::string_view needs = {}; ///< a key; without its value this one is neither asked nor kept
     bool is_required = false;
+    std::string_view in_dollars = {}, notice = {}; ///< the proposal for USD and CAD, and its explanation
 
     /// The option names a file, and the terminal does not show the answer.
     bool is_secret() const { return option.ends_with("-file"); }
@@ -32,7 +33,10 @@ struct SetupQuestion {
 constexpr SetupQuestion setup_questions[] = {
     {"domain", "checkout.url", "Domain of the shop, such as books.example", "", true},
     {"currency", "shop.currency", "Currency, such as EUR", "", true},
-    {"prices", "checkout.prices", "Prices are with-tax, or without-tax if the checkout adds it"},
+    {"prices", "checkout.prices", "Prices are with-tax, or without-tax if the checkout adds it", "", false,
+     "without-tax", "Prices are without-tax: the checkout adds your rates. --prices=with-tax changes that."},
+    {"withdrawal", "checkout.withdrawal", "Offer a right of withdrawal as in the EU, yes or no", "", false,
+     "no", "The shop offers no right of withdrawal. --withdrawal=yes changes that."},
     {"mail-server", "mail.server", "Mail server, such as smtp://mail.example:587"},
     {"mail-from", "mail.from", "Address that sends the mails", "mail.server", true},
     {"mail-user", "mail.user", "User at the mail server", "mail.server"},
@@ -86,24 +90,22 @@ void ask_setup_question(Context& context, SetupFiles& files, const SetupQuestion
     }
 }
 
-/// Shops in the US and Canada add the tax at the checkout. Returns whether to ask about that.
-bool propose_prices(Context& context, SetupFiles& files, bool asks) {
+/// Proposes what is usual in the US and Canada. Returns whether to ask the question.
+bool propose_for_dollars(Context& context, SetupFiles& files, const SetupQuestion& question, bool asks) {
     const std::string currency = base::lower_ascii(files.value("shop.currency"));
-    if (files.is_new() && files.value("checkout.prices").empty() &&
-        (currency == "usd" || currency == "cad")) {
-        files.set("checkout.prices", "without-tax");
-        if (!asks)
-            context.err
-                << "Prices are without-tax: the checkout adds your rates. --prices=with-tax changes that.\n";
+    if (files.is_new() && files.value(question.key).empty() && (currency == "usd" || currency == "cad")) {
+        files.set(question.key, question.in_dollars);
+        if (!asks) context.err << question.notice << '\n';
     }
-    return !files.value("checkout.prices").empty();
+    return !files.value(question.key).empty();
 }
 
 void take_setup_answers(Context& context, SetupFiles& files, bool asks) {
     for (const SetupQuestion& question : setup_questions) {
         const auto given = context.options.setting(question.option);
         const std::string option = "--" + std::string(question.option);
-        if (question.option == "prices" && !given && !propose_prices(context, files, asks)) continue;
+        if (!question.in_dollars.empty() && !given && !propose_for_dollars(context, files, question, asks))
+            continue;
         if (!question.needs.empty() && files.value(question.needs).empty()) {
             const auto* needed = std::ranges::find(setup_questions, question.needs, &SetupQuestion::key);
             if (given) throw UsageError(option + ": allowed only with --" + std::string(needed->option));
@@ -264,6 +266,7 @@ constexpr CommandOption setup_options[] = {
     {"domain", "NAME", "The shop's name for customers, such as books.example."},
     {"currency", "CODE", "Of all prices, such as EUR."},
     {"prices", "HOW", "with-tax, or without-tax: for a new shop in USD or CAD."},
+    {"withdrawal", "yes|no", "Offers customers to withdraw; no for a new shop in USD or CAD."},
     {"mail-server", "URL", "Such as smtp://mail.example:587, or none."},
     {"mail-from", "ADDRESS", "The sender of all mails."},
     {"mail-user", "NAME", "The user at the mail server, or none."},

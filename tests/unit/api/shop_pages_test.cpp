@@ -129,6 +129,54 @@ TEST_CASE("the addresses of a former shop lead to the new ones", "[api][pages]")
     reader.get("/xy").expect(404);
 }
 
+TEST_CASE("a redirect is used or refused", "[api][pages]") {
+    Shop shop({.settings = pay_later});
+    const Client browser = shop.guest.with("Accept", "text/html");
+    const auto save = [&](const std::string& from, const std::string& to) {
+        return shop.staff.patch(
+            "/v1/settings",
+            filled(R"({"redirects": [{"from": $, "to": $}, {"from": "/old/*", "to": "/a"}]})", from, to));
+    };
+    shop.staff.send("PUT", "/v1/pages/us", R"({"title": "Us", "markdown": "a"})").expect(200);
+    page(browser, "/?page=contact", 404);
+    save("/?page=contact", "/?topic=Sea and Öl%21").expect(200);
+    CHECK(browser.get("/?page=contact").expect(301).header("Location") == "/?topic=Sea%20and%20%C3%96l%21");
+    save("/?lang=en", "/").expect(200);
+    browser.get("/?page=us&lang=en").expect(200);
+    save("/?page=us", "/us").expect(200);
+    browser.get("/us").expect(404);
+
+    for (const char* from : {"/?book=1", "/?cart", "/?q=emma", "/?", "/search", "/images/emma.jpg"})
+        CHECK(save(from, "/").expect(400).text("/errors/0/code") == "own-address");
+    for (const char* to : {"/a", "/A/", "/a?x=1", "/a#top", "/old/b", "https://books.example/a"})
+        CHECK(save("/a", to).expect(400).text("/errors/0/code") == "loop");
+}
+
+TEST_CASE("a browser's search at a former shop's address leads to the search page", "[api][pages]") {
+    Shop shop;
+    const Client browser = shop.guest.with("Accept", "text/html");
+    CHECK(browser.get("/search?type=product&q=emma+2").expect(302).header("Location") == "./?q=emma%202");
+    browser.get("/search?topic=ds").expect(200);
+    shop.guest.get("/search?q=emma").expect(400);
+}
+
+TEST_CASE("a shop may offer no withdrawal, and still takes one", "[api][pages]") {
+    Shop shop({.settings = pay_later + "withdrawal = no\n"});
+    CHECK_THAT(page(shop.guest, "/"), !Contains("?withdraw"));
+    shop.staff.patch("/v1/settings", R"({"name": "Tide"})").expect(200, R"({"withdrawal": false})");
+    const std::string key = check_out(shop).expect(201).text("/key");
+    shop.guest.with("Idempotency-Key", key).post("/v1/orders/1/withdrawal", "{}").expect(201);
+    shop.staff.patch("/v1/settings", R"({"withdrawal": null})").expect(200, R"({"withdrawal": true})");
+    CHECK_THAT(page(shop.guest, "/"), Contains("?withdraw"));
+}
+
+TEST_CASE("switching the withdrawal off needs feature level 12", "[api][pages]") {
+    Shop shop({.settings = pay_later + "[consensus]\nfeature-level-max = 11\n"});
+    CHECK_THAT(shop.staff.patch("/v1/settings", R"({"withdrawal": false})").expect(503).text("/detail"),
+               Contains("level 12"));
+    shop.staff.patch("/v1/settings", R"({"withdrawal": true})").expect(200);
+}
+
 TEST_CASE("the home page has Open Graph, and covers from the sites that the owner allows", "[api][pages]") {
     Shop shop({.settings = pay_later});
     shop.staff.patch("/v1/books/1", R"({"cover": "https://covers.example/1.jpg"})").expect(200);

@@ -82,23 +82,6 @@ std::string preview_text(const shop::Book& book) {
     return book.authors.empty() ? book.title : book.title + " – " + boost::join(book.authors, ", ");
 }
 
-/// Takes a percent sign that begins no sequence as itself. Newsletters add such parameters to their links.
-http::Request with_readable_query(std::string_view target) {
-    http::Request whole, part;
-    std::vector<std::string> pairs;
-    boost::algorithm::split(pairs, target.substr(target.find('?') + 1), [](char c) { return c == '&'; });
-    for (const std::string& pair : pairs) {
-        http::parse_target("/?" + pair, part);
-        if (part.query.empty()) http::parse_target("/?" + boost::replace_all_copy(pair, "%", "%25"), part);
-        whole.query.insert(whole.query.end(), part.query.begin(), part.query.end());
-    }
-    return whole;
-}
-
-std::string comparable_path(std::string_view path) {
-    return base::lower_ascii(path.substr(0, path.find_last_not_of('/') + 1));
-}
-
 struct PageViewBuilder {
     const cluster::Config& config;
     const shop::Settings& settings;
@@ -216,7 +199,7 @@ struct PageViewBuilder {
             {"tax_number", settings.tax_number},
             {"terms_url", link_to_page("terms", settings.terms_url)},
             {"privacy_url", link_to_page("privacy", settings.privacy_url)},
-            {"withdrawal_url", link_to_page("withdrawal")},
+            {"withdrawal_url", settings.offers_withdrawal() ? link_to_page("withdrawal") : std::string()},
             {"shipping_url", link_to_page("shipping")},
             {"has_tax", std::ranges::any_of(settings.taxes, is_charged)},
             {"adds_tax", settings.adds_tax()},
@@ -258,26 +241,29 @@ struct PageViewBuilder {
         const bool is_indexed = contents.status == 200 && address.kind != PageAddress::Kind::app &&
                                 address.words.empty() && address.sort.empty() && !address.in_stock &&
                                 address.topics_after.empty();
-        return ViewObject({{"locale", settings.locale},
-                           {"currency", config.currency},
-                           {"decimals", std::to_string(base::decimals_of(config.currency))},
-                           {"retention_hours", std::to_string(config.sale_retention / std::chrono::hours(1))},
-                           {"checkout", checkout_attribute(selling)},
-                           {"closed", is_closed},
-                           {"sends_mail", configured_services(config).mail},
-                           {"base", address.kind == PageAddress::Kind::unknown ? address.name : ""},
-                           {"menu", topic_links(contents.menu.topics, {})},
-                           {"menu_is_cut", contents.menu.next.has_value()},
-                           {"may_withdraw", selling != Selling::without_payment},
-                           {"files", files},
-                           {"shop", seller()},
-                           {"pages", pages},
-                           {"words", address.words},
-                           {"canonical", is_indexed ? absolute(address.href()) : ""},
-                           {"noindex", !is_indexed},
-                           {"image", absolute_image(settings.logo)},
-                           {"theme", theme_css(settings.colour)}},
-                          memory);
+        return ViewObject(
+            {{"locale", settings.locale},
+             {"currency", config.currency},
+             {"decimals", std::to_string(base::decimals_of(config.currency))},
+             {"retention_hours", std::to_string(config.sale_retention / std::chrono::hours(1))},
+             {"checkout", checkout_attribute(selling)},
+             {"closed", is_closed},
+             {"sends_mail", configured_services(config).mail},
+             {"base", address.kind == PageAddress::Kind::unknown ? address.name : ""},
+             {"menu", topic_links(contents.menu.topics, {})},
+             {"menu_is_cut", contents.menu.next.has_value()},
+             {"may_withdraw", selling != Selling::without_payment && settings.offers_withdrawal()},
+             {"no_withdrawal", !settings.offers_withdrawal()},
+             {"time_zone", settings.time_zone},
+             {"files", files},
+             {"shop", seller()},
+             {"pages", pages},
+             {"words", address.words},
+             {"canonical", is_indexed ? absolute(address.href()) : ""},
+             {"noindex", !is_indexed},
+             {"image", absolute_image(settings.logo)},
+             {"theme", theme_css(settings.colour)}},
+            memory);
     }
 
     void add_topics(ViewObject& view) const {
@@ -421,27 +407,24 @@ std::string last_name_in(std::string_view path) {
     return name.substr(0, name.rfind('.'));
 }
 
-const shop::Redirect* find_redirect(const shop::Settings& settings, const http::Request& request) {
-    const std::string path = comparable_path(request.path), as_folder = path + "/";
-    const auto query =
-        http::has_malformed_query(request) ? with_readable_query(request.target).query : request.query;
-    const auto is_given = [&](const auto& parameter) { return std::ranges::count(query, parameter) > 0; };
-    const shop::Redirect* best = nullptr;
-    std::pair<bool, std::size_t> best_rank;
-    http::Request from;
-    for (const shop::Redirect& redirect : settings.redirects) {
-        if (path.empty() && !redirect.from.starts_with("/?")) continue;
-        if (!http::parse_target(redirect.from, from) || redirect.to == request.target) continue;
-        std::string wanted = comparable_path(from.path);
-        const bool is_exact = !wanted.ends_with('*');
-        if (!is_exact) wanted.pop_back();
-        const bool fits = is_exact ? path == wanted : as_folder.starts_with(wanted);
-        const std::pair rank(is_exact, redirect.from.size());
-        if (!fits || rank <= best_rank || !std::ranges::all_of(from.query, is_given)) continue;
-        best = &redirect;
-        best_rank = rank;
+std::string comparable_path(std::string_view path) {
+    return base::lower_ascii(path.substr(0, path.find_last_not_of('/') + 1));
+}
+
+http::Request readable_request(std::string_view target) {
+    http::Request whole, part;
+    whole.target = target;
+    if (!http::parse_target(target, whole)) whole.path = target.substr(0, target.find('?'));
+    if (!http::has_malformed_query(whole)) return whole;
+    std::vector<std::string> pairs;
+    boost::algorithm::split(pairs, target.substr(target.find('?') + 1), [](char c) { return c == '&'; });
+    for (const std::string& pair : pairs) {
+        http::parse_target("/?" + pair, part);
+        if (part.query.empty()) http::parse_target("/?" + boost::replace_all_copy(pair, "%", "%25"), part);
+        whole.query.insert(whole.query.end(), part.query.begin(), part.query.end());
     }
-    return best;
+    boost::replace_all(whole.target, "%", "%25");
+    return whole;
 }
 
 PageAddress PageAddress::of(const http::Request& request) {
@@ -454,7 +437,7 @@ PageAddress PageAddress::of(const http::Request& request) {
         std::ranges::replace_if(unknown.words, [](char c) { return c == '-' || c == '_' || c == '+'; }, ' ');
         return unknown;
     }
-    if (http::has_malformed_query(request)) return of(with_readable_query(request.target));
+    if (http::has_malformed_query(request)) return of(readable_request(request.target));
     const auto text = [&](std::string_view parameter) {
         const std::string_view given = request.parameter(parameter).value_or("");
         return base::normalise(given).value_or("\uFFFD");

@@ -32,13 +32,20 @@ struct PageAddress {
     std::string query() const;
     /// Relative, so that a proxy can serve the shop under any path.
     std::string href() const;
+    /// Whether a redirect may replace this address of `request`. Books, lists and the cart stay reachable.
+    bool may_redirect(const http::Request& request) const {
+        return kind == Kind::unknown || kind == Kind::page || (request.target.size() > 2 && query().empty());
+    }
 };
 
 /// The last segment of a path, without an ending such as ".html", in lower case.
 std::string last_name_in(std::string_view path);
 
-/// The owner's redirect for this request, or null. The most specific one wins.
-const shop::Redirect* find_redirect(const shop::Settings& settings, const http::Request& request);
+/// In lower case, and without a slash at its end.
+std::string comparable_path(std::string_view path);
+
+/// Takes a percent sign that begins no sequence as itself. Newsletters add such parameters to their links.
+http::Request readable_request(std::string_view target);
 
 /// The catalog's answers for one page. Those that the page lacks are empty.
 struct PageContents {

@@ -12,6 +12,8 @@
 #include <bookstore/protocol/json.hpp>
 
 #include "papers/markdown.hpp"
+#include "roles/frontend/pages/redirects.hpp"
+#include "roles/group/debug_log.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -205,9 +207,10 @@ CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddre
 boost::asio::awaitable<std::string> ShopPages::new_address(const http::Request& request,
                                                            const PageAddress& address) {
     const SettingsCache::View view = co_await settings_.read_or_last();
-    if (const shop::Redirect* redirect = find_redirect(view->settings, request)) {
-        if (!redirect->to.starts_with('/')) co_return redirect->to;
-        co_return path_of_shop(shop_address(context_.config, request)) + redirect->to.substr(1);
+    const std::string& url = context_.config.checkout.url;
+    if (std::string to = redirect_for(view->settings, url, request.target); !to.empty()) {
+        if (!to.starts_with('/')) co_return to;
+        co_return path_of_shop(shop_address(context_.config, request)) + to.substr(1);
     }
     if (address.kind != PageAddress::Kind::unknown || !wants_page(request)) co_return "";
     const std::string name = last_name_in(request.path);
@@ -217,6 +220,7 @@ boost::asio::awaitable<std::string> ShopPages::new_address(const http::Request& 
     if (name == "cart" || name == "checkout") co_return address.name + "?cart";
     if (request.path.starts_with("/index.")) co_return address.name;
     if (!view->has_pages || !shop::is_page_name(name)) co_return "";
+    if (!redirect_for(view->settings, url, "/?page=" + name).empty()) co_return ""; // it may lead back here
     Query query = Query::of(Query::Shape::owner_page);
     query.topic = name;
     const auto found = co_await reads_.find(query, request.deadline);
@@ -228,13 +232,14 @@ Handling ShopPages::page(const http::Request& request) {
     const PageAddress address = PageAddress::of(request);
     const std::string key = "html/" + address.query();
     const bool is_unknown = address.kind == PageAddress::Kind::unknown;
-    if (is_unknown || (key == "html/" && request.target.size() > 1)) {
+    if (address.may_redirect(request)) {
         std::string location = co_await new_address(request, address);
         if (!location.empty()) co_return http::text_response("", 301).with("Location", std::move(location));
         if (is_unknown && !wants_page(request)) co_return http::unknown_path(request);
     }
     follow_heartbeats();
     if (const CachedResponse* cached = lease_.live() ? cache_.find(key) : nullptr) {
+        log_cache_hit(cached->tags);
         http::Response response = document_response(*cached, request);
         if (!is_unknown) cache_.name_target(key, request.target); // programs get another answer there
         co_return response;

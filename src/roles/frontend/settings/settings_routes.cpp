@@ -10,6 +10,7 @@
 #include <bookstore/papers/papers.hpp>
 #include <bookstore/protocol/json.hpp>
 
+#include "roles/frontend/pages/redirects.hpp"
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
@@ -90,6 +91,7 @@ http::Response settings_response(const RouteContext& context, const shop::Settin
     ShownSettings shown{settings, configured_services(context.config)};
     if (shown.prices.empty()) shown.prices = "with-tax";
     shown.staff_payments = staff_payments_of(settings);
+    shown.withdrawal = settings.offers_withdrawal();
     boost::json::parse_options options;
     options.allow_invalid_utf8 = true; // texts from the configuration file
     boost::json::value all = boost::json::parse(record::to_json(shown), {}, options);
@@ -114,11 +116,12 @@ Handling show_settings(const RouteContext& context, http::Request& request) {
 
 /// Fills the command with the patched settings, or returns the refusal.
 std::optional<http::Response> patch_into(shop::SaveSettings& command, const shop::Settings& before,
-                                         const http::Request& request, bool has_stripe) {
+                                         const http::Request& request, const cluster::Config& config) {
     const std::string tag = entity_tag(number(before.version));
     if (fails_if_match(request, tag) || http::is_not_modified(request, tag)) return settings_mismatch();
     shop::Settings patched = before;
-    const auto errors = shop::patch_settings(patched, request.body, has_stripe);
+    auto errors = shop::patch_settings(patched, request.body, configured_services(config).stripe);
+    if (errors.empty()) errors = check_new_redirects(patched, config.checkout.url, before);
     if (!errors.empty())
         return http::problem(400, errors.front().detail + "; nothing was changed.", "invalid-settings",
                              R"("errors":)" + record::to_json(errors));
@@ -136,14 +139,14 @@ Handling save_settings(const RouteContext& context, http::Request& request, shop
     command.terms = keyed_terms(context.node, request, {terms.key});
     for (;;) {
         CO_TRY(view, co_await context.settings.read(request.deadline));
-        auto refusal =
-            patch_into(command, view->settings, request, configured_services(context.config).stripe);
+        auto refusal = patch_into(command, view->settings, request, context.config);
         if (refusal && terms.key.empty()) co_return std::move(*refusal);
         command.repeat_only = refusal.has_value();
         shop::CatalogCommand proposed = command;
+        if (const auto level = context.link.missing_level(shop::encode(proposed)))
+            CO_CHECK(context.levels.check(*level));
         // An earlier release can read a region, but would ignore it.
-        if (has_regional_tax(command.settings) || context.link.missing_level(shop::encode(proposed)))
-            CO_CHECK(context.levels.check(shop::release_0_3_level));
+        if (has_regional_tax(command.settings)) CO_CHECK(context.levels.check(shop::release_0_3_level));
         const auto outcome = co_await context.link.propose(std::move(proposed), request.deadline);
         if (!outcome && refusal && outcome.error() == base::Errc::invalid_argument)
             co_return std::move(*refusal);
@@ -153,6 +156,38 @@ Handling save_settings(const RouteContext& context, http::Request& request, shop
             co_return settings_response(context, saved->settings);
         if (!std::holds_alternative<shop::Outdated>(*outcome)) co_return change_response(*outcome, 0);
     }
+}
+
+struct SampleSale {
+    shop::SoldLine book{shop::ItemId{1}, "Sample", 1, 1'800};
+    std::string tax_class = {};
+    shop::Destination to = {}; ///< without a country: the counter
+    void read(http::Parameters& given) {
+        given.number("cost", book.cost, {.min = 0, .max = shop::Tariff::price_max});
+        tax_class = given.text({"class"}).value_or("");
+        to.country = given.text({"country"}).value_or("");
+        to.state = given.text({"state"}).value_or("");
+    }
+};
+
+/// Prices one book as if the patch in the body were saved. A parcel takes the first delivery to its country.
+Handling quote_sample(const RouteContext& context, http::Request& request, SampleSale sale) {
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    shop::SaveSettings unsaved;
+    if (auto refusal = patch_into(unsaved, view->settings, request, context.config))
+        co_return std::move(*refusal);
+    const shop::Settings& settings = unsaved.settings;
+    std::string delivery;
+    for (const shop::Delivery& line : settings.deliveries)
+        if (delivery.empty() && !line.countries.empty() &&
+            settings.find_delivery(line.name, sale.to.country) != nullptr)
+            delivery = line.name;
+    if (delivery.empty() && !sale.to.country.empty())
+        co_return http::problem(404, "No delivery serves this country.");
+    const auto tariff = shop::tariff_for(settings, delivery, sale.to);
+    if (!tariff.value) co_return http::problem(400, tariff.problem);
+    const shop::Quote quote = shop::make_quote({sale.book}, {sale.tax_class}, *tariff.value);
+    co_return quote;
 }
 
 // ---- Checks ----
@@ -233,6 +268,7 @@ void settings_routes(Routes& routes, const RouteContext& context) {
     const auto route = routes.of(context);
     route(get, "/v1/settings", {administrator}, &show_settings);
     route(patch, "/v1/settings", {.access = owner, .body = BodyType::merge_patch}, &save_settings);
+    route(post, "/v1/settings/sample-quote", {.access = owner, .body = BodyType::merge_patch}, &quote_sample);
     route(post, "/v1/settings/test-mail", check, &send_test_mail);
     route(post, "/v1/settings/stripe-check", check, &check_stripe_key);
 }
