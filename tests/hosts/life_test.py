@@ -15,7 +15,7 @@ from grow_test import AS_STAFF
 from guide import ALL, HOSTS, TIMEOUT_S, blocks_of, follow_block, on, run, wait_until
 from upgrade_test import packages_of
 
-RELEASE = '7c87a61c'
+RELEASE = '5e50876d'
 SPARE = 5
 FOLLOWER_LAG_S = 2
 INSTALL = blocks_of('From one host to three')[0]

@@ -208,7 +208,7 @@ class Level10(Level9):
         for target, answer in shown['answers'].items():
             if target == '/v1/settings':    # the new ones keep the former behaviour
                 answer = {'prices': 'with-tax', 'staff_payments': ['bank', 'cash', 'card'],
-                          'hours': [], 'cover_origins': [], 'redirects': [], **answer}
+                          'hours': [], 'cover_origins': [], 'redirects': [], 'withdrawal': True, **answer}
             if target != '/v1/ledger' or not later_keys:
                 self.assertEqual(answer, read(shop, target), target)
         for url, file in shown['images'].items():

@@ -1,7 +1,7 @@
 """Three hosts are upgraded from the last release, one by one, while customers check out and the staff works on orders.
 An upgrade that keeps the feature level is also undone.
 
-RELEASED_BIN is the folder with the programs of that release, or of 0.1.0. `scripts/test --all` builds them.
+RELEASED_BIN is the folder with the programs of that release, 0.3.0, or of 0.2.0. `scripts/test --all` builds them.
 """
 import itertools
 import os
@@ -18,7 +18,6 @@ from support.shop import BIN, TIMEOUT_S, Shop, wait_until
 from support.stripe import StripeStandIn, events_of
 
 COST, STOCK = 1070, 100_000
-INVOICES_LEVEL = 10
 TOTAL = 2 * COST + 390
 BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': COST, 'stock': STOCK}]
 SETTINGS = '''[shop]
@@ -78,8 +77,7 @@ class RollingUpgrade(unittest.TestCase):
         order = f'/v1/orders/{checkout["order"]}'
         if payment == 'later':
             self.send('POST', f'{order}/payment')
-        if self.former_level >= INVOICES_LEVEL:
-            self.send('POST', f'{order}/invoices')
+        self.send('POST', f'{order}/invoices')
         self.send('PATCH', f'{order}/customer', {'address': {'line1': 'Quay 2'}})
         if cancelled:
             self.send('POST', f'{order}/cancellation')
@@ -194,9 +192,9 @@ class RollingUpgrade(unittest.TestCase):
                              (order['status'], order['refunded']), order)
             self.assertEqual((checkout['key'], 'Quay 2'),
                              (order['customer']['name'], order['customer']['address']['line1']))
-            if self.former_level >= INVOICES_LEVEL:     # audit has checked each series; only test orders get a new one
-                number = r'(TEST-)?\d{4}-\d+' if order.get('test') else r'\d{4}-\d+'
-                self.assertRegex(' '.join(paper['number'] for paper in order['invoices']), f'^{number} {number}$')
+            # audit has checked each series; only test orders get a new one
+            number = r'(TEST-)?\d{4}-\d+' if order.get('test') else r'\d{4}-\d+'
+            self.assertRegex(' '.join(paper['number'] for paper in order['invoices']), f'^{number} {number}$')
         self.assertEqual({1: STOCK - sum(not cancelled for _, cancelled in sales)}, stock_of(self.shop))
         explained_journal(self, self.shop)
 

@@ -1,0 +1,51 @@
+"""The shop whose data is in tests/releases/orders."""
+import uuid
+from typing import Any
+
+from .entries import all_orders, read
+from .shop import Shop
+
+BOOK, MAP, NOVEL, ATLAS = 1, 2, 3, 4
+SETTINGS = '''[shop]
+currency = EUR
+[checkout]
+payment = later
+url = https://books.example
+delivery = pickup 0
+delivery = post 3.90 DE
+tax = books 7
+tax = goods 19
+'''
+
+
+def attempt(shop: Shop, method: str, target: str, /, **body: Any) -> Any:
+    return shop.frontend().request(method, target, body or None, {'Idempotency-Key': str(uuid.uuid4())})
+
+
+def send(shop: Shop, method: str, target: str, /, **body: Any) -> Any:
+    answer = attempt(shop, method, target, **body)
+    assert answer.status < 300, f'{method} {target} {body}: {answer.text}'
+    return answer.json()
+
+
+def ledger_of(shop: Shop) -> list[Any]:
+    transactions: list[Any] = []
+    after = 0
+    while after is not None:
+        page = read(shop, f'/v1/ledger?after={after}')
+        transactions, after = transactions + page['transactions'], page['next']
+    return transactions
+
+
+def accounts_of(shop: Shop) -> dict[str, Any]:
+    """All that an upgrade must leave as it is. The actions of an order may grow."""
+    found = {'ledger': ledger_of(shop), 'books': read(shop, '/v1/books')['books']}
+    for listed in all_orders(shop):
+        path = f'/v1/orders/{listed["order"]}'
+        found[path] = {name: value for name, value in read(shop, path).items() if name != 'actions'}
+        for paper in found[path]['invoices']:
+            found[paper['number']] = shop.get(f'{path}/papers/{paper["number"]}', headers={'Accept': 'text/plain'}).text
+    days = f'from={found["ledger"][0]["day"]}&to={found["ledger"][-1]["day"]}'
+    for by in ('tax', 'book', 'method', 'tax&basis=supply'):
+        found[f'report by {by}'] = read(shop, f'/v1/reports/sales?{days}&by={by}')
+    return found
