@@ -32,44 +32,174 @@ void check_reduction(const shop::Entry& entry, const Ledger::Order& order, const
             "lowers the charges by a wrong amount");
 }
 
-/// The charges follow from the totals of `state`, in whatever order they came.
+/// `part` / `whole` of `amount`, rounded.
+std::int64_t share_of(std::int64_t amount, std::int64_t part, std::int64_t whole) {
+    return whole == 0 ? 0 : (2 * amount * part + whole) / (2 * whole);
+}
+
+std::int64_t above_zero(std::int64_t amount) {
+    return std::max<std::int64_t>(amount, 0);
+}
+
+/// A line or the shipping, in one state of its order.
+struct Position {
+    std::int64_t cost = 0, ordered = 1, left = 1, unsupplied = 0, price = 0, discount = 0;
+
+    Position(const Ledger::Order& order, const Ledger::OrderState& state, std::size_t i)
+        : cost(order.placed->checkout->shipping), price(state.prices.at(i)), discount(state.discounts.at(i)) {
+        if (i == order.placed->lines.size()) return;
+        const shop::SoldLine& line = order.placed->lines[i];
+        cost = line.cost;
+        ordered = line.quantity;
+        left = ordered - copies_of(state.returned, line.item);
+        unsupplied = copies_of(state.unsupplied, line.item);
+    }
+    std::int64_t with_tax(std::int64_t amount) const { return share_of(price, amount, ordered * cost); }
+    /// The price of the copies that are left.
+    std::int64_t agreed() const { return with_tax(left * cost - discount); }
+};
+
+/// The cents by which one charge may differ, because the shop rounds shares in its own way.
+std::int64_t rounding_of(const Ledger::Order& order, const Ledger::OrderState& state) {
+    const bool shares_discount =
+        state.by_purposes && !state.returned.empty() && sum_of_amounts(state.named) > 0;
+    return shares_discount || !tax_added_by(*order.placed).empty() ? 2 : 0;
+}
+
+bool has_any_copy(const Ledger::Order& order, const Ledger::OrderState& state) {
+    return std::ranges::any_of(order.left(state), [](const auto& line) { return line.second > 0; });
+}
+
+/// For one payment of the total, the shop charges what it has kept, but not more than `price`.
+void check_single_payment(const shop::Entry& entry, const Ledger::Order& order,
+                          const Ledger::OrderState& state, std::int64_t price) {
+    if (order.placed->payment_id.empty() || !state.staff_money.empty() || state.has_failed_refund ||
+        state.is_repriced)
+        return;
+    const std::int64_t kept =
+        std::min(above_zero(*order.placed->total - state.refunded() + state.unexplained), price);
+    require(std::abs(state.charged - kept) <= rounding_of(order, state) * std::ssize(state.prices), entry,
+            "charges " + std::to_string(state.charged) + " instead of " + std::to_string(kept));
+}
+
+/// Feature level 11: the charges follow from the totals of `state`, in whatever order they came.
 void check_totals(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
+    const std::int64_t rounding = rounding_of(order, state);
+    std::int64_t price = 0, reduced = 0, kept = 0;
+    for (std::size_t i = 0; i < state.prices.size(); ++i) {
+        const Position one(order, state, i);
+        const std::int64_t adjusted = one.with_tax(state.named[i]) + state.written_off[i],
+                           rest = one.with_tax(one.left * one.cost);
+        price += above_zero(one.with_tax((one.ordered - one.unsupplied) * one.cost) - adjusted);
+        if (state.charges.empty()) continue;
+        reduced += has_any_copy(order, state) ? above_zero(rest - adjusted - state.charges[i] - rounding) : 0;
+        kept += above_zero(state.charges[i] - rest - rounding);
+    }
+    require(kept == 0 || reduced == 0, entry, "refunds at the rates of other lines");
+    require(reduced <= state.ever_refunded && state.charged <= price + rounding * std::ssize(state.prices),
+            entry, "lowers the charges by a wrong amount");
+    check_single_payment(entry, order, state, price);
+}
+
+/// Feature level 12: the most that a charge may have for copies that came back before `entry`. Refunded
+/// copies stay refunded.
+std::int64_t kept_earlier(const shop::Entry& entry, const Ledger::Order& order,
+                          const Ledger::OrderState& state, std::size_t i) {
+    const Ledger::OrderState& before = order.before(entry);
+    const Position was(order, before, i), is(order, state, i);
+    // Then the former charge does not tell that money.
+    if (entry.type == shop::entry_type::refund_undone || before.status == "cancelled" ||
+        sum_of_amounts(before.written_off) > 0 || state.has_older_charges)
+        return is.with_tax((was.ordered - was.left - was.unsupplied) * was.cost);
+    const std::int64_t beyond_rest =
+        entry.adjustment ? state.named[i] - before.named[i] - (is.discount - was.discount) : 0;
+    return above_zero(share_of(above_zero(before.charges[i] - was.agreed()), is.price, was.price) -
+                      is.with_tax(beyond_rest));
+}
+
+/// The agreed prices of the copies that `entry` takes back from a customer who has paid for them.
+std::vector<std::int64_t> prices_of_return(const shop::Entry& entry, const Ledger::Order& order,
+                                           const Ledger::OrderState& state) {
+    std::vector<std::int64_t> prices(state.prices.size());
+    for (std::size_t i = 0; i < prices.size() && order.before(entry).payment == "paid"; ++i) {
+        const Position was(order, order.before(entry), i), is(order, state, i);
+        prices[i] = share_of(was.agreed(), was.left - is.left - (is.unsupplied - was.unsupplied), was.left);
+    }
+    return prices;
+}
+
+/// Feature level 12: a charge is above its agreed price only for returned copies that are not refunded, and
+/// below it only by refunds and write-offs.
+void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
+    const std::vector<std::int64_t> back = prices_of_return(entry, order, state);
+    const std::int64_t rounding = rounding_of(order, state), written_off = sum_of_amounts(state.written_off);
+    // The refund of a return pays for its copies, unless it repeats one that has failed.
+    const std::int64_t for_copies =
+        state.has_failed_refund
+            ? 0
+            : std::min(above_zero(entry.refund - entry.booking->unexplained), sum_of_amounts(back));
+    std::int64_t price = -for_copies, reduced = 0, kept = 0;
+    for (std::size_t i = 0; i < state.charges.size(); ++i) {
+        const std::int64_t agreed = Position(order, state, i).agreed(),
+                           most = agreed + kept_earlier(entry, order, state, i) + back[i];
+        const std::int64_t refunded = for_copies == 0 ? 0 : for_copies * back[i] / sum_of_amounts(back);
+        require(state.charges[i] <= most - refunded + rounding, entry,
+                "charges for a copy that was refunded, or ignores a discount");
+        price += most;
+        reduced += has_any_copy(order, state) ? above_zero(agreed - state.charges[i] - rounding) : 0;
+        kept += above_zero(state.charges[i] - agreed - rounding);
+    }
+    // A write-off forgives only money that has not come.
+    const bool is_overpaid = sum_of_amounts(state.payments) - state.ever_refunded > state.charged;
+    require(reduced <= state.ever_refunded + (is_overpaid ? 0 : written_off), entry,
+            "charges less than was agreed");
+    if (written_off > 0)
+        return require(state.charged <=
+                           above_zero(std::max(price - written_off + rounding * std::ssize(back),
+                                               state.money() + state.charged_back + state.unexplained)),
+                       entry, "asks for money that is written off");
+    require(kept == 0 || reduced == 0, entry, "refunds at the rates of other lines");
+    if (!state.has_older_charges) check_single_payment(entry, order, state, price);
+}
+
+/// A mistake and its undoing leave the account as it was. A shipment has moved no money.
+void check_undoing(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
+    const Ledger::OrderState& former = entry.undone->type == shop::entry_type::order_shipped
+                                           ? order.before(entry)
+                                           : *order.states.at(number(entry.undone->entry) - 1);
+    require(state.charges == former.charges && state.charged == former.charged &&
+                state.refunded() == former.refunded(),
+            entry, "leaves another account than the order had");
+}
+
+/// A known fault of feature level 11, whose logs must replay as they did: after a further payment and its
+/// refund, a lost dispute lowers the charges.
+bool is_dispute_of_level_11(const shop::Entry& entry, const Ledger::Order& order,
+                            const Ledger::OrderState& state) {
+    const std::int64_t fall = -sum_of_amounts(entry.booking->charges);
+    return entry.dispute == "lost" && fall > 0 &&
+           fall <= std::min({sum_of_amounts(state.payments) - *order.placed->total, state.ever_refunded,
+                             state.charged_back});
+}
+
+/// From feature level 11 on.
+void check_charges(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state,
+                   bool has_level_12) {
     using namespace shop::entry_type;
     const std::array changing{order_returned, order_refunded, order_adjusted, order_cancelled,
                               order_reopened, order_paid,     order_unpaid,   refund_undone};
-    // A further payment makes up for a lost dispute, so the refunds no longer cover it as a surplus.
-    const std::int64_t fall = -sum_of_amounts(entry.booking->charges);
-    const bool ends_surplus = entry.dispute == "lost" && fall > 0 &&
-                              fall <= std::min({sum_of_amounts(state.payments) - *order.placed->total,
-                                                state.ever_refunded, state.charged_back});
-    require(entry.booking->charges.empty() || ends_surplus || std::ranges::count(changing, entry.type) > 0,
+    const bool may_change =
+        std::ranges::count(changing, entry.type) > 0 || state.prices != order.before(entry).prices;
+    require(entry.booking->charges.empty() || may_change ||
+                (!has_level_12 && is_dispute_of_level_11(entry, order, state)),
             entry, "changes the charges");
-    if (state.status == "cancelled") return require(state.charged == 0, entry, "leaves wrong charges");
-    const auto left = order.left(state);
-    const bool has_copies = std::ranges::any_of(left, [](const auto& line) { return line.second > 0; });
-    const std::vector<shop::SoldLine>& lines = order.placed->lines;
-    std::int64_t price = 0, reduced = 0, kept = 0;
-    for (std::size_t i = 0; i <= lines.size(); ++i) {
-        const bool is_line = i < lines.size();
-        const std::int64_t shipping = order.placed->checkout->shipping;
-        const std::int64_t adjusted = state.adjusted.contains(i) ? state.adjusted.at(i) : 0;
-        const std::int64_t rest = is_line      ? left.at(lines[i].item) * lines[i].cost
-                                  : has_copies ? shipping
-                                               : 0;
-        price +=
-            std::max<std::int64_t>((is_line ? lines[i].quantity * lines[i].cost : shipping) - adjusted, 0);
-        if (state.charges.empty()) continue;
-        reduced += std::max<std::int64_t>(rest - adjusted - state.charges[i], 0);
-        kept += is_line ? std::max<std::int64_t>(state.charges[i] - rest, 0) : 0;
-    }
-    require(kept == 0 || reduced == 0, entry, "refunds at the rates of other lines");
-    require(reduced <= state.ever_refunded && state.charged <= price, entry,
-            "lowers the charges by a wrong amount");
-    // For one payment of the total, the shop charges what it has kept, but not more than the price.
-    if (!order.placed->payment_id.empty() && state.staff_money.empty() && !state.has_failed_refund)
-        require(state.charged == std::clamp<std::int64_t>(
-                                     *order.placed->total - state.refunded() + state.unexplained, 0, price),
-                entry, "lowers the charges by a wrong amount");
+    require(state.by_purposes || !may_change || !has_level_12, entry, "follows an outdated rule");
+    if (state.status == "cancelled")
+        require(state.charged == 0, entry, "leaves wrong charges");
+    else if (!state.by_purposes)
+        check_totals(entry, order, state);
+    else if (may_change && !state.charges.empty())
+        check_purposes(entry, order, state);
 }
 
 void note_adjustment(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
@@ -77,12 +207,50 @@ void note_adjustment(const shop::Entry& entry, const Ledger::Order& order, Ledge
     const std::vector<shop::SoldLine>& lines = order.placed->lines;
     const auto own =
         static_cast<std::size_t>(std::ranges::find(lines, made.item, &shop::SoldLine::item) - lines.begin());
-    require(sum_of_amounts(made.lowers) == -made.amount &&
-                -made.amount == (made.write_off ? state.balance() - state.unexplained : made.lowers.at(own)),
+    const std::int64_t lowered = sum_of_amounts(made.lowers);
+    if (made.write_off) {
+        require(lowered == -made.amount && lowered == state.balance() - state.unexplained, entry,
+                "writes off another amount than is owed");
+        std::ranges::transform(state.written_off, made.lowers, state.written_off.begin(), std::plus());
+        return;
+    }
+    require(lowered == made.lowers.at(own) &&
+                std::abs(lowered - Position(order, state, own).with_tax(-made.amount)) <=
+                    rounding_of(order, state),
             entry, "lowers other charges than it names");
-    if (!made.write_off) state.named[own] -= made.amount;
-    for (std::size_t i = 0; i < made.lowers.size(); ++i)
-        state.adjusted[i] += made.lowers[i];
+    state.named[own] -= made.amount;
+    state.discounts[own] -= made.amount;
+}
+
+/// From feature level 12 on, a copy that leaves takes its part of the discount along.
+void follow_discounts(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
+    for (std::size_t i = 0; i < state.discounts.size(); ++i) {
+        const Position was(order, order.before(entry), i), is(order, state, i);
+        const bool shrinks = state.by_purposes && is.left < was.left;
+        state.discounts[i] =
+            std::min(shrinks ? share_of(is.discount, is.left, was.left) : is.discount, is.left * is.cost);
+    }
+}
+
+std::vector<std::int64_t> prices_with(const shop::Entry& placed, std::vector<std::int64_t> added_tax) {
+    added_tax.resize(placed.lines.size() + 1);
+    for (std::size_t i = 0; i < placed.lines.size(); ++i)
+        added_tax[i] += placed.lines[i].quantity * placed.lines[i].cost;
+    added_tax.back() += placed.checkout ? placed.checkout->shipping : 0;
+    return added_tax;
+}
+
+/// The lines of one rate share one rounded tax, so each may be a cent off.
+void follow_tax(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
+    const shop::Taxation& to = entry.tax_change->to;
+    state.prices = prices_with(*order.placed, to.added_tax);
+    state.is_repriced = state.is_repriced || state.prices != order.before(entry).prices;
+    for (std::size_t i = 0; i < order.placed->lines.size(); ++i) {
+        const Position line(order, state, i);
+        const std::int64_t percent = tax_added_by(*order.placed).empty() ? 0 : std::stoll(to.rates.at(i));
+        require(std::abs(line.price - share_of(line.ordered * line.cost, 100 + percent, 100)) <= 1, entry,
+                "adds a wrong tax");
+    }
 }
 
 void change_charges(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
@@ -91,8 +259,11 @@ void change_charges(const shop::Entry& entry, const Ledger::Order& order, Ledger
     const std::int64_t charged = state.charged + sum_of_amounts(changes);
     if (entry.adjustment) note_adjustment(entry, order, state);
     state.by_totals = state.by_totals || entry.booking->by_totals;
-    if (state.by_totals || entry.adjustment) // check_totals() follows
-        require(state.by_totals || sum_of_amounts(changes) == entry.adjustment->amount, entry,
+    state.by_purposes = state.by_purposes || entry.booking->purposes;
+    if (entry.tax_change) follow_tax(entry, order, state);
+    follow_discounts(entry, order, state);
+    if (state.by_totals || entry.undone || entry.adjustment) // the first two have checks of their own
+        require(state.by_totals || entry.undone || sum_of_amounts(changes) == entry.adjustment->amount, entry,
                 "lowers the charges by a wrong amount");
     else if (state.payment == "unpaid" && !entry.returned.empty() &&
              std::ranges::all_of(order.left(state), [](const auto& line) { return line.second == 0; }))
@@ -144,6 +315,7 @@ void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
                 entry, "takes back no refund of the staff");
         state.refunds.erase(entry.refund_id);
         state.staff_money[method] += entry.refund;
+        state.ever_refunded -= entry.refund;
     } else if (entry.type == refund_failed || entry.type == refund_covered) {
         const std::int64_t rest = state.refunds[entry.refund_id] -= entry.refund;
         require(rest == 0 || (rest > 0 && entry.type == refund_covered), entry, "differs from its refund");
@@ -189,12 +361,12 @@ void Ledger::open_account(const shop::Entry& placed, OrderState& state) {
     state.charged = *placed.total;
     state.pay_by = placed.expires_at;
     if (!placed.checkout || !placed.payment_id.empty()) state.payments.push_back(state.charged);
+    state.prices = prices_with(placed, tax_added_by(placed));
+    state.named = state.discounts = state.written_off = std::vector<std::int64_t>(state.prices.size());
     state.has_account = placed.checkout && placed.checkout->sale;
     if (!state.has_account) return;
     state.by_totals = placed.checkout->sale->by_totals;
-    for (const shop::SoldLine& line : placed.lines)
-        state.charges.push_back(line.quantity * line.cost);
-    state.charges.push_back(placed.checkout->shipping);
+    state.charges = state.prices;
 }
 
 void Ledger::book(const shop::Entry& entry, const Order& order, OrderState& state) {
@@ -203,16 +375,21 @@ void Ledger::book(const shop::Entry& entry, const Order& order, OrderState& stat
         state.charged_back = std::max<std::int64_t>(state.money(), 0);
     if (entry.booking) change_charges(entry, order, state);
     move_money(entry, order, state);
-    if (state.by_totals) check_totals(entry, order, state);
+    if (state.by_totals && !entry.undone)
+        check_charges(entry, order, state, number(entry.number) >= level_12_from);
     if (entry.expires_at) state.pay_by = entry.expires_at;
     if (entry.invoice) issue(entry, state);
+    // An order must not lapse for tax that a corrected address has added.
+    const std::int64_t further_tax =
+        state.payments.empty() ? 0 : above_zero(sum_of_amounts(state.prices) - *order.placed->total);
     if (state.status == "cancelled")
         state.charged = 0;
     else if (!state.has_account)
         state.charged =
             state.payment == "unpaid" ? order.price_left(state) : std::max<std::int64_t>(state.money(), 0);
     else if (order.placed->payment_id.empty())
-        state.payment = state.balance() > 0 ? "unpaid" : "paid";
+        state.payment = state.balance() > further_tax ? "unpaid" : "paid";
+    if (entry.undone) check_undoing(entry, order, state);
 }
 
 void Ledger::issue(const shop::Entry& entry, OrderState& state) {

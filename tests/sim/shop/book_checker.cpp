@@ -55,8 +55,10 @@ void hold_copies(const Ledger& ledger, const shop::Entry& entry, BookSet& books)
     for (const auto& [item, timeline] : ledger.copies) {
         const Ledger::Copies* copies = timeline.at(number(entry.number));
         if (copies == nullptr) continue;
-        for (const auto& [name, count] :
-             {std::pair("reserved", copies->reserved), {"unshipped", copies->unshipped}}) {
+        for (const auto& [name, count] : {std::pair("reserved", copies->reserved),
+                                          {"unshipped", copies->unshipped},
+                                          {"waiting", copies->waiting},
+                                          {"awaited", copies->awaited}}) {
             const json::object& old = *books.at(number(item));
             if (old.contains(name) ? old.at(name) == count : count == 0) continue;
             json::object book = old;
@@ -67,16 +69,24 @@ void hold_copies(const Ledger& ledger, const shop::Entry& entry, BookSet& books)
     }
 }
 
-void check_prices(const shop::Entry& entry, const BookSet& books) {
+void check_prices(const shop::Entry& entry, const BookSet& books, bool tax_on_top) {
     for (const shop::SoldLine& line : entry.lines)
         require(books.at(number(line.item))->at("cost") == line.cost, entry,
                 "has another price than the book");
+    const std::int64_t shipping = entry.checkout ? entry.checkout->shipping : 0;
+    require(entry.total == total_for(books, shop::lines_asked(entry.lines), shipping, tax_on_top), entry,
+            "adds a wrong tax");
 }
 
 void replay_entry(const shop::Entry& entry, BookSet& books) {
-    if (entry.book)
-        return put_book(books, book_after(entry, *entry.book, find_book(books, number(entry.book->id))));
-    for (const auto& [item, delta] : entry.stock) {
+    if (entry.book) {
+        const json::object* old = find_book(books, number(entry.book->id));
+        json::object book = book_after(entry, *entry.book, old);
+        if (old != nullptr && entry.type == shop::entry_type::book_changed)
+            book["stock"] = old->at("stock").to_number<std::int64_t>() + net_deltas(entry)[entry.book->id];
+        return put_book(books, std::move(book));
+    }
+    for (const auto& [item, delta] : net_deltas(entry)) {
         json::object book = *books.at(number(item));
         if (takes_new_copies(entry) && book.contains("listed"))
             throw sim::Failure("an unlisted book was sold: " + record::to_json(entry));
@@ -145,7 +155,7 @@ private:
             }))
             step.withdrawn.insert(number(entry.book->id));
         if (entry.order != shop::OrderNumber{} || entry.reservation != shop::EntryNumber{})
-            for (const auto& [item, delta] : entry.stock)
+            for (const auto& [item, delta] : net_deltas(entry))
                 step.sold[number(item)] -= delta;
         const std::uint64_t former_count = entry.import ? step.counts[number(entry.items().at(0))] : 0;
         for (const shop::ItemId item : entry.count.value_or(shop::Count()).items)
@@ -191,7 +201,7 @@ private:
         return (!change.returned || seen_.may_forget() ||
                 (change.status == 200 && change.answer.at("undone") == true)) &&
                is_undoing(before.books, imports_[change.item], after, !seen_.catalog_recovered, before.counts,
-                          undone);
+                          undone, ledger_ != nullptr && before.number >= ledger_->level_12_from);
     }
 
     void replay(const Decision& decision) {
@@ -202,7 +212,7 @@ private:
         }
         const shop::Entry& last = decision.entries.back();
         if (ledger_ != nullptr) hold_copies(*ledger_, last, step.books);
-        if (ledger_ != nullptr && takes_new_copies(last)) check_prices(last, step.books);
+        if (ledger_ != nullptr && takes_new_copies(last)) check_prices(last, step.books, seen_.tax_on_top);
         step.number = number(last.number);
         if (decision.change != nullptr) {
             step.earliest = std::max(step.earliest, decision.change->call);

@@ -22,6 +22,11 @@ std::int64_t number_in(const json::object& object, std::string_view name) {
     return object.at(name).to_number<std::int64_t>();
 }
 
+/// For a member that is left out while it is 0.
+std::int64_t count_in(const json::object& object, std::string_view name) {
+    return object.contains(name) ? number_in(object, name) : 0;
+}
+
 std::uint64_t id_in(const json::object& object, std::string_view name = "id") {
     return object.at(name).to_number<std::uint64_t>();
 }
@@ -47,9 +52,11 @@ bool shows_book(const json::object& shown, const json::object& book, Members mem
     const auto is_original = [](std::string_view name) {
         return name == "id" || name == "title" || name == "topic" || name == "cost" || name == "stock";
     };
+    if (book.contains("waiting") && book.at("stock") != 0)
+        return false; // nobody sees copies before the queue has them
     std::size_t count = shown.count("version") + shown.count("description");
     for (const auto& [name, value] : book) {
-        if (name == "description" || name == "unshipped" ||
+        if (name == "description" || name == "unshipped" || name == "awaited" ||
             (members == Members::original && !is_original(name)))
             continue;
         const json::value* other = shown.if_contains(name);
@@ -159,10 +166,27 @@ Ids same_sku(const BookSet& books, const json::object& wanted) {
 
 /// These copies are on the shelf, too.
 std::int64_t held_in(const json::object& book) {
-    std::int64_t held = 0;
-    for (const char* name : {"reserved", "unshipped"})
-        held += book.contains(name) ? number_in(book, name) : 0;
-    return held;
+    return count_in(book, "reserved") + count_in(book, "unshipped");
+}
+
+/// While an order that has waited for the book is open, a new stock is a count.
+void deduct_held(json::object& book) {
+    if (book.contains("awaited"))
+        book["stock"] = std::max<std::int64_t>(number_in(book, "stock") - held_in(book), 0);
+}
+
+/// The books after waiting orders have got free copies, and open orders have given up missing ones.
+BookSet with_orders_served(BookSet books) {
+    for (const std::uint64_t id : ids_where(books, [](const auto&) { return true; })) {
+        const std::int64_t waiting = count_in(*books[id], "waiting"),
+                           given = std::min(number_in(*books[id], "stock"), waiting);
+        if (given == 0) continue;
+        json::object book = *books[id];
+        merge_into(book, {{"delta", -given}, {"waiting", waiting - given}});
+        if (given == waiting) book.erase("waiting");
+        put_book(books, std::move(book));
+    }
+    return books;
 }
 
 Prediction predict_put(const BookSet& books, json::object book, int status) {
@@ -182,6 +206,7 @@ Prediction predict_edit(const BookSet& books, const SentChange& change) {
     if (old == nullptr) return {404, books};
     json::object book = *old;
     merge_into(book, change.body);
+    if (change.body.contains("stock")) deduct_held(book);
     return predict_put(books, std::move(book), 200);
 }
 
@@ -211,7 +236,10 @@ Prediction predict_stock(const BookSet& books, const json::object& body) {
         if (std::ranges::count(prediction.items, named.front()) == 0)
             prediction.items.push_back(named.front());
     }
-    const auto is_short = [](const json::object& book) { return number_in(book, "stock") < 0; };
+    const auto is_short = [&](const json::object& book) {
+        return number_in(book, "stock") <
+               (body.contains("take_from_orders") ? -count_in(book, "unshipped") : 0);
+    };
     return ids_where(prediction.books, is_short).empty() ? prediction : Prediction{409, books};
 }
 
@@ -249,7 +277,8 @@ Prediction predict_quantities(const BookSet& books, const json::object& body) {
         json::object book = *books.at(id_in(row));
         const std::int64_t copies = number_in(row, "stock");
         if (const std::size_t rows = body.at("books").as_array().size();
-            body.at("purpose") == "count" && copies < held_in(book))
+            body.at("purpose") == "count" &&
+            copies < (body.contains("take_from_orders") ? count_in(book, "reserved") : held_in(book)))
             return {200, books, Ids(rows), std::vector<std::string>(rows, "refused")};
         book["stock"] =
             body.at("purpose") == "delivery" ? number_in(book, "stock") + copies : copies - held_in(book);
@@ -275,7 +304,10 @@ Prediction predict_import(const BookSet& books, const json::object& body, const 
         json::object book = is_new ? body.at("defaults").as_object() : *prediction.books[known.front()];
         if (is_new) merge_into(book, {{"id", prediction.books.size()}, {"stock", 0}});
         if (!is_new && !body.at("update_stock").as_bool()) row.erase("stock");
+        const bool sets_stock =
+            row.contains("stock") && (row.at("stock") != book.at("stock") || book.contains("waiting"));
         merge_into(book, row);
+        if (sets_stock) deduct_held(book);
         if (returns) {
             const std::uint64_t id = known.front();
             const std::int64_t left =
@@ -312,6 +344,23 @@ void put_book(BookSet& books, json::object book) {
     books[id] = std::make_shared<const json::object>(std::move(book));
 }
 
+std::int64_t total_with_tax(std::int64_t books, std::int64_t gifts, std::int64_t shipping) {
+    // The shipping has the rates of the goods, in proportion. Half a cent goes to the lower rate.
+    const std::int64_t goods = books + gifts,
+                       with_books = gifts == 0 ? shipping : (2 * shipping * books + goods) / (2 * goods);
+    return ((books + with_books) * 107 + 50) / 100 + ((gifts + shipping - with_books) * 119 + 50) / 100;
+}
+
+std::int64_t total_for(const BookSet& books, const std::vector<shop::Line>& lines, std::int64_t shipping,
+                       bool tax_on_top) {
+    std::int64_t plain = 0, gifts = 0;
+    for (const shop::Line& line : lines) {
+        const json::object& book = *books.at(number(line.item));
+        (book.contains("tax_class") ? gifts : plain) += line.quantity * number_in(book, "cost");
+    }
+    return tax_on_top ? total_with_tax(plain, gifts, shipping) : plain + gifts + shipping;
+}
+
 bool explains(const BookSet& books, const BookRead& read) {
     constexpr std::string_view one_book = "/v1/books/";
     if (read.path == "/lookup" || read.path.starts_with(one_book)) {
@@ -330,7 +379,8 @@ bool explains(const BookSet& books, const BookRead& read) {
 }
 
 bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result, bool keeps_texts,
-                std::map<std::uint64_t, std::uint64_t> counts, const UndoneRows& undone) {
+                std::map<std::uint64_t, std::uint64_t> counts, const UndoneRows& undone,
+                bool takes_from_orders) {
     const auto member = [](const json::object& book, const char* name) {
         return book.contains(name) ? book.at(name) : json::value();
     };
@@ -364,7 +414,8 @@ bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookS
             delta += number_in(*kept.after, "stock") - number_in(*kept.before, "stock");
             if (earlier == standing_count) standing_count = kept.former_count;
         }
-        patch["stock"] = std::max<std::int64_t>(number_in(book, "stock") - delta, 0);
+        const bool takes = takes_from_orders || number_in(*result.at(id_in(book)), "stock") < 0;
+        patch["stock"] = std::max(number_in(book, "stock") - delta, takes ? -count_in(book, "unshipped") : 0);
         std::uint64_t& count = counts[id_in(book)];
         if (count > entry || (!keeps_texts && result.at(id_in(book))->at("stock") == book.at("stock")))
             patch.erase("stock");
@@ -401,11 +452,12 @@ Prediction predict(const BookSet& books, const SentChange& change, const ImportR
 bool explains(const Prediction& prediction, const SentChange& change) {
     using enum SentChange::Kind;
     if (change.status != prediction.status || change.status >= 400) return change.status == prediction.status;
+    const BookSet served = with_orders_served(prediction.books);
     if (change.kind == stock || change.answer.contains("books"))
-        return shows_books(change.answer, prediction.books, prediction.items,
+        return shows_books(change.answer, served, prediction.items,
                            change.kind == stock ? Members::all : Members::original);
     if (change.kind != import) {
-        const json::object& book = *prediction.books[prediction.items.front()];
+        const json::object& book = *served[prediction.items.front()];
         // The frontend reads a description that the request does not have, and leaves it out if that fails.
         const bool left_out = !change.answer.contains("description") && !change.body.contains("description");
         return shows_book(change.answer, book, Members::all) &&

@@ -12,11 +12,18 @@
 namespace bookstore::shopsim {
 
 /// The books by id, as JSON without `version`; null where there is none. A `description` of null is not
-/// known, and matches any. `unshipped`, the copies in open orders, is not shown.
+/// known, and matches any. `unshipped` and `awaited` of Ledger::Copies are not shown. The stock is below 0
+/// until orders have given up the copies that the shelf lacks.
 using BookSet = std::vector<std::shared_ptr<const boost::json::object>>;
 
 const boost::json::object* find_book(const BookSet& books, std::uint64_t id);
 void put_book(BookSet& books, boost::json::object book);
+
+/// Adds the tax of the shop's own country to the prices of its two tax classes.
+std::int64_t total_with_tax(std::int64_t books, std::int64_t gifts, std::int64_t shipping);
+/// The amount that a customer has to pay.
+std::int64_t total_for(const BookSet& books, const std::vector<shop::Line>& lines, std::int64_t shipping,
+                       bool tax_on_top);
 
 /// Whether the answer has exactly the books or topics that the request selects, with all their members.
 bool explains(const BookSet& books, const BookRead& read);
@@ -50,9 +57,11 @@ struct ImportedRow {
 /// The rows whose undoing was asked for, latest first; true if it is known to be done.
 using UndoneRows = std::map<std::uint64_t, std::pair<ImportedRow, bool>, std::greater<>>;
 /// Whether undoing `rows` turns `books` into `result`. `keeps_texts`: no former description can be lost,
-/// and the journal has every count. `counts`: the entry of each book's last one.
+/// and the journal has every count. `counts`: the entry of each book's last one. `takes_from_orders`:
+/// the shop has feature level 12 for certain.
 bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result, bool keeps_texts,
-                std::map<std::uint64_t, std::uint64_t> counts, const UndoneRows& undone);
+                std::map<std::uint64_t, std::uint64_t> counts, const UndoneRows& undone,
+                bool takes_from_orders);
 
 /// Whether the change got the predicted answer.
 bool explains(const Prediction& prediction, const SentChange& change);

@@ -99,6 +99,15 @@ bool ReplicaChecker::was_restored() {
     return load<shop::CatalogState>(files_of("catalog"))->journal().restored != shop::EntryNumber{};
 }
 
+base::WallTime ReplicaChecker::noted_time() {
+    base::WallTime latest{};
+    for (const Replica& replica : replicas_)
+        if (replica.disk->files().contains("catalog") && !replica.disk->failing())
+            latest = std::max(latest,
+                              load<shop::CatalogState>(replica.disk->files().at("catalog"))->time_note().at);
+    return latest;
+}
+
 std::vector<shop::StoredBook> ReplicaChecker::books() {
     const auto catalog = load<shop::CatalogState>(files_of("catalog"));
     std::vector<shop::StoredBook> all;
@@ -227,7 +236,8 @@ std::optional<std::string> check_totals(const Observations& seen, const OrdersBy
         std::int64_t total = 0;
         for (const verify::BuyLine& line : order->lines)
             total += line.quantity * line.cost;
-        if (total != known->second.expected_total.value_or(total))
+        // These orders lack their tax. The checker of the journal compares totals with tax on top.
+        if (!seen.tax_on_top && total != known->second.expected_total.value_or(total))
             return "the order with the key " + key + " has another total than the expected one";
         if (known->second.refused && !seen.may_forget() && !seen.short_keys)
             return "the key " + key + " has an order, although its purchase was refused";

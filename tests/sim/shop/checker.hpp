@@ -40,6 +40,8 @@ public:
     bool has_journal();
     /// The journal has the entry shop.restored. Only once the replicas have converged.
     bool was_restored();
+    /// The latest time that a catalog replica has stored as the shop's.
+    base::WallTime noted_time();
     std::vector<shop::StoredBook> books();
     /// All replicas have stored the same version, the journal has started, and nothing is unconfirmed.
     bool converged();

@@ -88,25 +88,38 @@ private:
 
     bool is_available() const { return is_for_sale() && shortages().empty(); }
 
-    std::int64_t total() const { return total_with(ledger_.postage(entry_)); }
+    std::int64_t total() const {
+        return total_for(books_, lines_in(sent_.body), shipping_for(sent_.body, ledger_.postage(entry_)),
+                         seen_.tax_on_top);
+    }
 
-    std::int64_t total_with(std::int64_t postage) const {
-        std::int64_t sum = shipping_for(sent_.body, postage);
-        for (const shop::Line& line : lines_in(sent_.body))
-            sum += line.quantity * book_number(line, "cost");
-        return sum;
+    /// Whether a refusal names the total with this postage, under any tax classes.
+    bool names_total_with(std::int64_t postage) const {
+        const std::vector<shop::Line> lines = lines_in(sent_.body);
+        const std::int64_t shipping = shipping_for(sent_.body, postage);
+        for (unsigned classes = 0; classes < 1U << lines.size(); ++classes) {
+            std::int64_t plain = 0, gifts = 0;
+            for (std::size_t i = 0; i < lines.size(); ++i)
+                ((classes >> i) % 2 == 0 ? plain : gifts) +=
+                    lines[i].quantity * book_number(lines[i], "cost");
+            if (member_is(sent_.answer, "total",
+                          seen_.tax_on_top ? total_with_tax(plain, gifts, shipping)
+                                           : plain + gifts + shipping))
+                return true;
+        }
+        return false;
     }
 
     bool refuses_lines() const {
         if (!is_for_sale()) return sent_.status == 404;
         if (sent_.status != 409) return false;
         if (!shortages().empty()) return member_is(sent_.answer, "short", shortages());
-        // A repeated refusal has the first prices of the books, and the postage of its own time.
+        // A repeated refusal has the first prices of the books, and the postage and tax of its own time.
         const auto has_later_postage = [this](std::uint64_t saved) {
-            return saved > entry_ && member_is(sent_.answer, "total", total_with(ledger_.postage(saved)));
+            return saved > entry_ && names_total_with(ledger_.postage(saved));
         };
         return sent_.body.contains("expected_total") && sent_.body.at("expected_total") != total() &&
-               (member_is(sent_.answer, "total", total()) ||
+               (names_total_with(ledger_.postage(entry_)) ||
                 std::ranges::any_of(ledger_.settings | std::views::keys, has_later_postage));
     }
 
@@ -184,6 +197,10 @@ private:
         const json::object& shown = sent_.answer;
         std::map<shop::ItemId, std::int64_t> left;
         for (const json::value& line : shown.at("lines").as_array()) {
+            if (!member_is(
+                    line.as_object(), "waiting",
+                    copies_of(state.waiting, shop::ItemId{line.at("item").to_number<std::uint64_t>()})))
+                return false;
             const json::value* returned = line.as_object().if_contains("returned");
             left[shop::ItemId{line.at("item").to_number<std::uint64_t>()}] =
                 line.at("quantity").as_int64() - (returned == nullptr ? 0 : returned->as_int64());
@@ -237,12 +254,30 @@ private:
         const std::size_t i = lines.size() - (is_line ? 1 : 0);
         const std::int64_t price =
             is_line ? lines[i].quantity * lines[i].cost : order.placed->checkout->shipping;
-        return (state.named.contains(i) ? state.named.at(i) : 0) - sent_.body.at("amount").as_int64() <=
-               price;
+        return state.named.at(i) - sent_.body.at("amount").as_int64() <= price;
+    }
+
+    bool allows_undoing(const Ledger::Order& order, const Ledger::OrderState& state) const {
+        const Ledger::Step* step = state.last_step();
+        if (step == nullptr || order.is_final(*step, state)) return false;
+        // A key that the shop has forgotten can give one customer several orders.
+        const auto erases = [&](const Exchange& other) {
+            return other.kind == Exchange::Kind::erase_customer && other.call <= sent_.returned &&
+                   ledger_.orders.contains(other.id) &&
+                   ledger_.orders.at(other.id).placed->key == order.placed->key;
+        };
+        if (order.placed->checkout &&
+            (seen_.may_lose_customers() || std::ranges::any_of(seen_.exchanges, erases)))
+            return false;
+        return std::ranges::all_of(step->shelf, [this](const auto& added) {
+            return added.second <=
+                   book_number({added.first}, "stock") + ledger_.copies.at(added.first).at(entry_)->unshipped;
+        });
     }
 
     bool allows_change(const Ledger::Order& order, const Ledger::OrderState& state) const {
         using enum Exchange::Kind;
+        if (sent_.kind == undo) return allows_undoing(order, state);
         if (sent_.kind == take_back) return allows_return(order, state);
         if (sent_.kind == pay) return allows_payment(order, state);
         if (!order.placed->checkout) return false;
@@ -257,7 +292,7 @@ private:
         if (sent_.kind == invoice) return state.status != "cancelled" || !state.invoices.empty();
         if (sent_.kind == withdraw) return state.status != "cancelled" || state.withdrawn;
         if (sent_.kind == ready && (state.ready || order.placed->checkout->delivery == "post")) return false;
-        return state.status == "open";
+        return state.status == "open" && (sent_.kind == cancel || !state.waits());
     }
 
     bool fits_order() const {

@@ -55,6 +55,8 @@ std::pair<http::Verb, std::string> route_of(const Exchange& exchange) {
         return {post, "/v1/orders/" + id + "/adjustments"};
     case undo_refund:
         return {delete_, "/v1/orders/" + id + "/refunds/" + exchange.refund};
+    case undo:
+        return {post, "/v1/orders/" + id + "/undo"};
     case withdraw:
         return {post, "/v1/orders/" + id + "/withdrawal"};
     case read_report:
@@ -381,6 +383,8 @@ Exchange CheckoutClient::random_change(const json::object& order) {
         const json::value* actions = order.if_contains("actions");
         return actions != nullptr && std::ranges::count(actions->as_array(), json::value(action)) > 0;
     };
+    if (one_in(random, order.contains("undoes") ? 3 : 25))
+        return about(undo, order.at("order").to_number<std::uint64_t>(), new_key());
     for (const char* action : {"undo_refund", "replace_invoice", "write_off", "adjust", "pay_more"})
         if (allows(action) && one_in(random, action[0] == 'u' ? 2 : 7)) return random_mending(order, action);
     Kind kind =

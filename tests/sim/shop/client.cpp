@@ -9,6 +9,8 @@
 
 #include <bookstore/net/loop.hpp>
 
+#include "sim/shop/catalog_model.hpp"
+
 namespace bookstore::shopsim {
 namespace {
 
@@ -639,7 +641,7 @@ std::optional<std::int64_t> Client::random_total(const Lines& lines) {
     std::int64_t total = 0;
     for (const auto& line : lines)
         total += line.quantity * context_.seen.costs[shop::number(line.item)];
-    return total;
+    return context_.seen.tax_on_top ? total_with_tax(total, 0, 0) : total;
 }
 
 void Client::record(verify::Instant call, bool answered, decltype(verify::Operation::what) what) {

@@ -165,6 +165,9 @@ private:
             }
             const Entry& entry = *found.mapped();
             if (entry.total != order.total) reject_entry(entry, "has another total than its order");
+            if (const auto sent = seen_.keys.find(order.key);
+                sent != seen_.keys.end() && sent->second.expected_total.value_or(order.total) != order.total)
+                reject_entry(entry, "has another total than the buyer expected");
             started = started || !entry.stock.empty();
             Copies taken;
             for (const shop::SoldLine& line : order.lines)
@@ -181,13 +184,19 @@ private:
         std::map<std::string, const SentChange*> sent;
         for (const SentChange& change : seen_.changes)
             sent[change.kind == SentChange::Kind::undo ? to_string(change.item) : change.key] = &change;
-        std::set<const SentChange*> made;
+        std::set<std::pair<const SentChange*, shop::EntryNumber>> made; // with the import that it undoes
         std::map<shop::ItemId, std::string> publishers; // a repeated import may change only the stock
         std::vector<Decision> decisions;
         for (const Entry& entry : entries_ | std::views::values) {
             if (entry.book) publishers[entry.book->id] = entry.book->publisher;
-            if (entry.type != entry_type::book_added && entry.type != entry_type::book_changed &&
-                entry.type != entry_type::stock_changed) {
+            // The undoing of a delivery also undoes its corrections.
+            if (const auto undoing =
+                    entry.import ? sent.find(to_string(number(entry.import->replaces))) : sent.end();
+                undoing != sent.end())
+                sent.emplace(to_string(number(entry.import->id)), undoing->second);
+            if (entry.reason == "shortfall" ||
+                (entry.type != entry_type::book_added && entry.type != entry_type::book_changed &&
+                 entry.type != entry_type::stock_changed)) {
                 decisions.push_back({{entry}});
                 continue;
             }
@@ -205,7 +214,8 @@ private:
                 decisions.back().entries.push_back(entry);
                 continue;
             }
-            if (!made.insert(change).second && !seen_.may_forget_keys())
+            if (!made.emplace(change, undoes ? entry.import->id : shop::EntryNumber{}).second &&
+                !seen_.may_forget_keys())
                 reject_entry(entry, "makes a change again");
             decisions.push_back({{entry}, change});
         }

@@ -20,7 +20,7 @@ void require_deltas(const Entry& entry, const std::vector<shop::SoldLine>& lines
     std::map<shop::ItemId, std::int64_t> rest;
     for (const shop::SoldLine& line : lines)
         rest[line.item] += sign * line.quantity;
-    for (const auto& [item, delta] : entry.stock)
+    for (const auto& [item, delta] : net_deltas(entry))
         rest[item] -= delta;
     require(std::ranges::all_of(rest, [](const auto& item) { return item.second == 0; }), entry,
             "moves other copies than it should");
@@ -30,7 +30,94 @@ void require_total(const Entry& entry) {
     std::int64_t total = entry.checkout ? entry.checkout->shipping : 0;
     for (const shop::SoldLine& line : entry.lines)
         total += line.quantity * line.cost;
+    for (const std::int64_t tax : tax_added_by(entry))
+        total += tax;
     require(entry.total == total, entry, "has a total that is not the sum of its parts");
+}
+
+/// The lines of a new order or reservation, without the copies that have to wait.
+std::vector<shop::SoldLine> lines_from_stock(const Entry& made) {
+    std::vector<shop::SoldLine> lines = made.lines;
+    for (std::size_t i = 0; made.checkout && made.checkout->sale && i < lines.size(); ++i)
+        lines[i].quantity -= made.checkout->sale->lines.at(i).waiting;
+    return lines;
+}
+
+void follow_queue(const Entry& entry, Ledger::OrderState& state) {
+    for (const shop::QueueDelta& change : entry.queue_deltas()) {
+        require((state.waiting[change.item] += change.waiting) >= 0, entry, "gives a copy twice");
+        if (entry.type == entry_type::order_returned) state.unsupplied[change.item] -= change.waiting;
+    }
+    if (!state.waits()) return;
+    require(state.status == "open" && !entry.expires_at && entry.type != entry_type::order_ready, entry,
+            "treats an order that waits as complete");
+    state.ready = false;
+    state.pay_by.reset();
+}
+
+/// The entry cancels, ships or reopens the order.
+void change_status(const Entry& entry, Ledger::OrderState& state) {
+    const bool reopens = entry.type == entry_type::order_reopened,
+               cancels = entry.type == entry_type::order_cancelled;
+    require(reopens ? state.lapsed : state.status == "open", entry, "does not fit the order's status");
+    state.status = reopens ? "open" : cancels ? "cancelled" : "completed";
+    state.lapsed = cancels && entry.reason == "unpaid";
+    require(!state.lapsed || (state.payment == "unpaid" && state.pay_by && entry.at >= *state.pay_by &&
+                              !entry.stock.empty()),
+            entry, "cancels an order that is not overdue");
+    require(entry.reason != "refunded" || (state.waits() && !state.payments.empty() && state.money() <= 0),
+            entry, "cancels an order that has its copies or its money");
+}
+
+void take_copies_back(const Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
+    // A cancelled order has money left when its refund has failed.
+    require(state.status == "cancelled" ? entry.returned.empty()
+                                        : state.status == "completed" || entry.booking,
+            entry, "does not fit the order's status");
+    for (const shop::Line& line : entry.returned) {
+        require(line.quantity <= order.left(state)[line.item], entry, "takes back more copies than are left");
+        state.returned[line.item] += line.quantity;
+    }
+}
+
+/// Restores all but the money and the copies, which the entries have to restore.
+void undo_last_step(const Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
+    // The entries that take its refunds back have come first.
+    while (!state.steps.empty() && state.steps.back().first->number != entry.undone->entry &&
+           &state.steps.back() != state.last_step())
+        state.steps.pop_back();
+    require(!state.steps.empty() && state.steps.back().first->number == entry.undone->entry, entry,
+            "undoes another step than the last");
+    require(!order.is_final(state.steps.back(), state), entry, "undoes a step that is final");
+    const Entry& first = *state.steps.back().first;
+    const Ledger::OrderState& former = order.before(first);
+    state.steps.pop_back();
+    state.status = former.status;
+    if (state.status == "open") state.tracking.clear();
+    state.returned = former.returned;
+    state.unsupplied = former.unsupplied;
+    state.named = former.named;
+    state.discounts = former.discounts;
+    state.written_off = former.written_off;
+    state.has_older_charges = state.has_older_charges || !former.by_totals;
+}
+
+void note_step(const Entry& entry, Ledger::ByItem shelf, Ledger::OrderState& state) {
+    constexpr std::size_t steps_max = 5;
+    if (entry.step && !entry.undone) state.steps.push_back({&entry, std::move(shelf)});
+    if (state.steps.size() > steps_max) state.steps.erase(state.steps.begin());
+    if (state.steps.empty() || state.steps.back().first->key != entry.key) return;
+    Ledger::Step& step = state.steps.back();
+    if (entry.refund > 0) step.refunds.insert(std::to_string(number(entry.number)));
+    step.at_stripe =
+        step.at_stripe || !entry.payment_id.empty() || (entry.booking && entry.booking->unexplained != 0);
+}
+
+/// An order that opens again, or gets its last copy, has a day to be paid.
+void require_time_to_pay(const Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
+    const auto is_due = [](const Ledger::OrderState& one) { return one.status == "open" && !one.waits(); };
+    if (is_due(state) && !is_due(order.before(entry)) && state.payment == "unpaid")
+        require(state.pay_by > shop::later_by(entry.at, 86'390), entry, "leaves less than a day to pay");
 }
 
 } // namespace
@@ -39,6 +126,25 @@ void require(bool holds, const Entry& entry, std::string_view problem) {
     if (!holds)
         throw sim::Failure("an entry " + std::string(problem) + ": " +
                            record::to_json(entry, record::Hidden::written));
+}
+
+Ledger::ByItem net_deltas(const Entry& entry) {
+    Ledger::ByItem deltas;
+    for (const auto& [item, delta] : entry.stock)
+        deltas[item] += delta;
+    for (const auto& [item, delta] : entry.shortfall_deltas())
+        deltas[item] -= delta;
+    return deltas;
+}
+
+std::int64_t copies_of(const Ledger::ByItem& copies, shop::ItemId item) {
+    const auto found = copies.find(item);
+    return found == copies.end() ? 0 : found->second;
+}
+
+std::vector<std::int64_t> tax_added_by(const Entry& made) {
+    if (made.checkout && made.checkout->sale) return made.checkout->sale->added_tax;
+    return made.taxed ? made.taxed->added_tax : std::vector<std::int64_t>();
 }
 
 std::string_view Ledger::Hold::status_at(std::uint64_t entry) const {
@@ -51,7 +157,40 @@ std::int64_t Ledger::OrderState::refunded() const {
     return std::accumulate(amounts.begin(), amounts.end(), std::int64_t{0});
 }
 
-std::map<shop::ItemId, std::int64_t> Ledger::Order::left(const OrderState& state) const {
+bool Ledger::OrderState::waits() const {
+    return std::ranges::any_of(waiting, [](const auto& line) { return line.second > 0; });
+}
+
+/// Nothing is left of a step that has only refunded money, once those refunds are taken back.
+const Ledger::Step* Ledger::OrderState::last_step() const {
+    const auto stands = [this](const std::string& id) { return refunds.contains(id); };
+    for (const Step& step : steps | std::views::reverse)
+        if (step.first->type != entry_type::order_returned || !step.first->returned.empty() ||
+            step.at_stripe || std::ranges::any_of(step.refunds, stands))
+            return &step;
+    return nullptr;
+}
+
+bool Ledger::Order::is_final(const Step& step, const OrderState& state) const {
+    if (step.first->type == entry_type::order_shipped) return false;
+    const auto facts = [&](const OrderState& one) {
+        std::int64_t other_refunds = 0;
+        for (const auto& [id, amount] : one.refunds)
+            other_refunds += step.refunds.contains(id) ? 0 : amount;
+        return std::tuple(one.status, left(one), one.money() + one.refunded(), one.charged_back,
+                          other_refunds, std::reduce(one.prices.begin(), one.prices.end()));
+    };
+    return step.at_stripe || facts(state) != facts(*states.at(number(step.first->number)));
+}
+
+Ledger::ByItem Ledger::Order::put_aside(const OrderState& state) const {
+    ByItem rest = left(state);
+    for (auto& [item, quantity] : rest)
+        quantity = state.status == "open" ? quantity - copies_of(state.waiting, item) : 0;
+    return rest;
+}
+
+Ledger::ByItem Ledger::Order::left(const OrderState& state) const {
     std::map<shop::ItemId, std::int64_t> rest;
     for (const shop::SoldLine& line : placed->lines)
         rest[line.item] = line.quantity;
@@ -63,6 +202,10 @@ std::map<shop::ItemId, std::int64_t> Ledger::Order::left(const OrderState& state
 Ledger::Ledger(const Entries& entries) {
     for (const Entry& entry : entries | std::views::values) {
         if (entry.type == entry_type::shop_restored) restored = number(entry.number);
+        if (entry.step || entry.shortfall || (entry.booking && entry.booking->purposes) ||
+            (entry.checkout && entry.checkout->sale && entry.checkout->sale->prepays))
+            level_12_from = std::min(level_12_from, number(entry.number));
+        note_counts(entry);
         if (entry.settings) save_settings(entry);
         if (entry.staff) staff.push_back(&entry);
         if (entry.refund > 0 && entry.refund_id.empty())
@@ -78,6 +221,14 @@ Ledger::Ledger(const Entries& entries) {
         else if (!entry.payment_id.empty())
             change_stray(entry);
     }
+}
+
+void Ledger::note_counts(const Entry& entry) {
+    for (const shop::ItemId item : entry.count.value_or(shop::Count()).items)
+        counted_[item] = entry.number;
+    if (!entry.import || entry.import->undoes == shop::EntryNumber{}) return;
+    if (shop::EntryNumber& last = counted_[entry.items().at(0)]; last == entry.import->undoes)
+        last = entry.import->former_count;
 }
 
 void Ledger::save_settings(const Entry& entry) {
@@ -99,8 +250,19 @@ std::int64_t Ledger::postage(std::uint64_t entry) const {
 }
 
 void Ledger::count(const Entry& entry, const Entry& made, std::int64_t Copies::* kind, int sign) {
-    for (const shop::SoldLine& line : made.lines)
+    for (const shop::SoldLine& line : lines_from_stock(made))
         copies[line.item].change(entry).*kind += sign * line.quantity;
+}
+
+void Ledger::count_open(const Entry& entry, const Order& order, const OrderState& state, int sign) {
+    if (state.status != "open") return;
+    for (const auto& [item, quantity] : order.put_aside(state)) {
+        require(quantity >= 0, entry, "lets an order wait for more copies than it has ordered");
+        Copies& all = copies[item].change(entry);
+        all.unshipped += sign * quantity;
+        all.waiting += sign * copies_of(state.waiting, item);
+        all.awaited += state.waiting.contains(item) ? sign : 0;
+    }
 }
 
 Ledger::Hold& Ledger::hold_of(const Entry& entry) {
@@ -111,7 +273,7 @@ Ledger::Hold& Ledger::hold_of(const Entry& entry) {
 
 void Ledger::reserve(const Entry& entry) {
     require_total(entry);
-    require_deltas(entry, entry.lines, -1);
+    require_deltas(entry, lines_from_stock(entry), -1);
     holds[number(entry.number)].made = &entry;
     count(entry, entry, &Copies::reserved, 1);
 }
@@ -133,7 +295,7 @@ void Ledger::change_hold(const Entry& entry) {
         hold.opened = &entry;
         return;
     }
-    require_deltas(entry, hold.made->lines, 1);
+    require_deltas(entry, lines_from_stock(*hold.made), 1);
     hold.released = &entry;
     count(entry, *hold.made, &Copies::reserved, -1);
 }
@@ -160,7 +322,7 @@ void Ledger::place(const Entry& entry) {
         require(entry.checkout->method == "later", entry, "orders a checkout without a payment");
         holds[number(entry.number)] = {.made = &entry, .ordered = &entry};
     }
-    require_deltas(entry, entry.lines, was_reserved ? 0 : -1);
+    require_deltas(entry, lines_from_stock(entry), was_reserved ? 0 : -1);
     if (was_reserved) count(entry, entry, &Copies::reserved, -1);
     count(entry, entry, &Copies::sold, 1);
 
@@ -170,7 +332,11 @@ void Ledger::place(const Entry& entry) {
     state.status = entry.checkout ? "open" : "completed";
     open_account(entry, state);
     if (!entry.checkout) return;
-    count(entry, entry, &Copies::unshipped, 1);
+    follow_queue(entry, state);
+    for (const shop::SoldLine& line : lines_from_stock(entry))
+        require(order.put_aside(state).at(line.item) == line.quantity, entry,
+                "waits for other copies than it lacks");
+    count_open(entry, order, state, 1);
     state.payment = entry.payment_id.empty() ? "unpaid" : "paid";
     if (entry.payment_id.empty()) return;
     require(!strays.contains(entry.payment_id) && paid.emplace(entry.payment_id, number(entry.order)).second,
@@ -184,12 +350,12 @@ void Ledger::change_order(const Entry& entry) {
     OrderState& state = order.states.change(entry);
     if (!entry.key.empty()) state.keys.insert(entry.key);
     using namespace shop::entry_type;
-    if (entry.type == order_returned)
-        take_back(entry, order, state);
-    else if (entry.type == order_cancelled || entry.type == order_shipped || entry.type == order_reopened)
-        change_status(entry, order, state);
-    else
-        require_deltas(entry, {}, 0);
+    if (entry.type == order_returned) take_copies_back(entry, order, state);
+    if (entry.type == order_cancelled || entry.type == order_shipped || entry.type == order_reopened)
+        change_status(entry, state);
+    if (entry.undone) undo_last_step(entry, order, state);
+    follow_queue(entry, state);
+    note_step(entry, move_copies(entry, order, state), state);
 
     if (entry.type == order_disputed) state.dispute = entry.dispute;
     if (entry.type == order_shipped || entry.type == tracking_changed) {
@@ -203,39 +369,39 @@ void Ledger::change_order(const Entry& entry) {
         require(state.status != "cancelled" && !std::exchange(state.withdrawn, true), entry,
                 "withdraws again");
     book(entry, order, state);
+    require_time_to_pay(entry, order, state);
 }
 
-void Ledger::change_status(const Entry& entry, const Order& order, OrderState& state) {
-    const bool reopens = entry.type == entry_type::order_reopened,
-               cancels = entry.type == entry_type::order_cancelled;
-    require(reopens ? state.lapsed : state.status == "open", entry, "does not fit the order's status");
-    Entry parcel;
-    for (const auto& [item, quantity] : order.left(state))
-        parcel.lines.push_back({item, "", quantity});
-    const int to_stock = reopens ? -1 : cancels && !entry.stock.empty() ? 1 : 0;
-    require_deltas(entry, parcel.lines, to_stock);
-    count(entry, parcel, &Copies::sold, -to_stock);
-    count(entry, parcel, &Copies::unshipped, reopens ? 1 : -1);
-    state.status = reopens ? "open" : cancels ? "cancelled" : "completed";
-    state.lapsed = cancels && entry.reason == "unpaid";
-}
-
-void Ledger::take_back(const Entry& entry, const Order& order, OrderState& state) {
-    // A cancelled order has money left when its refund has failed.
-    require(state.status == "cancelled" ? entry.returned.empty()
-                                        : state.status == "completed" || entry.booking,
-            entry, "does not fit the order's status");
-    auto left = order.left(state);
-    std::vector<shop::SoldLine> lines;
-    for (const shop::Line& line : entry.returned) {
-        require(line.quantity <= left[line.item], entry, "takes back more copies than are left");
-        state.returned[line.item] += line.quantity;
-        lines.push_back({line.item, "", line.quantity});
-        if (state.status == "open") copies[line.item].change(entry).unshipped -= line.quantity;
-    }
-    for (const auto& [item, delta] : entry.stock)
+Ledger::ByItem Ledger::move_copies(const Entry& entry, const Order& order, const OrderState& state) {
+    using namespace shop::entry_type;
+    const OrderState& before = order.before(entry);
+    count_open(entry, order, before, -1);
+    count_open(entry, order, state, 1);
+    ByItem shelf = net_deltas(entry);
+    for (const auto& [item, delta] : shelf)
         copies[item].change(entry).sold -= delta;
-    require_deltas(entry, lines, entry.stock.empty() ? 0 : 1);
+    for (const auto& [item, quantity] : order.put_aside(state))
+        shelf[item] += quantity - order.put_aside(before).at(item);
+
+    const bool gives_up = entry.type == order_returned || entry.type == order_cancelled;
+    if (entry.type == order_shipped || (gives_up && entry.stock.empty())) {
+        require_deltas(entry, {}, 0);
+        return shelf;
+    }
+    require(gives_up || entry.undone || entry.type == order_reopened || entry.type == order_allocated ||
+                entry.type == order_deallocated || entry.stock.empty(),
+            entry, "moves copies without a cause");
+    ByItem expected;
+    if (state.status == "completed")
+        for (const shop::Line& back : entry.returned)
+            expected[back.item] = back.quantity;
+    // A count after the step has seen the real shelf.
+    if (entry.undone)
+        for (const auto& [item, added] : before.steps.at(state.steps.size()).shelf)
+            expected[item] = counted_[item] > entry.undone->entry ? 0 : -added;
+    for (const auto& [item, added] : shelf)
+        require(added == expected[item], entry, "makes copies appear or vanish");
+    return shelf;
 }
 
 void Ledger::change_stray(const Entry& entry) {

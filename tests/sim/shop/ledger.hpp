@@ -46,9 +46,19 @@ struct Ledger {
         std::string_view status_at(std::uint64_t entry) const;
         bool is_open() const { return released == nullptr && ordered == nullptr; }
     };
+    using ByItem = std::map<shop::ItemId, std::int64_t>;
+    /// A change by the staff that is not undone.
+    struct Step {
+        const shop::Entry* first = nullptr;
+        ByItem shelf = {};                  ///< the copies that it has added to those in the building
+        std::set<std::string> refunds = {}; ///< their ids
+        bool at_stripe = false;
+    };
     struct OrderState {
         std::string status, payment, tracking, dispute;
-        std::map<shop::ItemId, std::int64_t> returned;
+        ByItem returned, unsupplied; ///< the second is the part that has left the order while it waited
+        ByItem waiting;              ///< has each book for which the order has ever waited
+        std::vector<Step> steps;
         std::map<std::string, std::int64_t> refunds; ///< by id; without those that have failed
         std::set<std::string> keys;                  ///< of the changes so far
 
@@ -59,18 +69,27 @@ struct Ledger {
         std::vector<std::string> invoices; ///< their numbers
         std::optional<base::WallTime> pay_by;
 
-        bool by_totals = false, has_failed_refund = false;
-        std::map<std::size_t, std::int64_t> adjusted, named; ///< by charge; the second lacks write-offs
-        std::map<std::string, std::int64_t> staff_money;     ///< by method
-        std::set<std::string> staff_refunds;                 ///< those that Stripe does not have
+        bool by_totals = false, by_purposes = false; ///< the rules of feature levels 11 and 12
+        bool has_older_charges = false;              ///< an undoing has restored charges from before both
+        bool has_failed_refund = false, is_repriced = false;
+        // For each charge.
+        std::vector<std::int64_t> prices; ///< as ordered, with the present tax
+        std::vector<std::int64_t> named,
+            discounts; ///< all adjustments, and their part for the copies that are left
+        std::vector<std::int64_t> written_off;
+        std::map<std::string, std::int64_t> staff_money; ///< by method
+        std::set<std::string> staff_refunds;             ///< those that Stripe does not have
         std::set<std::string>
-            final_refunds; ///< the shop has not noted their method, so they cannot be taken back
-        std::int64_t ever_refunded = 0;
+            final_refunds;              ///< the shop has not noted their method, so they cannot be taken back
+        std::int64_t ever_refunded = 0; ///< with failed refunds
 
         std::int64_t refunded() const;
         /// The money that the shop has received and still has.
         std::int64_t money() const;
         std::int64_t balance() const;
+        bool waits() const;
+        /// The step that an undoing would take back; null: none.
+        const Step* last_step() const;
     };
     struct Order {
         const shop::Entry* placed = nullptr;
@@ -79,7 +98,14 @@ struct Ledger {
         /// The price of the copies that were not returned, and of the shipping.
         std::int64_t price_left(const OrderState& state) const;
         /// The copies that were not returned.
-        std::map<shop::ItemId, std::int64_t> left(const OrderState& state) const;
+        ByItem left(const OrderState& state) const;
+        /// Its copies on the shop's shelf.
+        ByItem put_aside(const OrderState& state) const;
+        const OrderState& before(const shop::Entry& entry) const {
+            return *states.at(number(entry.number) - 1);
+        }
+        /// Whether Stripe or a later change stands in the way of undoing `step`.
+        bool is_final(const Step& step, const OrderState& state) const;
     };
     /// A payment without an order.
     struct Stray {
@@ -90,7 +116,8 @@ struct Ledger {
     /// Copies of one book that are not in stock.
     struct Copies {
         std::int64_t reserved = 0, sold = 0;
-        std::int64_t unshipped = 0; ///< a part of `sold`
+        std::int64_t unshipped = 0;            ///< a part of `sold`
+        std::int64_t waiting = 0, awaited = 0; ///< copies that open orders lack; open orders that have waited
     };
 
     /// Throws sim::Failure for an entry that the earlier ones do not allow. `entries` outlive the ledger.
@@ -114,6 +141,8 @@ struct Ledger {
     std::set<std::string> asked_refunds;           ///< the numbers of the entries that ask Stripe for one
     std::map<shop::ItemId, Timeline<Copies>> copies;
     std::uint64_t restored = 0; ///< the latest shop.restored
+    /// The first entry that shows the rules of feature level 12. They may have begun earlier.
+    std::uint64_t level_12_from = UINT64_MAX;
     /// Entries whose reservation is older than that, and not in the journal. Only a gap allows them.
     std::set<shop::EntryNumber> reserved_in_gap;
 
@@ -124,9 +153,10 @@ private:
     void change_hold(const shop::Entry& entry);
     void place(const shop::Entry& entry);
     void change_order(const shop::Entry& entry);
-    void take_back(const shop::Entry& entry, const Order& order, OrderState& state);
-    /// The entry cancels, ships or reopens the order.
-    void change_status(const shop::Entry& entry, const Order& order, OrderState& state);
+    /// Checks and counts the copies that the entry moves. Returns the change of those in the building.
+    ByItem move_copies(const shop::Entry& entry, const Order& order, const OrderState& state);
+    void count_open(const shop::Entry& entry, const Order& order, const OrderState& state, int sign);
+    void note_counts(const shop::Entry& entry);
     // Promise 10, in accounts.cpp. `state` has the entry's other changes already.
     static void open_account(const shop::Entry& placed, OrderState& state);
     void book(const shop::Entry& entry, const Order& order, OrderState& state);
@@ -136,7 +166,15 @@ private:
     void count(const shop::Entry& entry, const shop::Entry& made, std::int64_t Copies::* kind, int sign);
 
     std::map<std::string, std::uint64_t> invoice_counts_; ///< by series
+    std::map<shop::ItemId, shop::EntryNumber> counted_;   ///< the last count that is not undone
 };
+
+/// The changes of the stock, as if it could fall below 0.
+Ledger::ByItem net_deltas(const shop::Entry& entry);
+/// 0 for a book that `copies` lacks.
+std::int64_t copies_of(const Ledger::ByItem& copies, shop::ItemId item);
+/// The tax on top of each line and of the shipping, for a new order or reservation; may be empty.
+std::vector<std::int64_t> tax_added_by(const shop::Entry& made);
 
 /// Throws sim::Failure with `problem` unless `holds`.
 void require(bool holds, const shop::Entry& entry, std::string_view problem);

@@ -87,8 +87,14 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
             return state.payment == "paid" || state.status == "cancelled";
         };
         const bool pays_all = entry.type == shop::entry_type::order_paid && leaves_no_debt();
-        const bool tells_customer =
-            !pays_all && outside::may_concern_customer(entry) && with_customer.contains(entry.order);
+        const bool undoes_in_silence =
+            entry.undone && !entry.queue &&
+            !outside::may_concern_customer(entries.at(number(entry.undone->entry)));
+        // A former address gets no notice while its confirmation is unsent, which the journal does not tell.
+        const bool is_notice = entry.type == shop::entry_type::customer_changed;
+        const bool tells_customer = !pays_all && !undoes_in_silence && !is_notice &&
+                                    outside::may_concern_customer(entry) &&
+                                    with_customer.contains(entry.order);
         if ((outside::concerns_staff(entry) && !known.contains({id, false})) ||
             (tells_customer && !known.contains({id, true})))
             return "a mail of entry " + std::to_string(id) + " is neither sent nor shown to the staff";

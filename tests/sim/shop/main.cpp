@@ -115,6 +115,8 @@ int run(const Arguments& arguments) {
             return 1;
         }
     }
+    for (const auto& [step, count] : total.steps)
+        std::cout << step << ": " << count << '\n';
     const auto hours = std::chrono::duration<double, std::ratio<3600>>(total.virtual_time).count();
     std::cout << arguments.seeds << " seeds, " << hours << " virtual hours, " << total.events << " events, "
               << total.purchases << " purchases answered, " << total.reads << " reads, "
@@ -126,9 +128,8 @@ int run(const Arguments& arguments) {
               << " with payments (" << total.checkouts << " checkouts, " << total.reservations
               << " reservations, " << total.paid_orders << " orders paid at Stripe, " << total.late_orders
               << " of them after their release, " << total.stray_payments << " payments without an order, "
-              << total.refunds << " refunds), " << total.allocations << " allocations to waiting orders, "
-              << total.resized << " with changing sizes (" << total.added << " processes added, "
-              << total.retired << " retired; " << total.changed_among_faults
+              << total.refunds << " refunds), " << total.resized << " with changing sizes (" << total.added
+              << " processes added, " << total.retired << " retired; " << total.changed_among_faults
               << " shops finished a change among the faults), " << total.compared_medians
               << " hosts timed beside a lasting fault, " << total.linearized << " histories linearized, "
               << total.undecided << " undecided, no promise broken\n";

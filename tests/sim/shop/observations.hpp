@@ -91,6 +91,7 @@ struct Exchange {
         invoice,
         adjust,
         undo_refund,
+        undo,
         take_back,
         withdraw, ///< has the order's key
         correct_customer,
@@ -205,10 +206,10 @@ struct Observations {
     std::vector<OwnerAnswer> owner_answers;
     std::set<std::uint64_t> payable; ///< checkouts whose payment page a customer has got
     bool short_keys = false;         ///< see Payments
-    bool day_passed = false;         ///< see Payments
+    bool day_passed = false;         ///< or a night; see Payments::Stops
     bool has_upgrade = false;        ///< the shop begins below the highest feature level
     bool clocks_jump = false;
-    bool days_to_pay = false;           ///< by the configuration file
+    bool tax_on_top = false;
     std::optional<unsigned> wrong_host; ///< only the processes with this id have a wrong clock
     bool deadlines_pause = false;       ///< after a long stop or shop.restored
     base::WallTime calm_since{};        ///< all processes are ready after the faults

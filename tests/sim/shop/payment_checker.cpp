@@ -129,7 +129,11 @@ public:
                     "has another tracking number");
         if (entry.type == type::order_cancelled) check_cancellation(entry);
         if (entry.type == type::order_returned && number(entry.number) > last_refund_) check_return(entry);
-        if (entry.type == type::refund_undone)
+        if (entry.undone) request_of(entry, Kind::undo);
+        // The ledger allows the rules of earlier levels until an entry shows those of today.
+        if (entry.type == type::order_disputed && !seen_.has_upgrade)
+            require(entry.booking->charges.empty(), entry, "changes the charges");
+        if (entry.type == type::refund_undone && !was_sent(Kind::undo, entry.key))
             require(request_of(entry, Kind::undo_refund).refund == entry.refund_id, entry,
                     "differs from its request");
         if (entry.adjustment) {
@@ -163,6 +167,9 @@ private:
         require(first != last && first->second->kind == kind, entry, "belongs to no request");
         const Exchange& request = *first->second;
         require(request.id == 0 || request.id == number(entry.order), entry, "changes another order");
+        if (kind == Kind::ship || kind == Kind::cancel || kind == Kind::take_back || kind == Kind::adjust)
+            require(entry.step || (seen_.has_upgrade && number(entry.number) < ledger_.level_12_from), entry,
+                    "cannot be undone");
         if (seen_.may_forget_keys()) return request;
         require(used_keys_.insert(entry.key).second, entry, "uses a key again");
         for (auto sent = first; sent != last; ++sent) {
@@ -185,6 +192,18 @@ private:
                 entry, "has other terms than its request");
         require(number(entry.checkout->settings.version) == ledger_.settings_version(number(entry.number)),
                 entry, "is placed under outdated settings");
+        if (entry.type == shop::entry_type::order_placed && !seen_.clocks_jump) check_deadline(entry);
+    }
+
+    /// The customer has until the end of the next day. A checkout may have begun before midnight.
+    static void check_deadline(const Entry& placed) {
+        constexpr std::int64_t day_ms = 86'400'000, checkout_ms = 5'000;
+        const auto at = static_cast<std::int64_t>(placed.at),
+                   end = static_cast<std::int64_t>(*placed.expires_at);
+        const auto ends_next_day = [end](std::int64_t begin) {
+            return (end / 1'000 + 1) * 1'000 == (begin / day_ms + 2) * day_ms;
+        };
+        require(ends_next_day(at) || ends_next_day(at - checkout_ms), placed, "has a wrong deadline");
     }
 
     void check_session(const Entry& entry) const {
@@ -254,25 +273,20 @@ private:
     }
 
     void check_cancellation(const Entry& entry) {
-        if (entry.reason != "unpaid") {
-            const boost::json::object& body = request_of(entry, Kind::cancel).body;
-            require(body.contains("restock") == entry.stock.empty(), entry, "differs from its request");
-            const auto& states = ledger_.orders.at(number(entry.order)).states;
-            const Ledger::OrderState& before = *states.at(number(entry.number) - 1);
-            std::int64_t stays = 0;
-            for (const auto& [method, money] : before.staff_money)
-                stays += body.contains("refund") ? std::max<std::int64_t>(money, 0) : 0;
-            const std::int64_t refund = whole_refund(entry);
-            require(!before.has_account || refund >= before.money() - stays, entry, "refunds a wrong amount");
-            require(!body.contains("refund") ||
-                        states.at(last_refund_)->staff_refunds == before.staff_refunds,
-                    entry, "books a refund that the staff has not sent");
-            return;
-        }
-        const Ledger::OrderState& state =
-            *ledger_.orders.at(number(entry.order)).states.at(number(entry.number));
-        require(state.payment == "unpaid" && entry.at >= *state.pay_by && !entry.stock.empty(), entry,
-                "cancels an order that is not overdue");
+        if (entry.reason == "unpaid" || entry.reason == "refunded") return; // the ledger has checked these
+        const auto& states = ledger_.orders.at(number(entry.order)).states;
+        const Ledger::OrderState& before = *states.at(number(entry.number) - 1);
+        if (entry.reason == "withdrawn")
+            return require(before.withdrawn && before.waits(), entry, "belongs to no request");
+        const boost::json::object& body = request_of(entry, Kind::cancel).body;
+        require(body.contains("restock") == entry.stock.empty(), entry, "differs from its request");
+        std::int64_t stays = 0;
+        for (const auto& [method, money] : before.staff_money)
+            stays += body.contains("refund") ? std::max<std::int64_t>(money, 0) : 0;
+        const std::int64_t refund = whole_refund(entry);
+        require(!before.has_account || refund >= before.money() - stays, entry, "refunds a wrong amount");
+        require(!body.contains("refund") || states.at(last_refund_)->staff_refunds == before.staff_refunds,
+                entry, "books a refund that the staff has not sent");
     }
 
     void check_return(const Entry& entry) {
@@ -308,21 +322,23 @@ std::optional<std::string> find_unsettled(const Ledger& ledger, const SimStripe&
     for (const Session& session : stripe.sessions())
         if (const Problem problem = session.paid ? compare_session(session, ledger, seen) : std::nullopt)
             return "the payment of " + session.id + ", checkout " + session.checkout + ", " + *problem;
-    // Only a wrong clock sets a later deadline, or saved settings, which count in days.
+    // Only a wrong clock lets a reservation last longer.
     const base::WallTime horizon = shop::later_by(now, 30);
-    const auto is_due = [&](const Entry& made) {
-        const bool has_days = made.type == shop::entry_type::order_placed &&
-                              (seen.days_to_pay || made.checkout->settings.version != shop::EntryNumber{});
-        return !(seen.clocks_jump || has_days) || *made.expires_at < horizon;
-    };
+    const auto is_due = [&](const Entry& made) { return !seen.clocks_jump || *made.expires_at < horizon; };
     for (const auto& [id, hold] : ledger.holds)
         if (hold.is_open() && is_due(*hold.made) && !may_end_in_gap(id, ledger, seen))
             return "reservation " + to_string(id) + " is still open";
     for (const auto& [id, order] : ledger.orders) {
         const Ledger::OrderState& state = order.states.last();
-        if (state.status == "open" && state.payment == "unpaid" && is_due(*order.placed) &&
-            state.pay_by == order.placed->expires_at && !seen.deadlines_pause)
+        if (state.status == "open" && state.payment == "unpaid" && state.pay_by && *state.pay_by < horizon &&
+            !seen.deadlines_pause)
             return "the unpaid order " + to_string(id) + " is still open";
+        const auto is_from_dashboard = [](const auto& refund) { return refund.first.starts_with("re_"); };
+        if (state.waits() && state.money() <= 0 && !seen.may_forget() && !seen.deadlines_pause &&
+            (state.charged_back > 0 || std::ranges::any_of(state.refunds, is_from_dashboard)))
+            return "order " + to_string(id) + " waits although its money is gone";
+        if (state.by_purposes && !state.invoices.empty() && state.invoiced != state.charged)
+            return "the papers of order " + to_string(id) + " do not add up to its charges";
     }
     return std::nullopt;
 }

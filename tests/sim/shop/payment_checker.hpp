@@ -27,4 +27,10 @@ void check_customers(const Ledger& ledger, const Observations& seen);
 /// checkout_answers.cpp.
 std::vector<Claim> claims_of(const Ledger& ledger, const SimStripe& stripe, const Observations& seen);
 
+/// Checks that the copies on each shelf go to the open orders in the order of their numbers, and that
+/// deliveries, counts and their corrections leave the real number there. The journal has no gap. In
+/// shelves.cpp.
+void check_shelves(const Entries& entries, const Ledger& ledger, const Observations& seen,
+                   const std::vector<shop::StoredBook>& books);
+
 } // namespace bookstore::shopsim

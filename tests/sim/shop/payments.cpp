@@ -25,7 +25,7 @@ void Simulation::add_stripe() {
     seen_.short_keys = scenario_.payments->short_keys;
     seen_.clocks_jump = scenario_.every(Fault::clock_jump) != base::Duration{};
     seen_.has_upgrade = scenario_.upgrade.has_value();
-    seen_.days_to_pay = scenario_.config.checkout.short_unpaid_time == base::Duration{};
+    seen_.tax_on_top = scenario_.config.settings.adds_tax();
     seen_.has_quota = scenario_.config.settings.open_per_client_max > 0;
 }
 
@@ -63,23 +63,48 @@ boost::asio::awaitable<void> Simulation::post_event(http::Request event, std::fu
     done(status);
 }
 
-/// Stripe forgets its idempotency keys after a day. No process and no request lives through that.
-void Simulation::pass_a_day() {
-    if (!scenario_.payments->day_passes || seen_.day_passed) return;
+/// No process and no request lives through that time.
+void Simulation::stop_until(base::WallTime end) {
     inject(Fault::blackout);
-    trace("a day passes");
+    const base::milliseconds time(static_cast<std::int64_t>(end) -
+                                  static_cast<std::int64_t>(clients_clock_.wall(schedule_.now())));
+    trace(std::to_string(time / std::chrono::hours(1)) + " hours pass");
     seen_.day_passed = true;
     stripe_->drop_requests();
-    constexpr base::Duration day = std::chrono::hours(25);
-    clients_clock_.leap(day);
+    clients_clock_.leap(time);
     for (const auto& host : hosts_)
-        host->clock.leap(day);
+        host->clock.leap(time);
+}
+
+/// Stripe forgets its idempotency keys after a day.
+void Simulation::pass_a_day() {
+    if (scenario_.payments->stops != Payments::Stops::day || seen_.day_passed) return;
+    seen_.deadlines_pause = true;
+    stop_until(shop::later_by(clients_clock_.wall(schedule_.now()), 90'000));
+}
+
+/// Simulated shops are in UTC, and give their customers until the last second of the next day.
+base::WallTime Simulation::first_deadline() const {
+    constexpr std::int64_t day_ms = 86'400'000;
+    return base::WallTime{(static_cast<std::int64_t>(opened_at_) / day_ms + 2) * day_ms - 1'000};
+}
+
+/// One stop of more than a day would pause the deadlines. So the shop must note the time between two stops.
+void Simulation::pass_two_nights() {
+    const base::WallTime morning = shop::later_by(first_deadline(), -64'800);
+    stop_until(morning);
+    for (int round = 0; replica_checker_.noted_time() < morning; ++round) {
+        if (round == 16) return; // the faults keep the shop down
+        run_for(base::milliseconds(250));
+    }
+    stop_until(shop::later_by(first_deadline(), -1));
+    run_for(base::seconds(3));
 }
 
 std::optional<std::string> Simulation::unsettled() {
     if (!stripe_->idle()) return "Stripe cannot deliver its events";
     const Entries entries = replica_checker_.entries();
-    seen_.deadlines_pause |= seen_.day_passed || replica_checker_.was_restored();
+    seen_.deadlines_pause |= replica_checker_.was_restored();
     if (auto missing = stripe_->mail_server.find_missing(entries, replica_checker_.outbox(), seen_))
         return missing;
     return find_unsettled(Ledger(entries), *stripe_, seen_, clients_clock_.wall(schedule_.now()));
@@ -158,6 +183,7 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     }
     for (const SimStripe::Session& session : stripe_->sessions())
         stats.refunds += session.refunds.size();
+    stats.count_steps(entries);
     for (const shop::Entry& entry : entries | std::views::values)
         if (entry.type == shop::entry_type::order_returned && ledger.orders.contains(number(entry.order)))
             stats.repeated_refunds +=
@@ -167,6 +193,7 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     const auto lacks_end = [&](std::uint64_t hold) { return ledger.lacks_end(hold); };
     if (seen_.may_have_gap() && std::ranges::any_of(ledger.holds | std::views::keys, lacks_end)) return 0;
     replica_checker_.compare_copies(ledger);
+    if (!seen_.may_have_gap()) check_shelves(entries, ledger, seen_, replica_checker_.books());
     return check_books(journal, seen_, scenario_.config.timings, &ledger,
                        with_window_claims(journal, claims_of(ledger, *stripe_, seen_)));
 }

@@ -1,12 +1,12 @@
-// Shops whose books have not arrived. They have clients and a model of their own, for promises 1, 5 and 14.
+// Shops whose books have not arrived. They have clients of their own, for promises 1, 5, 10 and 14.
 
 #include <ranges>
 
 #include <boost/json/parse.hpp>
 
-#include <bookstore/record/json.hpp>
+#include <bookstore/shop/ledger.hpp>
 
-#include "sim/shop/ledger.hpp"
+#include "sim/shop/payment_checker.hpp"
 #include "sim/shop/simulation.hpp"
 
 namespace bookstore::shopsim {
@@ -29,10 +29,7 @@ public:
     }
 
     awaitable<void> check_out(std::string lines, bool by_card) {
-        const std::string body =
-            R"({"delivery":"pickup","customer":{"name":"A Reader","email":"reader@mail.example"},"lines":[)" +
-            lines + R"(],"payment":")" + (by_card ? "stripe" : "later") + R"("})";
-        const SentChange made = co_await send("/v1/checkouts", body);
+        const SentChange made = co_await send("/v1/checkouts", checkout_of(lines, by_card));
         if (const auto* url = made.answer.if_contains("payment_url"))
             stripe_.pay_after(base::milliseconds(random_number(1, 1'500)), std::string(url->as_string()),
                               false);
@@ -63,6 +60,13 @@ public:
     }
 
 private:
+    static constexpr sim::DurationRange time_to_notice{base::milliseconds(1), base::milliseconds(600)};
+
+    static std::string checkout_of(const std::string& lines, bool by_card) {
+        return R"({"delivery":"pickup","customer":{"name":"A Reader","email":"reader@mail.example"},"lines":[)" +
+               lines + R"(],"payment":")" + (by_card ? "stripe" : "later") + R"("})";
+    }
+
     awaitable<void> visit() {
         const std::int64_t item = random_number(1, books), kind = random_number(1, 6);
         const std::string line =
@@ -77,34 +81,107 @@ private:
 
     awaitable<void> work() {
         const std::string item = to_string(random_number(1, books));
-        const std::string copies = to_string(sim::one_in(context_.random, 5) ? 45 : random_number(1, 4));
+        const std::int64_t copies = sim::one_in(context_.random, 5) ? 45 : random_number(1, 4);
+        if (sim::one_in(context_.random, 15)) stripe_.refund_in_dashboard();
+        if (sim::one_in(context_.random, 40)) stripe_.dispute();
         const std::int64_t percent = random_number(0, 99);
-        if (percent < 30)
-            return post("/v1/stock-changes", R"({"changes":[{"item":)" + item +
-                                                 (percent < 20 ? R"(,"delta":)" : R"(,"counted":)") + copies +
-                                                 "}]}");
-        if (percent < 42)
-            return deliver_and_undo(R"({"purpose":"delivery","books":[{"id":)" + item + R"(,"stock":)" +
-                                    copies + "}]}");
-        if (percent < 56) return edit(item, R"({"stock":0,"orderable":9,"arrives":")" + copies + R"("})");
-        if (percent < 60) return edit(item, R"({"arrives":"never"})");
+        if (percent < 30) {
+            const std::string change = (percent < 15   ? R"("delta":)"
+                                        : percent < 22 ? R"("delta":-)"
+                                                       : R"("counted":)") +
+                                       to_string(copies);
+            const bool takes = percent >= 15 && !sim::one_in(context_.random, 3);
+            return post("/v1/stock-changes", R"({"changes":[{"item":)" + item + "," + change +
+                                                 (takes ? R"(}],"take_from_orders":true})" : "}]}"));
+        }
+        if (percent < 45) return deliver_and_correct(item, copies);
+        if (percent < 55)
+            return edit(item, R"({"stock":0,"orderable":9,"arrives":")" + to_string(copies) + R"("})");
+        if (percent < 58) return edit(item, R"({"arrives":"never"})");
+        if (percent < 70) return serve_school();
         const auto& known = context_.seen.order_numbers;
         const std::uint64_t last = known.empty() ? 1 : *known.rbegin();
-        const std::string order =
-            "/v1/orders/" + to_string(last - context_.random.below(std::min<std::uint64_t>(last, 30)));
-        if (percent < 70) return post(order + "/returns", R"({"lines":[{"item":)" + item + "}]}");
-        return post(order +
-                        sim::pick(context_.random, {"/cancellation", "/withdrawal", "/payment", "/shipment"}),
-                    "{}");
+        return work_on(last - context_.random.below(std::min<std::uint64_t>(last, 30)), item,
+                       random_number(1, 2));
     }
 
-    awaitable<void> deliver_and_undo(std::string file) {
-        const SentChange made = co_await send("/v1/book-batches", std::move(file));
-        const auto* import = made.answer.if_contains("import");
-        if (import == nullptr) co_return;
-        const SentChange undo{SentChange::Kind::undo, import->to_number<std::uint64_t>()};
+    /// Many steps in one order of several copies, which need not wait.
+    awaitable<void> serve_school() {
+        const std::string item = to_string(books + 1);
+        co_await post("/v1/stock-changes", R"({"changes":[{"delta":4,"item":)" + item + "}]}");
+        const SentChange made =
+            co_await send("/v1/checkouts", checkout_of(R"({"quantity":4,"item":)" + item + "}", false));
+        if (made.answer.contains("order"))
+            co_await work_on(made.answer.at("order").to_number<std::uint64_t>(), item, 8);
+    }
+
+    awaitable<void> work_on(std::uint64_t order, std::string item, std::int64_t steps) {
+        const std::string path = "/v1/orders/" + to_string(order);
+        for (; steps > 0; --steps) {
+            const std::pair<std::string, std::string> step = random_step(item, steps <= 2);
+            const SentChange made = co_await send(path + step.first, step.second);
+            if (made.status == 0) co_return;
+            if (!made.answer.contains("undoes") || !sim::one_in(context_.random, 3)) continue;
+            co_await pause(time_to_notice);
+            co_await post(path + "/undo", "{}");
+        }
+    }
+
+    /// The end of its path, and its body.
+    std::pair<std::string, std::string> random_step(const std::string& item, bool may_end) {
+        if (may_end && sim::one_in(context_.random, 2)) {
+            if (sim::one_in(context_.random, 6)) return {"/cancellation", R"({"restock":false})"};
+            return {sim::pick(context_.random,
+                              {"/cancellation", "/cancellation", "/withdrawal", "/shipment", "/undo"}),
+                    "{}"};
+        }
+        const std::string amount = to_string(random_number(20, 900)),
+                          copy = R"({"lines":[{"item":)" + item + "}]";
+        return sim::pick<std::pair<std::string, std::string>>(
+            context_.random, {{"/payment", "{}"},
+                              {"/payment", "{}"},
+                              {"/payment", R"({"amount":)" + amount + "}"},
+                              {"/shipment", "{}"},
+                              {"/returns", copy + "}"},
+                              {"/returns", copy + R"(,"restock":false})"},
+                              {"/returns", copy + R"(,"refund":)" + amount + "}"},
+                              {"/adjustments", R"({"item":)" + item + R"(,"amount":-)" + amount + "}"},
+                              {"/adjustments", R"({"item":)" + item + R"(,"amount":-25})"},
+                              {"/adjustments", R"({"write_off":true})"}});
+    }
+
+    /// Undoes the delivery, replaces it, or does both in either order.
+    awaitable<void> deliver_and_correct(std::string item, std::int64_t booked) {
+        const std::string note = R"({"purpose":"delivery","books":[{"id":)" + item + R"(,"stock":)";
+        const SentChange made = co_await send("/v1/book-batches", note + to_string(booked) + "}]}");
+        if (!made.answer.contains("import")) co_return;
+        const auto import = made.answer.at("import").to_number<std::uint64_t>();
+        co_await pause(time_to_notice);
+        std::int64_t entries = 1;
+        if (sim::one_in(context_.random, 2)) {
+            const boost::json::object undone = co_await undo_import(import);
+            if (undone.empty() || sim::one_in(context_.random, 2)) co_return;
+            entries += undone.at("reverted").as_int64();
+            if (entries > 1)
+                booked = undone.contains("gone") ? undone.at("gone").at(0).at("quantity").as_int64() : 0;
+        }
+        co_await post("/v1/book-batches", note + to_string(random_number(0, 6)) + R"(}],"replaces":)" +
+                                              to_string(import) + R"(,"replaced_entries":)" +
+                                              to_string(entries) + R"(,"matches":[{"row":0,"item":)" + item +
+                                              R"(,"booked":)" + to_string(booked) + "}]}");
+        if (sim::one_in(context_.random, 3)) co_await undo_import(import);
+    }
+
+    /// Returns the import's record; empty: it may not be undone yet.
+    awaitable<boost::json::object> undo_import(std::uint64_t import) {
+        const SentChange undo{SentChange::Kind::undo, import};
         context_.seen.changes.push_back(undo);
-        co_await post("/v1/imports/" + to_string(undo.item) + "/undo", "{}");
+        for (int step = 0; step < 2; ++step) { // the first may undo a correction
+            const SentChange made = co_await send("/v1/imports/" + to_string(import) + "/undo", "{}");
+            if (made.status != 200) break;
+            if (made.answer.at("undone") == true) co_return made.answer;
+        }
+        co_return boost::json::object();
     }
 
     awaitable<void> post(std::string path, std::string body) {
@@ -127,7 +204,8 @@ private:
             if (!response || response->status == 503) continue;
             sent.status = response->status;
             sent.answer = boost::json::parse(response->body).as_object();
-            if (sent.status == 500 || (sent.status == 400 && !path.ends_with("/returns")))
+            if (sent.status == 500 ||
+                (sent.status == 400 && response->body.find("not-in-order") == std::string::npos))
                 context_.fail(path + " got " + response->body);
         }
         if (const auto* order = sent.answer.if_contains("order"))
@@ -139,153 +217,35 @@ private:
     SimStripe& stripe_;
 };
 
-/// Follows the copies through the journal. It does not read what the entries say about queues.
-class QueueModel {
-public:
-    explicit QueueModel(const Observations& seen) {
-        for (const SentChange& sent : seen.changes)
-            requests_[sent.key] = &sent;
-    }
-
-    void add(const shop::Entry& entry) {
-        using namespace shop::entry_type;
-        moved_.clear();
-        for (const auto& [item, delta] : entry.stock)
-            books_[item].stock += moved_[item] = delta;
-        if (entry.book) correct(entry, *entry.book);
-        if (entry.count) check_count(entry);
-        if (entry.type == reservation_created) holds_[entry.number] = take(entry);
-        if (entry.type == reservation_released) {
-            for (auto& [item, line] : holds_.at(entry.reservation))
-                give_back(entry, item, line, line.has + line.lacks);
-            holds_.erase(entry.reservation);
-        }
-        if (entry.type == order_placed) {
-            auto held = holds_.extract(entry.reservation);
-            orders_[entry.order] = {held ? held.mapped() : take(entry), entry.checkout.has_value()};
-        } else if (entry.order != shop::OrderNumber{}) {
-            change(entry, orders_.at(entry.order));
-        }
-    }
-
-    void compare(const shop::StoredBook& stored) {
-        const Title& book = books_[stored.id];
-        std::int64_t waiting = 0;
-        for (Placed& order : orders_ | std::views::values)
-            waiting += order.lines[stored.id].lacks;
-        if (stored.orderable != book.orderable || stored.waiting != waiting ||
-            (waiting > 0 && (book.stock > 0 || book.never)))
-            throw sim::Failure("the model has " + to_string(book.orderable) + " orderable and " +
-                               to_string(waiting) + " waiting copies of " + record::to_json(stored.book()));
-    }
-
-private:
-    struct Title {
-        std::int64_t stock = 0, orderable = 0;
-        bool never = false;
+/// An order that has never been complete is no income, and one that is complete is no prepayment.
+void check_prepayments(const Entries& entries, const Ledger& ledger, const Observations& seen) {
+    struct Account {
+        shop::OrderView view;
+        std::int64_t earned = 0, prepaid = 0;
+        bool was_complete = false;
     };
-    struct Share {
-        std::int64_t has = 0, lacks = 0;
-    };
-    using Shares = std::map<shop::ItemId, Share>;
-    struct Placed {
-        Shares lines;
-        bool is_open = false;
-    };
-
-    std::optional<shop::OrderNumber> head(shop::ItemId item) {
-        for (auto& [number, order] : orders_)
-            if (order.lines[item].lacks > 0) return number;
-        return std::nullopt;
-    }
-
-    void correct(const shop::Entry& entry, const shop::Book& book) {
-        Title& title = books_[book.id];
-        require(entry.type != shop::entry_type::book_changed ||
-                    std::ranges::count(entry.changed, "orderable") > 0 || title.orderable == book.orderable,
-                entry, "has other orderable copies than the model");
-        title.orderable = book.orderable;
-        title.never = book.arrives == "never";
-    }
-
-    void check_count(const shop::Entry& entry) {
-        const auto* changes = requests_.at(entry.key)->body.if_contains("changes");
-        if (changes == nullptr) return;
-        const shop::ItemId item = entry.stock.at(0).item;
-        std::int64_t shelf = books_[item].stock;
-        for (Shares& lines : holds_ | std::views::values)
-            shelf += lines[item].has;
-        for (Placed& order : orders_ | std::views::values)
-            shelf += order.is_open ? order.lines[item].has : 0;
-        require(changes->at(0).at("counted") == shelf, entry,
-                "leaves other copies on the shelf than were counted");
-    }
-
-    Shares take(const shop::Entry& entry) {
-        Shares lines;
-        for (const shop::SoldLine& line : entry.lines) {
-            const Share share = lines[line.item] = {-moved_[line.item], line.quantity + moved_[line.item]};
-            Title& book = books_[line.item];
-            book.orderable -= share.lacks;
-            require(share.has == 0 || !head(line.item), entry, "overtakes the queue");
-            require(book.orderable >= 0 && (share.lacks == 0 || entry.checkout), entry,
-                    "waits for copies that are not orderable");
-            require(share.lacks == 0 || book.stock == 0 || head(line.item) || !entry.payment_id.empty(),
-                    entry, "waits for copies that are on sale");
+    std::map<shop::OrderNumber, Account> accounts;
+    for (const auto& [id, entry] : entries) {
+        if (entry.order == shop::OrderNumber{}) continue;
+        const Ledger::OrderState& state = *ledger.orders.at(number(entry.order)).states.at(id);
+        Account& account = accounts[entry.order];
+        if (entry.type == shop::entry_type::order_placed) // earlier levels book every order as complete
+            account = {.view = shop::OrderView::of(entry.placed()),
+                       .was_complete = seen.has_upgrade && id < ledger.level_12_from};
+        for (const shop::Posting& posting : shop::postings(account.view, entry, false)) {
+            if (posting.account.starts_with("income") || posting.account.starts_with("liabilities:tax"))
+                account.earned -= posting.amount;
+            if (posting.account == "liabilities:prepayments") account.prepaid -= posting.amount;
         }
-        return lines;
+        shop::advance(account.view, entry);
+        const bool is_complete = state.status != "cancelled" && !state.waits();
+        account.was_complete = account.was_complete || is_complete;
+        if (is_complete)
+            require(account.earned == state.charged && account.prepaid == 0, entry, "posts a wrong income");
+        if (!account.was_complete)
+            require(account.earned == 0 && (account.prepaid == state.money() || state.money() < 0), entry,
+                    "posts a wrong prepayment");
     }
-
-    void give_back(const shop::Entry& entry, shop::ItemId item, Share& line, std::int64_t copies) {
-        const std::int64_t lacking = std::min(copies, line.lacks);
-        require(moved_[item] == copies - lacking, entry, "puts other copies back than it has");
-        line = {line.has - moved_[item], line.lacks - lacking};
-        if (!books_[item].never) books_[item].orderable += lacking;
-    }
-
-    void change(const shop::Entry& entry, Placed& order) {
-        using namespace shop::entry_type;
-        for (const shop::Line& back : entry.returned)
-            give_back(entry, back.item, order.lines[back.item], back.quantity);
-        for (auto& [item, line] : order.lines) {
-            require(line.lacks == 0 || (entry.type != order_shipped && entry.reason != "unpaid"), entry,
-                    "ends an order that waits");
-            if (entry.type == order_cancelled) give_back(entry, item, line, line.has + line.lacks);
-            const std::int64_t taken = -moved_[item];
-            if (taken <= 0) continue;
-            const bool allocates = entry.type == order_allocated;
-            require(allocates ? head(item) == entry.order : !head(item), entry, "overtakes the queue");
-            line = {line.has + taken, line.lacks - (allocates ? taken : 0)};
-            require(line.lacks >= 0, entry, "gives a copy twice");
-        }
-        if (entry.type == order_shipped || entry.type == order_cancelled || entry.type == order_reopened)
-            order.is_open = entry.type == order_reopened;
-    }
-
-    std::map<std::string, const SentChange*> requests_;
-    std::map<shop::ItemId, Title> books_;
-    std::map<shop::ItemId, std::int64_t> moved_; ///< by the present entry
-    std::map<shop::EntryNumber, Shares> holds_;
-    std::map<shop::OrderNumber, Placed> orders_;
-};
-
-/// Each payment and each refund is known to both the shop and Stripe.
-bool agrees_with_stripe(const Entries& entries, const SimStripe& stripe) {
-    std::map<std::string, std::int64_t> kept;
-    for (const shop::Entry& entry : entries | std::views::values)
-        if (!entry.payment_id.empty())
-            kept.try_emplace(entry.payment_id, entry.total.value_or(0)).first->second +=
-                entry.type == shop::entry_type::refund_failed ||
-                        entry.type == shop::entry_type::refund_covered
-                    ? entry.refund
-                    : -entry.refund;
-    return stripe.idle() && std::ranges::all_of(stripe.sessions(), [&](const SimStripe::Session& session) {
-               std::int64_t money = session.amount;
-               for (const auto& refund : session.refunds)
-                   money -= refund.status == "failed" ? 0 : refund.amount;
-               return !session.paid ||
-                      (kept.contains(session.payment_id) && kept[session.payment_id] == money);
-           });
 }
 
 } // namespace
@@ -300,7 +260,7 @@ void Simulation::start_preorder_clients() {
     const auto finish = [this] {
         run_until([this] { return clients_running_ == 0; }, base::seconds(60), "the first pre-orders");
     };
-    if (!scenario_.upgrade) { // a queue that takes several steps
+    if (scenario_.begins_with(shop::release_0_3_level)) { // a queue that takes several steps
         start_client([](PreorderClient& client) { return client.announce(); });
         finish();
         for (int i = 0; i < 32; ++i)
@@ -315,11 +275,18 @@ void Simulation::start_preorder_clients() {
 
 Stats Simulation::check_preorders() {
     const bool has_gap = seen_.may_have_gap() && replica_checker_.was_restored();
-    run_for(base::seconds(3)); // reservations and unpaid orders end
+    run_for(base::seconds(3)); // reservations end
     const auto end = schedule_.now() + base::seconds(90);
-    for (wait_until_converged(); !has_gap && !agrees_with_stripe(replica_checker_.entries(), *stripe_);
-         wait_until_converged())
-        if (schedule_.now() >= end) throw sim::Failure("the shop and Stripe differ about a payment");
+    seen_.deadlines_pause |= replica_checker_.was_restored();
+    for (wait_until_converged(); !has_gap; wait_until_converged()) {
+        const Entries entries = replica_checker_.entries();
+        const std::optional<std::string> problem =
+            stripe_->idle()
+                ? find_unsettled(Ledger(entries), *stripe_, seen_, clients_clock_.wall(schedule_.now()))
+                : "Stripe cannot deliver its events";
+        if (!problem) break;
+        if (schedule_.now() >= end) throw sim::Failure("long after the faults, " + *problem);
+    }
     const auto orders = replica_checker_.check(seen_).first;
     for (const SentChange& sent : seen_.changes) {
         const auto count = std::ranges::count(orders, sent.key, &verify::BookedOrder::key);
@@ -328,16 +295,16 @@ Stats Simulation::check_preorders() {
             !seen_.may_be_lost(sent.call))
             fail("the order with the key " + sent.key + " was answered, and is lost");
     }
-    Stats stats{.recovered = seen_.catalog_recovered || seen_.orders_recovered, .gaps = has_gap};
+    Stats stats{.upgraded = scenario_.upgrade.has_value(),
+                .recovered = seen_.catalog_recovered || seen_.orders_recovered,
+                .gaps = has_gap};
     if (!has_gap) {
-        QueueModel model(seen_);
         const Entries entries = replica_checker_.entries();
-        for (const shop::Entry& entry : entries | std::views::values) {
-            model.add(entry);
-            stats.allocations += entry.type == shop::entry_type::order_allocated ? 1U : 0U;
-        }
-        for (const shop::StoredBook& book : replica_checker_.books())
-            model.compare(book);
+        const Ledger ledger(entries);
+        check_shelves(entries, ledger, seen_, replica_checker_.books());
+        check_prepayments(entries, ledger, seen_);
+        replica_checker_.compare_copies(ledger);
+        stats.count_steps(entries);
         replica_checker_.audit(stripe_.get());
     }
     if (failure_) throw_failure();

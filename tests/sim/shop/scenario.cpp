@@ -80,7 +80,7 @@ void set_repeated_registrations(Scenario& s) {
 Upgrade draw_upgrade(base::Random& random) {
     using enum cluster::Role;
     Upgrade upgrade;
-    upgrade.from_level = pick<std::uint64_t>(random, {3, 4, 5, 5, 6, 6});
+    upgrade.from_level = pick<std::uint64_t>(random, {3, 4, 5, 5, 6, 6, 11});
     upgrade.roles =
         pick<std::set<cluster::Role>>(random, {{catalog}, {order}, {catalog, order}, {catalog, order}});
     if (one_in(random, 2)) upgrade.roles.insert(frontend);
@@ -116,8 +116,7 @@ void set_checkout(cluster::Config& config, base::Random& random) {
     if (one_in(random, 3)) settings.invoices = "always";
     config.checkout.url = "http://shop.invalid";
     config.checkout.hold = base::seconds(pick(random, {1, 1, 2}));
-    config.checkout.short_unpaid_time = base::seconds(pick(random, {1, 2}));
-    settings.unpaid_days = 1; // after a save
+    settings.unpaid_days = 1;
     settings.open_per_client_max = settings.unpaid_per_client_max = one_in(random, 6) ? 2 : 0;
 }
 
@@ -129,14 +128,15 @@ void set_payments(Scenario& s, base::Random& random) {
     payments.trouble = pick<std::uint64_t>(random, {0, 20, 8, 3});
     payments.event_loss = pick<std::uint64_t>(random, {0, 0, 3, 1});
     payments.requests_per_second = pick(random, {25, 25, 5});
-    payments.day_passes = one_in(random, 3);
+    payments.stops = pick(random, {Payments::Stops::none, Payments::Stops::day, Payments::Stops::nights});
     payments.short_keys = s.recovered.empty() && one_in(random, 3);
     s.every(Fault::stripe_down) = one_in(random, 3) ? milliseconds(2'500) : milliseconds(0);
     if (payments.short_keys) s.config.sale_retention = base::seconds(1);
     if (!payments.short_keys) s.config.sale_retention = base::seconds(86'400);
     s.short_retention = false; // nobody can tell what became of the payments in a gap of the journal
-    if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7, 9, 9, 10});
+    if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7, 9, 9, 10, 11, 11, 11, 11});
     if (s.upgrade) s.upgrade->stalls = false;
+    if (s.begins_with(shop::release_0_3_level) && one_in(random, 3)) s.config.settings.prices = "without-tax";
     // The other clients change prices and stock, and read the books.
     s.clients = 3;
     s.readers = std::min(s.readers, 1u);
@@ -218,7 +218,9 @@ Scenario Scenario::draw(base::Random& random, bool with_payments, bool with_resi
         set_late_leases(s);
     else if (one_in(random, with_payments || with_resizing ? 12 : 6))
         set_repeated_registrations(s);
-    else if (one_in(random, with_payments || with_resizing ? 10 : 2)) // a third of the shops without payments
+    else if (one_in(random, with_payments   ? 5
+                            : with_resizing ? 10
+                                            : 2)) // a third of the shops without payments
         s.upgrade = draw_upgrade(random);
     else if (!with_resizing && (with_payments ? one_in(random, 3) : !one_in(random, 3)))
         set_recovery(s, random);
@@ -244,8 +246,6 @@ Scenario Scenario::with(LastingFault fault, base::Random& random) {
     s.corrections_percent = 8;
     set_checkout(s.config, random);
     s.config.settings.open_per_client_max = s.config.settings.unpaid_per_client_max = 0;
-    s.config.checkout.short_unpaid_time = {};
-    s.config.settings.unpaid_days = 14;
     s.payments = Payments{.customers = 2, .staff = 2, .requests_per_second = 100};
     if (fault == LastingFault::older_disk) s.recovered = {cluster::Role::catalog};
     return s;

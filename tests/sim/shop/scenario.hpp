@@ -70,13 +70,19 @@ struct Resizing {
 /// The shop has a checkout with Stripe.
 struct Payments {
     static constexpr std::int64_t postage = 390;
+    /// Hours pass only in a blackout.
+    enum class Stops : std::uint8_t {
+        none,
+        day,    ///< Stripe forgets its keys, and the shop's deadlines pause
+        nights, ///< two, after which the first orders are overdue
+    };
 
     unsigned customers = 3, staff = 1; ///< further clients
     std::uint64_t trouble = 0; ///< one request, answer or event in so many is lost, late or repeated; 0: none
     std::uint64_t event_loss = 0;          ///< one event in so many never comes; 0: none
     std::int64_t requests_per_second = 25; ///< Stripe's limit
     bool short_keys = false;               ///< the catalog forgets keys and closed checkouts after a second
-    bool day_passes = false;               ///< in a blackout, so that Stripe forgets its keys
+    Stops stops = Stops::none;
 };
 
 struct Scenario {
@@ -117,6 +123,8 @@ struct Scenario {
     static Scenario draw(base::Random& random, bool with_payments, bool with_resizing);
     /// A shop with a checkout and the default timings, and no other fault.
     static Scenario with(LastingFault fault, base::Random& random);
+    /// Whether all hosts have this feature level from the start.
+    bool begins_with(std::uint64_t level) const { return !upgrade || upgrade->from_level >= level; }
     /// Ends all faults and makes network and disks fast.
     void end_faults();
 

@@ -30,6 +30,7 @@ namespace {
 std::map<std::string, std::string> exempt_routes() {
     std::map<std::string, std::string> routes{
         {"frontend POST /v1/quotes", "only computes a total"},
+        {"frontend POST /v1/settings/sample-quote", "only prices a sample"},
         {"frontend POST /v1/settings/test-mail", "only sends a mail"},
         {"frontend POST /v1/settings/stripe-check", "only reads from Stripe"},
         {"frontend POST /v1/sign-ins/preview", "only names the person of a link"},
@@ -63,7 +64,8 @@ const Stats& shops_with_all_routes() {
         base::log::start("shop", base::log::Level::off);
         Stats total;
         const auto lacks_case = [&] {
-            return total.late_orders == 0 || total.repeated_refunds == 0 || !unchecked_routes(total).empty();
+            return !total.steps.contains("cancelled as unpaid") || total.late_orders == 0 ||
+                   total.repeated_refunds == 0 || !unchecked_routes(total).empty();
         };
         for (std::uint64_t seed = 1; seed <= 7 || (lacks_case() && seed <= 200); ++seed) {
             const bool payments = seed % 5 != 3; // the others have more purchases
@@ -93,6 +95,7 @@ TEST_CASE("every route that changes the shop is simulated, and read back at anot
 TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim]") {
     const Stats& total = shops_with_all_routes();
     CHECK(total.repeated_refunds > 0);
+    CHECK(total.steps.contains("cancelled as unpaid"));
     CHECK(total.reservations > 0);
     CHECK(total.paid_orders > total.late_orders);
     CHECK(total.late_orders > 0);
@@ -107,7 +110,13 @@ TEST_CASE("waiting orders are served in their order among faults", "[sim]") {
         INFO("replay: tests/sim/simulate shop --seed " << seed << " --preorders --trace");
         REQUIRE_NOTHROW(total += Simulation({.seed = seed, .preorders = true}).run());
     }
-    CHECK(total.allocations > 50);
+    CHECK(total.steps["order.allocated"] > 50);
+    for (const char* step :
+         {"order.deallocated", "undone shipment", "undone cancellation", "undone return", "undone adjustment",
+          "corrected delivery", "undone import that orders had", "tax on top"}) {
+        INFO(step);
+        CHECK(total.steps[step] > 0);
+    }
 }
 
 TEST_CASE("simulated shops grow and shrink among faults", "[sim]") {

@@ -39,38 +39,40 @@ Scenario scenario_for(const Options& options, base::Random& random) {
 
 Stats& Stats::operator+=(const Stats& other) {
     virtual_time += other.virtual_time;
-    for (const auto count : {&Stats::events,
-                             &Stats::purchases,
-                             &Stats::reads,
-                             &Stats::operations,
-                             &Stats::unknown,
-                             &Stats::journal_reads,
-                             &Stats::corrections,
-                             &Stats::compared_reads,
-                             &Stats::linearized,
-                             &Stats::undecided,
-                             &Stats::upgraded,
-                             &Stats::upgraded_among_faults,
-                             &Stats::recovered,
-                             &Stats::gaps,
-                             &Stats::with_payments,
-                             &Stats::checkouts,
-                             &Stats::reservations,
-                             &Stats::paid_orders,
-                             &Stats::refunds,
-                             &Stats::late_orders,
-                             &Stats::stray_payments,
-                             &Stats::repeated_refunds,
-                             &Stats::resized,
-                             &Stats::added,
-                             &Stats::retired,
-                             &Stats::changed_among_faults,
-                             &Stats::compared_medians,
-                             &Stats::allocations})
+    for (const auto count : {&Stats::events,          &Stats::purchases,
+                             &Stats::reads,           &Stats::operations,
+                             &Stats::unknown,         &Stats::journal_reads,
+                             &Stats::corrections,     &Stats::compared_reads,
+                             &Stats::linearized,      &Stats::undecided,
+                             &Stats::upgraded,        &Stats::upgraded_among_faults,
+                             &Stats::recovered,       &Stats::gaps,
+                             &Stats::with_payments,   &Stats::checkouts,
+                             &Stats::reservations,    &Stats::paid_orders,
+                             &Stats::refunds,         &Stats::late_orders,
+                             &Stats::stray_payments,  &Stats::repeated_refunds,
+                             &Stats::resized,         &Stats::added,
+                             &Stats::retired,         &Stats::changed_among_faults,
+                             &Stats::compared_medians})
         this->*count += other.*count;
     for (const auto& [route, count] : other.routes)
         routes[route] += count;
+    for (const auto& [step, count] : other.steps)
+        steps[step] += count;
     return *this;
+}
+
+void Stats::count_steps(const Entries& entries) {
+    using namespace shop::entry_type;
+    for (const auto& [id, entry] : entries) {
+        if (entry.type == order_allocated || entry.type == order_deallocated || entry.type == order_reopened)
+            ++steps[entry.type];
+        if (entry.type == order_cancelled && !entry.reason.empty()) ++steps["cancelled as " + entry.reason];
+        if (entry.type == order_placed && !tax_added_by(entry).empty()) ++steps["tax on top"];
+        if (entry.undone) ++steps["undone " + entry.undone->step];
+        if (entry.import && entry.import->replaces != shop::EntryNumber{}) ++steps["corrected delivery"];
+        if (entry.import && entry.import->undoes != shop::EntryNumber{} && entry.shortfall)
+            ++steps["undone import that orders had"];
+    }
 }
 
 Simulation::Simulation(const Options& options)
@@ -244,6 +246,7 @@ void Simulation::run_with_faults(Stats& stats) {
     for (const Role role : scenario_.recovered)
         schedule_recovery(role);
     run_for(options_.fault_time);
+    if (scenario_.payments && scenario_.payments->stops == Payments::Stops::nights) pass_two_nights();
     if (!scenario_.upgrade || scenario_.upgrade->stalls) return;
     // A group raises its level only while all its members answer. Give that up to twice the time again.
     for (int round = 0; round < 8 && !uses_todays_level(); ++round)

@@ -59,11 +59,13 @@ struct Stats {
     std::uint64_t late_orders = 0;      ///< paid after their release
     std::uint64_t stray_payments = 0;   ///< they became no order
     std::uint64_t repeated_refunds = 0; ///< of cancelled orders
-    std::uint64_t allocations = 0;      ///< waiting orders got copies
+    /// Rare entries by their names in the summary, such as "undone shipment".
+    std::map<std::string, std::uint64_t> steps = {};
     /// Each route that may change something, such as "frontend POST /v1/books", with the number of its
     /// successful requests that were read back at another process.
     std::map<std::string, std::uint64_t> routes = {};
 
+    void count_steps(const Entries& entries);
     Stats& operator+=(const Stats& other);
 };
 
@@ -186,7 +188,11 @@ private:
     void add_stripe();
     void start_checkout_clients();
     boost::asio::awaitable<void> post_event(http::Request event, std::function<void(int)> done);
+    void stop_until(base::WallTime end);
     void pass_a_day();
+    void pass_two_nights();
+    /// Of the orders of the first day.
+    base::WallTime first_deadline() const;
     void settle_payments();
     void fail_and_repeat_refunds();
     void wait_until_settled();

@@ -95,6 +95,12 @@ awaitable<void> Client::random_correction() {
     const auto kind = context_.seen.journal_started ? context_.random.below(10) : 0;
     SentChange change = kind < 5 ? random_edit() : kind < 8 ? random_stock_change() : random_import(key);
     if (kind == 7 && !context_.scenario.upgrade) change = random_quantities(key);
+    const bool may_lack_copies = change.kind == SentChange::Kind::stock ||
+                                 (change.body.contains("purpose") && change.body.at("purpose") == "count");
+    // The regular customers beside a lasting fault need their copies.
+    if (may_lack_copies && context_.seen.has_checkout && !context_.scenario.lasting_fault &&
+        one_in(context_.random, 2))
+        change.body["take_from_orders"] = true;
     if (undoing_ && one_in(context_.random, 2)) {
         change = std::move(*undoing_);
         undoing_.reset();

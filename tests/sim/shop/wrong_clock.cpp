@@ -11,10 +11,6 @@ namespace bookstore::shopsim {
 void Simulation::plan_wrong_clock() {
     scenario_.catalogs = scenario_.orders = scenario_.frontends = 3;
     scenario_.every(Fault::clock_jump) = base::milliseconds(sim::pick(random_, {300, 1'000, 2'000}));
-    if (one_in(2)) {
-        scenario_.config.checkout.short_unpaid_time = {};
-        scenario_.config.settings.unpaid_days = 14;
-    }
     seen_.wrong_host = static_cast<unsigned>(random_.below(3));
 }
 
@@ -67,15 +63,11 @@ void Simulation::check_invoice_years(const Entries& entries) const {
 void Simulation::check_against_true_time() {
     const base::WallTime now = clients_clock_.wall(schedule_.now());
     const std::int64_t slack = (roles::TrustedTime::stamp_error_max + roles::TrustedTime::spread_max).count();
-    const base::Duration short_time = scenario_.config.checkout.short_unpaid_time;
-    const base::Duration usual_time = std::chrono::days(scenario_.config.settings.unpaid_days);
-    const base::WallTime first_deadline = shop::later_by(
-        opened_at_, (short_time == base::Duration{} ? usual_time : short_time) / base::seconds(1));
     const Entries entries = replica_checker_.entries();
     for (const shop::Entry& entry : entries | std::views::values) {
         const std::string name = "entry " + std::to_string(number(entry.number));
         if (entry.type == shop::entry_type::order_cancelled && entry.reason == "unpaid" &&
-            (now < first_deadline || entry.at > shop::later_by(now, slack)))
+            (now < first_deadline() || entry.at > shop::later_by(now, slack)))
             throw sim::Failure(name + " cancels an order by a wrong clock");
         if (entry.expires_at && entry.at < shop::later_by(opened_at_, -slack))
             throw sim::Failure(name + " has an early deadline from a wrong clock");
