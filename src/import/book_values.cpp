@@ -102,6 +102,8 @@ BookValues::BookValues(const CatalogFileOptions& options, Notes& notes) : option
 BookRow BookValues::row_of(const RawBook& raw) {
     BookRow row;
     row.line = raw.line;
+    row.left_out = raw.left_out;
+    if (row.left_out) return row;
     row.problems = raw.problems;
     row.form = raw.form;
     row.keeps_cost = raw.keeps_cost;
@@ -196,8 +198,8 @@ void BookValues::require_values(const RawBook& raw, BookRow& row) {
             refuse_value("no-identity", row, "", "has no id, ISBN or title, so it names no book");
         if (lists_quantities(options_.purpose) && !raw.has("stock"))
             refuse_value("missing", row, "stock",
-                         "the quantity is missing; --columns=stock=NAME names its column, and "
-                         "--defaults=stock=1 counts each row as one copy");
+                         "the quantity is missing; give it with --rows=" + std::to_string(row.line) +
+                             "=COPIES");
         return;
     }
     const auto lacks = [&](const std::string& field, const std::string& reason) {
@@ -365,9 +367,7 @@ std::optional<std::string> BookValues::text_of(const RawBook& raw, Field field, 
         notes_.count("cover-origin", raw.line,
                      "a cover is shown only if the setting cover_origins names its site",
                      text.substr(0, text.find('/', text.find("//") + 2)));
-    if (field == "condition" &&
-        (is_among(key_of(text), "new brandnew neu neuware verlagsneu neuf neuve nuevo nuovo novo nieuw") ||
-         (!raw.is_own && means_no_code(text))))
+    if (field == "condition" && (means_new(text) || (!raw.is_own && means_no_code(text))))
         return raw.has("id") || defaults_.has("condition") ? std::optional<std::string>("") : std::nullopt;
     if (const auto first = trimmed(split(text, ",;|>").front());
         field == "topic" && text.size() > bytes_max && first.size() <= bytes_max) {

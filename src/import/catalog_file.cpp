@@ -31,6 +31,17 @@ CatalogFileOptions checked(CatalogFileOptions options) {
         options.defaults.contains("isbn") || options.defaults.contains("sku"))
         throw std::invalid_argument(
             "each book has an id, a title, an ISBN and a SKU of its own; there is no default for them");
+    for (const auto& [line, answer] : options.rows) {
+        const auto is_number = [](const std::string& text) {
+            return !text.empty() && std::ranges::all_of(text, files::is_digit);
+        };
+        if (line == "all" ? !files::is_among(answer, "take skip ask")
+                          : !is_number(line) || line[0] == '0' ||
+                                !(files::is_among(answer, "take skip") ||
+                                  (is_number(answer) && lists_quantities(options.purpose))))
+            throw std::invalid_argument("rows: allowed are LINE=take, LINE=skip, all=take and all=skip, and "
+                                        "for quantities LINE=COPIES");
+    }
     options.partial = options.partial || options.purpose != Purpose::catalogue;
     return options;
 }
@@ -49,6 +60,11 @@ files::RawBooks read_any_format(files::TextReader& text, const CatalogFileOption
     if (beginning.starts_with('{') || beginning.starts_with('['))
         return files::read_json(text, options, notes);
     return files::read_csv(text, options, notes);
+}
+
+/// Such a row takes its binding as its variant if nothing else tells it from a row nearby.
+bool has_only_binding(const files::RawBook& book) {
+    return book.codes.empty() && book.has("binding");
 }
 
 /// Empty unless the row itself gives an id.
@@ -128,7 +144,12 @@ bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
         (!lists_quantities(options_.purpose) && first.book.cost != row.book.cost) ||
         first.book.stock + row.book.stock > amount_max)
         return false;
-    first.book.stock += row.book.stock;
+    if (lists_quantities(options_.purpose) || first.book.listed == row.book.listed) {
+        first.book.stock += row.book.stock;
+    } else if (row.book.listed) { // only the copies that are for sale count
+        first.book.stock = row.book.stock;
+        first.book.listed = true;
+    }
     if (row.book.stock > 0 && std::ranges::count(first.members, "stock") == 0)
         first.members.emplace_back("stock");
     notes_.count("rows-summed", row.line, "the copies are added to those of an earlier row about the book",
@@ -262,6 +283,7 @@ private:
     std::deque<files::RawBook> sampled_;
     boost::icl::interval_set<std::uint64_t> ids_;
     std::uint64_t highest_id_ = 0, rows_ = 0;
+    bool has_number_ = false; ///< a row so far has had its price or quantity, or a problem
 };
 
 CatalogFile::Reader::Reader(ByteSource source, CatalogFileOptions options)
@@ -280,7 +302,20 @@ CatalogFile::Reader::Reader(ByteSource source, CatalogFileOptions options)
 bool CatalogFile::Reader::read_ahead() {
     auto raw = explaining_errors([&] { return books_(); });
     if (!raw) return false;
+    has_number_ |=
+        !raw->problems.empty() || (lists_quantities(options_.purpose)
+                                       ? raw->has("stock") || options_.defaults.contains("stock")
+                                       : raw->has("price") || raw->has("cost") || defaults().has("cost"));
     files::apply_purpose(*raw, options_, notes_);
+    for (files::RawBook& earlier : sampled_) {
+        const auto agree = [&](files::Field field) { return earlier.text(field) == raw->text(field); };
+        if (!has_only_binding(*raw) || !has_only_binding(earlier) || agree("binding") ||
+            earlier.authors != raw->authors ||
+            !std::ranges::all_of(files::split("title publisher published condition id", " "), agree))
+            continue;
+        for (files::RawBook* book : {&earlier, &*raw})
+            book->put("variant", book->cells.at("binding"));
+    }
     values_.observe_date(*raw);
     sampled_.push_back(std::move(*raw));
     return true;
@@ -315,16 +350,27 @@ void CatalogFile::Reader::require_topic_and_price() {
 
 std::optional<BookRow> CatalogFile::Reader::next() {
     while (repeats_.wants_row() && (!sampled_.empty() || read_ahead())) {
+        while ((values_.lacks_date_order(sampled_.front()) || has_only_binding(sampled_.front())) &&
+               sampled_.size() <= rows_sampled_max && read_ahead()) {
+        }
         const files::RawBook raw = std::move(sampled_.front());
         sampled_.pop_front();
-        while (values_.lacks_date_order(raw) && sampled_.size() < rows_sampled_max && read_ahead()) {
-        }
         BookRow row = values_.row_of(raw);
         give_id(raw, row);
         repeats_.push(std::move(row));
     }
     auto row = repeats_.pop();
     if (row) row->number = ++rows_;
+    if (!row && rows_ > 0 && !has_number_ && options_.purpose != Purpose::catalogue)
+        explaining_errors([&] {
+            throw CatalogFileError(
+                options_.purpose == Purpose::prices ? "no row has a price that the shop can take"
+                : notes_.ignored_columns().empty() &&
+                        std::ranges::count(notes_.columns, "stock", &FileColumn::field) == 0
+                    ? "the quantity is missing; --defaults=stock=1 counts each row as one copy"
+                    : "the quantity is missing in all rows; --columns=stock=NAME names its column",
+                "no-number");
+        });
     return row;
 }
 
@@ -370,6 +416,10 @@ std::vector<std::string> CatalogFile::notes() const {
 
 std::vector<FileNote> CatalogFile::coded_notes() const {
     return reader_->notes();
+}
+
+const std::vector<RowRemark>& CatalogFile::remarks() const {
+    return reader_->findings().remarks;
 }
 
 const std::vector<FileColumn>& CatalogFile::columns() const {

@@ -94,6 +94,7 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "sku", "sku artikelnummer sellersku listingid customlabel"},
     {System::unknown, "condition", "condition bookcondition itemcondition zustand erhaltung etat condizione"},
     {System::unknown, "volume", "volume vol volumenumber band bandnummer tome"},
+    {System::unknown, "binding", "binding einband reliure format"},
     {System::unknown, "shelf",
      "location shelf shelflocation bin warehouse standort lagerort regal emplacement"},
     {System::unknown, "status", "status linestatus itemstatus lieferstatus statut visible visibility"},
@@ -199,7 +200,7 @@ Field resembled_field(const std::string& key) {
     if (has_any_part(key, "cost purchase trade wholesale net excl einkauf total order min date type code "
                           "carton pack sold reserved change adjust"))
         return "";
-    if (has_any_part(key, "price preis prix retail")) return "price";
+    if (has_any_part(key, "price preis prix retail rrp srp uvp")) return "price";
     return has_any_part(key, "qty quantit copies available menge bestand") ? "stock" : "";
 }
 
@@ -289,16 +290,17 @@ Meaning for_purpose(Meaning meaning, const ColumnName& name, std::string_view te
     constexpr std::size_t quantity_rank = 30'000;
     if (purpose == Purpose::prices && is_among(meaning.field, "stock location available status shelf"))
         return {};
+    if (purpose != Purpose::catalogue && meaning.field.empty() &&
+        has_any_part(name.key,
+                     "note remar comment merkung hinweis notiz meld answer message reason info observ"))
+        return {"remark"};
     if (!lists_quantities(purpose)) return meaning;
     const std::string stem = stem_of(name.key), whole = stem_of(text);
     const std::string_view exact = purpose == Purpose::delivery ? supplied_stems : counted_stems;
     if (is_among(stem, exact) || is_among(whole, exact) || name.key.starts_with("newquantity"))
-        return has_words ? Meaning{"status"} : Meaning{"stock", quantity_rank, 1};
+        return has_words ? Meaning{"status", 0, 1} : Meaning{"stock", quantity_rank, 1};
     if (is_among(meaning.field, "cost begins ends")) return {};
     if (purpose == Purpose::count) return meaning;
-    if (is_among(stem,
-                 "note notes remark remarks comment comments bemerkung hinweis meldung answer answercode"))
-        return {"remark"};
     if (is_among(name.key, "linetotal lineamount linevalue nettotal netamount gesamtpreis betrag"))
         return {"total"};
     if (stem == "count") return {"stock", quantity_rank};
@@ -318,7 +320,7 @@ Field group_of(Field field) {
 
 /// Whether all columns of the field count, and not only the best one.
 bool takes_several(System system, Field field) {
-    if (is_among(field, "isbn barcode sku option attribute status location condition volume shelf remark"))
+    if (is_among(field, "isbn barcode sku option attribute status location condition volume shelf binding"))
         return true;
     return system != System::unknown && system != System::own &&
            is_among(field, "topic description cover published");
@@ -359,28 +361,47 @@ Column column_of(Meaning meaning, const ColumnName& name, const std::string& tex
     return column;
 }
 
-/// Notes `other`, which is not taken, if it could give the price or the stock.
-void add_rival(Columns& columns, const Column& other, const CatalogFileOptions& options) {
-    Field field = other.field.empty() ? resembled_field(key_of(other.name)) : other.field;
-    // Unless a name says which copies came or were counted, each further quantity is a doubt.
-    const Column* stock = columns.find("stock");
-    const bool is_open = lists_quantities(options.purpose) && stock != nullptr && stock->weight <= 0;
-    if (const std::string stem = stem_of(other.name); is_open && other.field.empty())
-        if (options.purpose == Purpose::count
-                ? has_any_part(stem, "count actual physical zaehl inventur") &&
-                      !has_any_part(stem, "discount account country date by")
-                : is_among(stem, backorder_stems) || (stock->weight < 0 && is_among(stem, ordered_stems)))
-            field = "stock";
-    if (!is_among(field, "price stock")) return;
-    const auto taken = std::ranges::find(
-        columns.taken, field, [](const Column& column) { return group_of(option_field(column.field)); });
-    if (taken == columns.taken.end() || options.columns.contains(std::string(taken->field))) return;
-    const bool is_export = columns.system != System::unknown && columns.system != System::own;
-    if (is_export && other.field.empty()) return;
-    const bool is_equal = other.field.empty() || (other.rank >= guessed_rank && taken->rank < guessed_rank)
-                              ? taken->field == "cost" || (is_open && field == "stock")
-                              : taken->weight == other.weight;
-    columns.rivals.push_back({field, taken->index, other.index, is_equal});
+/// When `other` leaves open that `taken` has the `field`. Nothing if it cannot have that field.
+std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Column& other,
+                                   const CatalogFileOptions& options) {
+    using enum Rival::Asks;
+    const std::string key = key_of(other.name), stem = stem_of(other.name);
+    const bool are_copies = field == "stock" && lists_quantities(options.purpose),
+               is_delivery = are_copies && options.purpose == Purpose::delivery;
+    if (other.field == field && (other.rank < guessed_rank || taken.rank >= guessed_rank))
+        return other.weight >= taken.weight ? values : is_delivery && other.weight == 0 ? fewer : never;
+    // A name such as "Supplied" or "Counted" leaves nothing open, unless there was a second count.
+    const bool is_open = are_copies ? taken.weight <= 0 || has_any_part(key, "recount second nachzaehl")
+                                    : taken.field == "cost" || options.purpose == Purpose::prices ||
+                                          std::ranges::count(options.updates, field) > 0;
+    if (other.field == "status" && other.weight > 0 && are_copies && !is_delivery && is_open) return values;
+    if (!other.field.empty() && other.field != field) return std::nullopt;
+    if (is_delivery && is_open &&
+        (is_among(stem, backorder_stems) || (taken.weight < 0 && is_among(stem, ordered_stems))))
+        return copies;
+    if (resembled_field(key) == field)
+        return is_open && !has_any_part(key, "old prev alter cent prixht exvat") ? values : never;
+    const bool is_other_number =
+        key.empty() || is_among(key, "no nr ln po ek ust item row") || !usual_field(other.name).empty() ||
+        has_any_part(key, "price preis prix cost trade wholesale net total amount value wert summe gesamt "
+                          "disc rabatt remise "
+                          "vat tax mwst tva marg order bestell command invoice line pos box carton size "
+                          "weight gewicht page "
+                          "seite edition auflage code min max sold version reserved waiting");
+    return is_open && (taken.field == "cost" || !is_other_number) ? std::optional(numbers) : std::nullopt;
+}
+
+void add_rivals(Columns& columns, const Column& other, const CatalogFileOptions& options) {
+    if (other.field.empty() && columns.system != System::unknown && columns.system != System::own) return;
+    for (const Field field : {"price", "stock"}) {
+        const auto taken = std::ranges::find(
+            columns.taken, field, [](const Column& column) { return group_of(option_field(column.field)); });
+        if (taken == columns.taken.end() || taken->index == other.index ||
+            options.columns.contains(std::string(taken->field)))
+            continue;
+        if (const auto asks = rivalry(field, *taken, other, options))
+            columns.rivals.push_back({field, taken->index, other.index, *asks});
+    }
 }
 
 } // namespace
@@ -431,7 +452,8 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         return group_of(usual_field(name.text)) == "isbn";
     });
     const auto is_word = [](std::string_view text) {
-        return !parse_count(text, ',') && !parse_count(text, '.');
+        return parse_count(text, ',').value_or(parse_count(text, '.').value_or(amount_max)) >=
+               lowest_day_number;
     };
     std::vector<Column> candidates;
     for (std::size_t i = 0; i < names.size(); ++i) {
@@ -440,20 +462,31 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
             meaning = guessed_meaning(key_of(names[i].text), rows, i, has_isbn);
         meaning =
             for_purpose(meaning, parsed[i], names[i].text, options.purpose, has_mostly(rows, i, is_word));
-        candidates.push_back(column_of(meaning, parsed[i], names[i].text, is_invoice, options));
-        candidates.back().index = i;
+        Column& column =
+            candidates.emplace_back(column_of(meaning, parsed[i], names[i].text, is_invoice, options));
+        column.index = i;
+        // One object of JSON tells nothing about the others, and an unused count sheet counts nothing.
+        column.is_empty = is_among(column.field, "price stock") && !rows.empty() && rows[0]->json.empty() &&
+                          (options.purpose != Purpose::count || column.weight <= 0) &&
+                          !has_mostly(rows, i, [](auto) { return true; });
+        if (options.purpose != Purpose::catalogue &&
+            (column.field.empty() || is_among(column.field, "status remark total")))
+            columns.remarks.push_back(column);
     }
-    std::ranges::stable_sort(candidates, {},
-                             [](const Column& column) { return std::pair(-column.weight, column.rank); });
+    std::ranges::stable_sort(candidates, {}, [](const Column& column) {
+        return std::tuple(column.is_empty && column.weight > 0 ? 0 : -column.weight, column.is_empty,
+                          column.rank);
+    });
     std::vector<bool> is_taken(names.size());
     for (const Column& column : candidates) {
-        if (column.field.empty()) continue;
+        is_taken[column.index] = is_among(column.field, "remark total");
+        if (column.field.empty() || is_taken[column.index]) continue;
         const auto rival = std::ranges::find(columns.taken, group_of(column.field),
                                              [](const Column& other) { return group_of(other.field); });
         if (column.field == "stock" && columns.find("location") != nullptr) continue;
         if (column.field == "location" && columns.find("stock") != nullptr) continue;
         if (rival == columns.taken.end() || takes_several(columns.system, column.field)) {
-            is_taken[column.index] = true;
+            is_taken[column.index] = column.field != "binding"; // it only tells repeated rows apart
             columns.taken.push_back(column);
         } else if (is_among(column.field, "price stock")
                        ? folded(rival->name) == folded(column.name)
@@ -463,7 +496,7 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         }
     }
     for (const Column& column : candidates)
-        if (!is_taken[column.index]) add_rival(columns, column, options);
+        add_rivals(columns, column, options);
     columns.keeps_cost = is_invoice && std::ranges::any_of(columns.taken, [](const Column& column) {
                              return group_of(column.field) == "price" && !column.is_retail;
                          });
@@ -478,10 +511,13 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
     return columns;
 }
 
-RawBook Columns::empty_book(std::uint64_t line) const {
+RawBook Columns::empty_book(const TextRecord& row) const {
     const Column* stock = find("stock");
     RawBook book;
-    book.line = line;
+    book.line = row.line;
+    for (const Column& column : remarks) // a gap among the ticks or days under "Received" says something, too
+        if (const std::string text = excerpt(text_at(row, column.index)); !text.empty() || column.weight > 0)
+            book.remarks.push_back({column.field, excerpt(column.name), text.empty() ? "-" : text});
     book.keeps_cost = keeps_cost;
     book.is_own = system == System::own;
     book.lists_supplied = stock != nullptr && stock->weight > 0;

@@ -21,13 +21,17 @@ struct Column {
     bool is_plural = false; ///< "Authors", whose commas may separate names
     int weight = 0;         ///< of a price or stock: how clearly the name says so. It counts before the rank.
     bool is_retail = false; ///< of a price: it cannot be a purchase price
+    bool is_empty = false;  ///< of a price or stock, in the first rows of a table
 };
 
 /// A column that could give the price or the stock instead of the one that is taken.
 struct Rival {
     Field field;                      ///< "price" or "stock"
     std::size_t taken = 0, other = 0; ///< indexes
-    bool is_equal = false;            ///< the names do not decide
+    /// When the user has to choose: never, if it has other values, any copies, other numbers, or fewer
+    /// copies.
+    enum class Asks { never, values, copies, numbers, fewer } asks = Asks::never;
+    bool has_value = false, differs = false; ///< in the rows so far
 };
 
 struct Columns {
@@ -36,11 +40,12 @@ struct Columns {
     std::vector<std::string> ignored; ///< names
     std::string duplicate;            ///< a name that leaves open which of two columns to take
     std::vector<Rival> rivals;
-    bool counts_shelf = false; ///< CatalogFile::counts_shelf()
-    bool keeps_cost = false;   ///< the price is an invoice's
+    std::vector<Column> remarks; ///< by Remark::role; none in a catalogue
+    bool counts_shelf = false;   ///< CatalogFile::counts_shelf()
+    bool keeps_cost = false;     ///< the price is an invoice's
 
-    /// A row of the table without its values.
-    RawBook empty_book(std::uint64_t line) const;
+    /// A row of the table with only its remarks.
+    RawBook empty_book(const TextRecord& row) const;
     /// The best column of a field, or null.
     const Column* find(Field field) const;
     /// The number of different fields of a book.
@@ -56,6 +61,8 @@ using Sample = std::vector<const TextRecord*>;
 
 /// Column::rank from which a column has no usual name.
 inline constexpr std::size_t guessed_rank = 40'000;
+/// Spreadsheets count days from 1900, so a larger number under "Shipped" may be a day.
+inline constexpr std::int64_t lowest_day_number = 40'000;
 
 /// Empty also for a dash, which people write for "none".
 std::string_view text_at(const TextRecord& row, std::size_t index);

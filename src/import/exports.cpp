@@ -36,10 +36,9 @@ void set_cell(RawBook& book, Field field, std::string text) {
 } // namespace
 
 std::optional<RawBook> RowMapper::book_of(const TextRecord& row, const TextRecord* next) {
-    RawBook book = columns_.empty_book(row.line);
+    RawBook book = columns_.empty_book(row);
     for (const Column& column : columns_.taken)
         if (column.index < row.cells.size()) take_cell(column, row.cells[column.index], book);
-    if (book.has("remark")) set_cell(book, "remark", join(texts_of(row, "remark"), "; "));
     const Column* price = columns_.find("price");
     book.currency =
         price != nullptr && !price->currency.empty() ? price->currency : std::string(book.text("currency"));

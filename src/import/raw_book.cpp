@@ -1,6 +1,7 @@
 #include "import/raw_book.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include <bookstore/base/text.hpp>
 
@@ -11,6 +12,7 @@
 namespace bookstore::shop::files {
 namespace {
 
+/// A text that begins like this is a question in any column. It decides nothing.
 constexpr std::string_view undelivered_words =
     "backorder onbackorder onorder cancel outofstock outofprint soldout notyet notship notsuppl notdeliver "
     "notavail notinstock unavail tofollow pending reprinting discontinued storn nachliefer rueckstand "
@@ -95,6 +97,11 @@ std::uint64_t Notes::own_line(std::uint64_t line) {
     return last_line_ = std::max(line, last_line_ + 1);
 }
 
+void Notes::add_remark(RowRemark remark) {
+    if (remarks.size() < RowRemark::count_max) return remarks.push_back(std::move(remark));
+    count("more-remarks", remark.line, "further remarks, and rows that are left out, are not listed");
+}
+
 void Notes::ignore_column(const std::string& name) {
     if (ignored_.size() < CatalogFile::ignored_columns_max &&
         std::ranges::find(ignored_, name) == ignored_.end())
@@ -122,85 +129,127 @@ void add_authors(RawBook& book, std::string_view text, bool commas, Notes& notes
                     "a name with a comma is taken as one author; a semicolon separates several", text);
 }
 
-bool says_not_delivered(const std::string& key) {
-    return is_among(key, "bo op os oos oop nyp") ||
-           std::ranges::any_of(split(undelivered_words, " "),
-                               [&](std::string_view word) { return key.starts_with(word); });
+bool says_not_delivered(std::string_view text) {
+    return is_among(
+        key_of(text),
+        "backordered onbackorder cancelled canceled outofstock outofprint soldout notyetpublished nyp oos "
+        "oop notshipped notsupplied notdelivered notavailable notinstock unavailable tofollow reprinting "
+        "storniert vergriffen nichtlieferbar nichtgeliefert annule manquant epuise nonlivre");
+}
+
+bool includes_today(std::string text, bool ends, std::string_view today) {
+    if (text.size() > 3 && text.find_last_of("./-") == text.size() - 3 && text.find_first_of("./-") < 3)
+        text.insert(text.size() - 2, "20"); // 01.03.27
+    return std::ranges::all_of(
+        std::array{DateOrder::day_first, DateOrder::month_first}, [&](DateOrder order) {
+            const std::string day = parse_date_cell(text, order).date;
+            return !day.empty() && (ends ? day >= today.substr(0, day.size()) : day <= today);
+        });
 }
 
 namespace {
 
-/// A status or a remark such as "2 to follow", "only 4 sent" or "Backorder now supplied".
-bool leaves_copies_open(std::string_view text, std::string_view quantity) {
-    const std::string key = key_of(text), lower = lower_ascii(text);
-    const auto words = split(lower, " ,;:()");
-    const auto has_word = [&](std::string_view wanted) {
-        return std::ranges::any_of(words,
-                                   [&](std::string_view word) { return is_among(key_of(word), wanted); });
-    };
-    const auto is_part = [&](std::string_view word) {
-        return parse_count(word, 0).value_or(amount_max) < parse_count(quantity, 0).value_or(0);
-    };
-    if (says_not_delivered(key)) return has_word("now released jetzt") || is_part(words.back());
-    return has_any_part(key, undelivered_words) ||
-           has_word("partly partial missing damaged returned nyp oos oop fehlt fehlen beschaedigt "
-                    "teillieferung manque abime bo op os") ||
-           (has_word("short only nur seulement") && std::ranges::any_of(words, is_part));
+/// What a remark says about a delivery. Naming the column of quantities answers `open`, but not `doubtful`.
+enum class Saying { nothing, came, missing, open, doubtful, other_paper };
+
+Saying saying_of(const Remark& remark) {
+    const auto& [role, column, text] = remark;
+    const std::string key = key_of(text);
+    const auto digits = std::ranges::count_if(text, is_digit);
+    if (role == "total") // a credit
+        return digits > 0 && has_any_part(text, "- ( − CR") && !has_any_part(text, ",- .-") ? Saying::open
+                                                                                            : Saying::nothing;
+    if (role == "title") return Saying::other_paper; // such as a credit note
+    if (role == "heading")
+        return text.ends_with(':') && says_not_delivered(text) ? Saying::missing : Saying::doubtful;
+    if (const auto truth = parse_truth(key); truth && digits == 0 && role == "status")
+        return *truth ? Saying::came : Saying::missing;
+    if (!role.empty() && says_not_delivered(text)) return Saying::missing;
+    if (std::ranges::any_of(split(undelivered_words, " "),
+                            [&](auto word) { return key.starts_with(word); }) ||
+        is_among(key, role == "status" ? "bo op os 0" : "bo op os oos oop nyp"))
+        return Saying::doubtful;
+    if (role.empty() || (digits >= 4 && text.find(' ') == std::string::npos) ||
+        !parse_date_cell(text).date.empty())
+        return Saying::nothing; // a day or a reference
+    return is_among(key, "shipped supplied delivered dispatched despatched sent received invoiced complete "
+                         "completed ok active instock available geliefert lieferbar versandt livre expedie")
+               ? Saying::came
+               : Saying::open;
 }
 
-void take_delivered(RawBook& book, const CatalogFileOptions& options, Notes& notes) {
-    const std::string status = key_of(book.text("status"));
-    const bool is_missing = book.lists_supplied
-                                ? book.text("stock").empty() || book.text("stock") == "-"
-                                : says_not_delivered(status) || !parse_truth(status).value_or(true) ||
-                                      says_not_delivered(key_of(book.text("remark")));
-    const bool has_come =
-        status.empty() || is_digit(status.front()) || parse_truth(status).has_value() ||
-        is_among(status, "shipped supplied delivered dispatched despatched sent received invoiced complete "
-                         "completed ok active instock available geliefert lieferbar versandt livre expedie");
-    const std::string_view total = book.text("total");
-    std::string_view doubt = is_missing || has_come ? "" : book.text("status");
-    for (const Field field : {"status", "remark"})
-        if (leaves_copies_open(book.text(field), book.text("stock"))) doubt = book.text(field);
-    if (book.lists_supplied || book.text("stock") == "0") doubt = {};
-    if (has_any_part(total, "- ( − CR") && std::ranges::any_of(total, is_digit) &&
-        !has_any_part(total, ",- .-"))
-        doubt = total; // a credit
-    if (!doubt.empty() && !options.columns.contains("stock")) {
-        book.refuse("unclear-status", "stock",
-                    shown(doubt) + " does not tell whether the copies came; correct the row, or book its "
-                                   "quantity with --columns=stock=NAME",
-                    excerpt(doubt));
-    } else if (!doubt.empty()) {
-        notes.count("unclear-status", book.line,
-                    "the line may not have come in full, but its quantity is booked", doubt);
-    } else if (is_missing) {
+/// Sets RowRemark::text, and the outcome that the row has without an answer.
+void judge_row(const RawBook& book, const CatalogFileOptions& options, bool is_confirmed, RowRemark& into) {
+    std::set<Saying> said;
+    for (const Remark& remark : book.remarks)
+        if (*said.insert(saying_of(remark)).first > Saying::came && into.text.size() < 200)
+            into.text = join({into.text, join({remark.column, remark.text}, ": ")}, "; ");
+    const bool is_delivery = options.purpose == Purpose::delivery;
+    if (book.keeps_cost && !lists_quantities(options.purpose)) into.outcome = "asked";
+    const auto is_forgiven = [&](const RowProblem& problem) { return is_detail(problem.field, options); };
+    if (!lists_quantities(options.purpose) || book.text("stock") == "0" ||
+        !std::ranges::all_of(book.problems, is_forgiven))
+        return;
+    const bool may_be_day = !is_confirmed && parse_count(book.text("stock"), 0) >= lowest_day_number,
+               is_open = said.contains(Saying::doubtful) || (said.contains(Saying::open) && !is_confirmed);
+    if ((book.lists_supplied || options.columns.contains("stock")) &&
+        (!book.has("stock") || book.text("stock") == "-"))
+        into.outcome = is_delivery ? "not-delivered" : "left-out";
+    else if (is_delivery && !book.lists_supplied && said.contains(Saying::missing))
+        into.outcome = said.contains(Saying::came) ? "asked" : "not-delivered";
+    else if (said.contains(Saying::other_paper) ||
+             (book.lists_supplied ? may_be_day : is_delivery && is_open))
+        into.outcome = "asked";
+}
+
+void take_answer(RawBook& book, const CatalogFileOptions& options, Notes& notes) {
+    const auto answer_for = [&](const std::string& key) {
+        return options.rows.contains(key) ? options.rows.at(key) : "";
+    };
+    const bool is_price = !lists_quantities(options.purpose);
+    const std::string line = std::to_string(book.line);
+    const std::string_view code = book.codes.empty() ? book.text("id") : book.codes.front().second;
+    const Field price = book.has("cost") ? "cost" : "price";
+    RowRemark row{book.line, excerpt(book.has("title") ? book.text("title") : code),
+                  excerpt(book.text(is_price ? price : "stock")), "", "read"};
+    // Suppliers write 0 for "no price yet". Only an answer for this line makes a book free.
+    const bool is_free =
+        options.purpose == Purpose::prices && parse_grouped(split_quantity(row.number).number, 2, 0) == 0;
+    book.keeps_cost |= is_free;
+    judge_row(book, options, options.columns.contains("stock") && answer_for("all").empty(), row);
+    const std::string answer =
+        answer_for(row.outcome == "asked" && !options.rows.contains(line) ? "all" : line);
+    if (!answer.empty() && answer != "ask") row.outcome = answer == "skip" ? "left-out" : "read";
+    if (!answer.empty() && is_digit(answer.front())) book.cells["stock"] = {row.number = answer};
+    if (answer == "take") book.keeps_cost = is_free && !options.rows.contains(line);
+    book.left_out = row.outcome == "left-out";
+    if (row.outcome == "not-delivered") {
         notes.count("not-delivered", book.line, "the line did not come, and counts as 0 copies",
                     book.text("title"));
         book.cells["stock"] = {"0"};
+    } else if (row.outcome == "asked" && !is_price) { // only the shop knows whether a price would change
+        book.refuse("unclear-status", "stock",
+                    "the quantity " + shown(row.number) + " may not hold" +
+                        (row.text.empty() ? "" : " (" + row.text + ")") + "; answer with --rows=" + line +
+                        "=take, --rows=" + line + "=skip or --rows=" + line + "=COPIES",
+                    row.text);
     }
+    if (!row.text.empty() || options.rows.contains(line) || (!is_price && row.outcome != "read"))
+        notes.add_remark(std::move(row));
 }
 
-/// The columns "Valid from" and "Valid until". Both readings of a day such as 03/04/2027 must include today.
+/// The columns "Valid from" and "Valid until".
 void take_period(RawBook& book, std::string_view today, Notes& notes) {
     for (const Field field : {"begins", "ends"}) {
-        std::string text(unwrapped(book.text(field)));
-        if (text.size() > 3 && text.find_last_of("./") == text.size() - 3 && text.find_first_of("./") < 3)
-            text.insert(text.size() - 2, "20"); // 01.03.27
-        const auto includes_today = [&](DateOrder order) {
-            const std::string day = parse_date_cell(text, order).date;
-            return !day.empty() && (field == "begins" ? day <= today : day >= today.substr(0, day.size()));
-        };
-        if (std::ranges::none_of(text, is_digit) ||
-            (includes_today(DateOrder::day_first) && includes_today(DateOrder::month_first)))
-            continue;
+        const std::string text(unwrapped(book.text(field)));
+        if (std::ranges::none_of(text, is_digit) || includes_today(text, field == "ends", today)) continue;
         book.keeps_cost = true;
         return notes.count("price-period", book.line,
                            "the price may not be valid today, so only a new book takes it", text);
     }
 }
 
-void take_offered(RawBook& book, Notes& notes) {
+void take_offered(RawBook& book, bool updates_stock, Notes& notes) {
     const std::string stock = key_of(book.text("stock"));
     if (stock == "instock" || (stock.empty() && book.text("available") == "1")) {
         book.cells.erase("stock");
@@ -218,6 +267,9 @@ void take_offered(RawBook& book, Notes& notes) {
     if (is_sold ||
         is_among(status, "reserved onhold notforsale withdrawn hidden draft archived false reserviert"))
         book.cells["listed"] = {"false"};
+    if (is_among(status, "forsale onsale visible true") ||
+        (updates_stock && is_among(status, "available active instock")))
+        book.put("listed", {"true"}); // without the stock, "available" may be a supplier's word
     if (!status.empty() && book.text("listed") == "false")
         notes.count("hidden-row", book.line, "the book is sold or hidden, and is taken as unlisted",
                     book.text("title"));
@@ -227,18 +279,16 @@ void take_offered(RawBook& book, Notes& notes) {
 
 bool is_detail(Field field, const CatalogFileOptions& options) {
     if (field == "topic") return options.partial || options.defaults.contains("topic");
-    return is_among(field, "description authors coauthors publisher published cover sku shelf remark "
-                           "orderable arrives total") ||
+    return is_among(field, "description authors coauthors publisher published cover sku shelf binding "
+                           "orderable arrives") ||
            (options.purpose != Purpose::catalogue && is_among(field, "title tax_class listed")) ||
            (lists_quantities(options.purpose) && is_among(field, "price cost currency sale"));
 }
 
 void apply_purpose(RawBook& book, const CatalogFileOptions& options, Notes& notes) {
-    if (options.purpose == Purpose::catalogue) take_offered(book, notes);
+    if (options.purpose == Purpose::catalogue)
+        take_offered(book, std::ranges::count(options.updates, "stock") > 0, notes);
     if (!options.today.empty()) take_period(book, options.today, notes);
-    const auto is_forgiven = [&](const RowProblem& problem) { return is_detail(problem.field, options); };
-    if (options.purpose == Purpose::delivery && std::ranges::all_of(book.problems, is_forgiven))
-        take_delivered(book, options, notes);
     if (const std::string_view volume = book.text("volume"); !volume.empty() && !is_among(volume, "0 -"))
         book.cells["variant"] = {join({std::string(book.text("variant")),
                                        (is_digit(volume.front()) ? "Vol. " : "") + std::string(volume)},
@@ -253,8 +303,10 @@ void apply_purpose(RawBook& book, const CatalogFileOptions& options, Notes& note
         if (field == "authors") book.authors.clear();
         if (field == "variant") book.form.clear();
     }
-    if (lists_quantities(options.purpose) && options.defaults.contains("stock"))
+    if (lists_quantities(options.purpose) && options.defaults.contains("stock") &&
+        !(book.lists_supplied && options.purpose == Purpose::delivery))
         book.put("stock", {options.defaults.at("stock")});
+    if (options.purpose != Purpose::catalogue || !options.rows.empty()) take_answer(book, options, notes);
 }
 
 } // namespace bookstore::shop::files

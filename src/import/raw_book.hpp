@@ -36,6 +36,11 @@ struct NotUtf8 : std::runtime_error {
     std::string text;
 };
 
+struct Remark {
+    Field role; ///< "status", "remark", "total", "heading" or "title"; empty for an unknown column
+    std::string column, text;
+};
+
 struct RawBook {
     std::uint64_t line = 0;
     std::map<Field, Cell> cells; ///< normalised and not empty
@@ -50,6 +55,8 @@ struct RawBook {
     bool from_spreadsheet = false;
     bool is_own = false;         ///< from the shop's export
     bool lists_supplied = false; ///< the name of the stock's column says that these copies came
+    bool left_out = false;       ///< BookRow::left_out
+    std::vector<Remark> remarks;
 
     /// Keeps an earlier value of the field. Ignores a blank one. Throws NotUtf8.
     void put(Field field, const Cell& cell);
@@ -77,6 +84,7 @@ public:
     /// Counts the rows to which `what` applies: "line 3 ('a.jpg') and 11 more: what."
     void count(std::string_view code, std::uint64_t line, const std::string& what,
                std::string_view example = {});
+    void add_remark(RowRemark remark);
     void ignore_column(const std::string& name);
     /// The line of the next record, which begins in `line`. The staff names records by it, so no two share
     /// one.
@@ -87,6 +95,7 @@ public:
 
     std::vector<FileColumn> columns;
     std::vector<ColumnDoubt> doubts;
+    std::vector<RowRemark> remarks;
     bool counts_shelf = false;
     bool has_shelves = false; ///< a column tells where the copies stand
 
@@ -108,13 +117,15 @@ RawBooks read_onix(TextReader& text, const CatalogFileOptions& options, Notes& n
 /// Adds the split_authors() of a cell, and notes a comma that may have separated two of them.
 void add_authors(RawBook& book, std::string_view text, bool commas, Notes& notes);
 
-/// `key` is a status, a remark or a heading, as key_of() writes it.
-bool says_not_delivered(const std::string& key);
+/// Whether the text is exactly a status that means "none came", such as "Cancelled".
+bool says_not_delivered(std::string_view text);
+/// Whether the day in `text` is certain, and is not after (for `ends`: before) `today`.
+bool includes_today(std::string text, bool ends, std::string_view today);
 
 /// Whether a flaw in this field or role costs only its value, and not the row.
 bool is_detail(Field field, const CatalogFileOptions& options);
 
-/// Removes the fields that the options leave out, and turns a status into copies and `listed`.
+/// Removes the fields that the options leave out, applies exact statuses and answers, and asks about remarks.
 void apply_purpose(RawBook& book, const CatalogFileOptions& options, Notes& notes);
 
 } // namespace bookstore::shop::files

@@ -50,7 +50,20 @@ std::string printable_name(const std::string& name) {
     return base::normalise(name) && name.size() <= 200 ? name : shown(name);
 }
 
-void note_columns(const Columns& columns, Notes& notes) {
+void note_rival(const Rival& rival, const std::vector<Cell>& names, Notes& notes) {
+    const std::string field(rival.field), taken = printable_name(names[rival.taken].text),
+                                          other = printable_name(names[rival.other].text);
+    auto doubt = std::ranges::find(notes.doubts, field, &ColumnDoubt::field);
+    if (doubt == notes.doubts.end()) doubt = notes.doubts.insert(doubt, {field, {taken}});
+    if (doubt->columns.size() < columns_max && std::ranges::count(doubt->columns, other) == 0)
+        doubt->columns.push_back(other);
+    notes.add("chosen-column",
+              "The " + field + " is taken from " + shown(taken) + ", not from " + shown(other) +
+                  "; --columns=" + field + "=NAME chooses another column.",
+              taken);
+}
+
+void note_columns(const Columns& columns, const std::vector<Cell>& names, Notes& notes) {
     notes.counts_shelf = notes.counts_shelf || columns.counts_shelf;
     notes.has_shelves = notes.has_shelves || columns.find("shelf") != nullptr;
     for (const Column& column : columns.taken) {
@@ -78,6 +91,8 @@ void note_columns(const Columns& columns, Notes& notes) {
                           ".",
                       price->name);
     }
+    for (const Rival& rival : columns.rivals)
+        if (rival.asks != Rival::Asks::numbers) note_rival(rival, names, notes);
 }
 
 /// Adds the columns and their first values to Notes::columns.
@@ -92,6 +107,9 @@ void describe_columns(const Columns& columns, const std::vector<Cell>& names, co
         }
         const auto taken = std::ranges::find(columns.taken, i, &Column::index);
         if (taken != columns.taken.end()) described->field = option_field(taken->field);
+        const auto remark = std::ranges::find(columns.remarks, i, &Column::index);
+        if (remark != columns.remarks.end() && is_among(remark->field, "remark status"))
+            described->field = "remark";
         for (const TextRecord* row : rows) {
             if (text_at(*row, i).empty() || described->values.size() == FileColumn::values_max) continue;
             const Cell& cell = row->cells[i];
@@ -100,55 +118,39 @@ void describe_columns(const Columns& columns, const std::vector<Cell>& names, co
     }
 }
 
-/// "Cost" may be the purchase price if a column of any name has amounts such as 12.50.
-std::vector<Rival> rivals_of_cost(const Columns& columns, std::size_t count, const Sample& rows) {
-    std::vector<Rival> rivals;
-    const Column* cost = columns.find("cost");
-    for (std::size_t i = 0; cost != nullptr && !rows.empty() && i < count; ++i) {
-        const auto has_amount = [i](const TextRecord* row) {
-            const std::string number = split_quantity(text_at(*row, i)).number;
-            return number.size() > 3 && begins_with_digit(number) &&
-                   number.find_first_of(".,") == number.size() - 3;
+/// Throws as soon as the rows show that a second column could be the price or the stock, and differs.
+void compare_rivals(Columns& columns, const std::vector<Cell>& names, const TextRecord& row,
+                    const CatalogFileOptions& options, Notes& notes) {
+    using enum Rival::Asks;
+    for (Rival& rival : columns.rivals) {
+        if (rival.asks == never || is_detail(rival.field, options)) continue;
+        const bool is_stock = rival.field == "stock";
+        const auto value_of = [&](std::string_view text) {
+            return is_stock ? parse_count(text, 0) : parse_grouped(split_quantity(text).number, 2, 0);
         };
-        if (std::ranges::count(columns.taken, i, &Column::index) == 0 &&
-            std::ranges::all_of(rows, has_amount))
-            rivals.push_back({"price", cost->index, i, true});
+        const std::string_view first = text_at(row, rival.taken), second = text_at(row, rival.other);
+        const std::int64_t taken = value_of(first).value_or(-1), other = value_of(second).value_or(-1);
+        const bool is_near = columns.find("cost") == nullptr && other / 2 <= taken && taken / 2 <= other;
+        const bool fits =
+            other >= 0 && !second.ends_with('%') &&
+            (is_stock ? other < 1'000 : is_near || decimal_sign_of(split_quantity(second).number) != 0);
+        const bool counts = rival.asks == numbers ? fits
+                            : rival.asks == fewer ? other >= 0 && other < taken
+                                                  : !second.empty() && (rival.asks != copies || other != 0);
+        const bool is_same =
+            rival.asks != copies &&
+            (first == second || (taken >= 0 && taken == other && columns.find("cost") == nullptr));
+        rival.has_value |= counts;
+        rival.differs |= !is_same && (counts || lists_quantities(options.purpose));
+        if (!rival.has_value || !rival.differs) continue;
+        note_rival(rival, names, notes);
+        throw CatalogFileError(
+            join({"both", shown(names[rival.taken].text), "and", shown(names[rival.other].text),
+                  is_stock ? "are quantities; choose one with --columns=stock=NAME"
+                           : "could be the price; choose one with --columns=price=NAME"},
+                 " "),
+            "ambiguous-columns");
     }
-    return rivals;
-}
-
-/// Notes all doubts about the price and the stock. Throws if the names leave one open and the values differ.
-void report_doubts(const Columns& columns, const std::vector<Cell>& names, const Sample& rows,
-                   const CatalogFileOptions& options, Notes& notes) {
-    std::vector<Rival> rivals = columns.rivals;
-    if (!options.columns.contains("cost"))
-        std::ranges::copy(rivals_of_cost(columns, names.size(), rows), std::back_inserter(rivals));
-    std::vector<std::string> questions;
-    for (const Rival& rival : rivals) {
-        const std::string field(rival.field), taken = printable_name(names[rival.taken].text),
-                                              other = printable_name(names[rival.other].text);
-        auto doubt = std::ranges::find(notes.doubts, field, &ColumnDoubt::field);
-        if (doubt == notes.doubts.end()) doubt = notes.doubts.insert(doubt, {field, {taken}});
-        if (doubt->columns.size() < columns_max && std::ranges::count(doubt->columns, other) == 0)
-            doubt->columns.push_back(other);
-        const bool differs = std::ranges::any_of(rows, [&](const TextRecord* row) {
-            return !text_at(*row, rival.other).empty() &&
-                   text_at(*row, rival.other) != text_at(*row, rival.taken);
-        });
-        const std::string option = join({"--columns", field, "NAME"}, "=");
-        if (rival.is_equal && !is_detail(rival.field, options) &&
-            (differs || lists_quantities(options.purpose)))
-            questions.push_back(join({"both", shown(taken), "and", shown(other),
-                                      field == "stock" ? "are quantities;" : "could be the price;",
-                                      "choose one with", option},
-                                     " "));
-        notes.add("chosen-column",
-                  join({"The", field, "is taken from", shown(taken) + ", not from", shown(other) + ";",
-                        option, "chooses another column."},
-                       " "),
-                  taken);
-    }
-    if (!questions.empty()) throw CatalogFileError(questions.front(), "ambiguous-columns");
 }
 
 /// "Subtotal" or "Summe"; outside the column of titles also "Novels total".
@@ -167,32 +169,37 @@ bool is_other_currency(std::string_view mark, const CatalogFileOptions& options)
            !marks_currency(mark, options.currency);
 }
 
-/// "All prices in GBP". The codes of many other currencies are also words.
-void note_currency(const TextRecord& heading, const CatalogFileOptions& options, Notes& notes) {
-    for (const Cell& cell : heading.cells)
-        for (const std::string_view word : split(cell.text, " ,.:;()"))
-            if (is_among(word, "USD EUR GBP CHF CAD AUD JPY $ € £") && is_other_currency(word, options))
-                notes.count("heading-currency", heading.line,
-                            "the heading names another currency, and no price is converted", word);
-}
-
-/// "Prices valid from 1 March", "Trade prices" or "Credit note"
-void note_heading(const TextRecord& heading, Purpose purpose, Notes& notes) {
+/// Notes a title such as "Credit note", "Trade prices" or "All prices in GBP". True if it is a question.
+bool note_title(const std::string& title, std::uint64_t line, const CatalogFileOptions& options,
+                Notes& notes) {
     const auto note = [&](const char* code, const char* words, const char* text) {
-        for (const Cell& cell : heading.cells)
-            if (has_any_part(key_of(cell.text), words)) notes.count(code, heading.line, text, cell.text);
+        const bool applies = has_any_part(key_of(title), words);
+        if (applies) notes.count(code, line, text, title);
+        return applies;
     };
-    if (purpose == Purpose::delivery)
-        note("heading-no-delivery",
-             "creditnote creditmemo returns orderconfirm quotation proforma gutschrift remission retour "
-             "auftragsbest",
-             "the heading may mean that no copies came, but they are added");
-    if (lists_quantities(purpose)) return;
-    note("heading-period", "validfrom validuntil effective gueltigab gueltigbis apartirdu",
-         "the heading says when the file is valid, but prices change at once");
-    note("heading-net",
-         "tradeprice netprice wholesaleprice exclvat exvat nettopreis einkaufspreis zzglmwst prixht",
-         "the heading names trade or net prices, but they are taken as selling prices");
+    if (lists_quantities(options.purpose))
+        return options.purpose == Purpose::delivery && note("heading-no-delivery",
+                                                            "creditnote creditmemo returns orderconfirm "
+                                                            "quotation proforma gutschrift remission retour "
+                                                            "auftragsbest",
+                                                            "the heading may mean that no copies came");
+    bool asks =
+        note("heading-net",
+             "tradeprice netprice wholesaleprice exclvat exvat nettopreis einkaufspreis zzglmwst prixht",
+             "the heading names trade or net prices, but they are read as selling prices");
+    bool is_dated = note("heading-period", "validfrom validuntil effective gueltigab gueltigbis apartirdu",
+                         "the heading says when the file is valid, but prices change at once");
+    const std::string day = title.substr(std::min(title.find_first_of(decimal_digits), title.size()));
+    is_dated &= day.size() <= 4 ||
+                !includes_today(day, has_any_part(key_of(title), "until gueltigbis"), options.today);
+    for (const std::string_view word : split(title, " ,.:;()")) { // many other codes are also words
+        if (!is_among(word, "USD EUR GBP CHF CAD AUD JPY $ € £") || !is_other_currency(word, options))
+            continue;
+        notes.count("heading-currency", line, "the heading names another currency, and no price is converted",
+                    word);
+        asks = true;
+    }
+    return options.purpose == Purpose::prices && (asks || is_dated);
 }
 
 class TableReader {
@@ -236,13 +243,11 @@ public:
                        "The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
                            "; the lines above it are skipped.",
                        std::to_string(ahead_[header_first_].line));
-        for (std::size_t i = 0; i < header_first_; ++i) {
-            note_currency(ahead_[i], options_, notes_);
-            note_heading(ahead_[i], options_.purpose, notes_);
-        }
+        for (std::size_t i = 0; i < header_first_; ++i)
+            for (const Cell& cell : ahead_[i].cells)
+                if (note_title(cell.text, ahead_[i].line, options_, notes_)) title_ = excerpt(cell.text);
         if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
-        note_columns(columns_, notes_);
-        report_doubts(columns_, names_, sample, options_, notes_);
+        note_columns(columns_, names_, notes_);
         for (; top_.size() < header_end_; ahead_.pop_front())
             top_.push_back(std::move(ahead_.front()));
     }
@@ -251,26 +256,7 @@ public:
         while (!ahead_.empty() || read_ahead()) {
             TextRecord row = std::move(ahead_.front());
             ahead_.pop_front();
-            if (const std::string heading(trimmed(text_at(row, 0)));
-                options_.purpose == Purpose::delivery && is_remark(row) &&
-                (after_totals_ || heading.ends_with(':'))) {
-                lists_missing_ =
-                    says_not_delivered(key_of(heading)) || (lists_missing_ && !heading.ends_with(':'));
-                after_totals_ = true;
-            }
-            after_totals_ =
-                row.problem.empty() && (looks_like_totals(row) || (after_totals_ && is_remark(row)));
-            if (after_totals_) {
-                compare_total(row);
-                notes_.count("skipped-row", row.line, "a row of totals, or a remark below it, is skipped",
-                             text_at(row, 0));
-                continue;
-            }
-            if (row.problem.empty() && (repeats_top(row) || has_only_formulas(row))) {
-                notes_.count("skipped-row", row.line,
-                             "a repeated header, or a row without a book, is skipped", text_at(row, 0));
-                continue;
-            }
+            if (row.problem.empty() && skips(row)) continue;
             copies_ += copies_in(row).value_or(0);
             std::string problem = row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
             if (!problem.empty()) {
@@ -282,14 +268,17 @@ public:
                 return refused;
             }
             fill_merged_cells(row);
+            compare_rivals(columns_, names_, row, options_, notes_);
             if (ahead_.empty() && columns_.system == System::wix) read_ahead();
             if (auto book = mapper_.book_of(row, ahead_.empty() ? nullptr : &ahead_.front())) {
                 book->from_spreadsheet = true;
                 if (row.is_hidden)
                     notes_.count("filtered-row", row.line, "a hidden row is read like the others",
                                  text_at(row, 0));
-                if (lists_missing_) book->cells["status"] = {"backorder"};
-                if (says_not_delivered(key_of(book->text("status"))))
+                if (!title_.empty()) book->remarks.push_back({"title", "", title_});
+                if (!heading_.empty()) book->remarks.push_back({"heading", "", heading_});
+                book->keeps_cost |= !title_.empty();
+                if (std::ranges::any_of(book->remarks, says_not_delivered, &Remark::text))
                     missing_copies_ += copies_in(row).value_or(0);
                 return book;
             }
@@ -302,6 +291,26 @@ private:
         auto row = rows_();
         if (row) ahead_.push_back(std::move(*row));
         return row.has_value();
+    }
+
+    /// Whether the row is no book. A line of text becomes the heading of the following rows.
+    bool skips(const TextRecord& row) {
+        const bool is_empty = repeats_top(row) || has_only_formulas(row), is_total = looks_like_totals(row);
+        const std::string text = is_empty || is_total ? "" : lone_text(row);
+        after_totals_ = is_total || (after_totals_ && (is_empty || !text.empty()));
+        if (is_total) compare_total(row);
+        if (!text.empty() && options_.purpose != Purpose::catalogue) {
+            if (options_.purpose == Purpose::delivery) heading_ = text;
+            if (options_.purpose == Purpose::prices && note_title(text, row.line, options_, notes_))
+                title_ = text;
+            notes_.add_remark({row.line, "", "", text, "text"});
+        } else if (is_empty || after_totals_) {
+            notes_.count("skipped-row", row.line,
+                         is_empty ? "a repeated header, or a row without a book, is skipped"
+                                  : "a row of totals, or a remark below it, is skipped",
+                         text_at(row, 0));
+        }
+        return is_empty || after_totals_ || !text.empty();
     }
 
     std::optional<std::int64_t> copies_in(const TextRecord& row) const {
@@ -326,11 +335,11 @@ private:
 
     /// A merged cell holds for each of its rows, but its copies exist only once.
     void fill_merged_cells(TextRecord& row) const {
-        for (const Column& column : columns_.taken) {
-            const auto merged = row.merged.find(column.index);
-            if (merged == row.merged.end() || option_field(column.field) == "stock") continue;
-            row.cells.resize(std::max(row.cells.size(), column.index + 1));
-            row.cells[column.index] = merged->second;
+        for (const auto& [index, cell] : row.merged) {
+            const auto column = std::ranges::find(columns_.taken, index, &Column::index);
+            if (column != columns_.taken.end() && option_field(column->field) == "stock") continue;
+            row.cells.resize(std::max(row.cells.size(), index + 1));
+            row.cells[index] = cell;
         }
     }
 
@@ -353,19 +362,31 @@ private:
             const auto [number, mark] = split_quantity(text);
             if (!begins_with_digit(number) || !(mark.empty() || mark == "%" || is_currency_mark(mark)))
                 return false;
-            const auto column = std::ranges::find(columns_.taken, i, &Column::index);
-            const bool is_taken = column != columns_.taken.end() && column->field != "total";
+            const bool is_taken = std::ranges::count(columns_.taken, i, &Column::index) > 0;
             if (number.find_first_not_of(is_taken ? "0.," : "0123456789.,") != std::string::npos)
                 return false;
         }
         return true;
     }
 
-    /// One cell in a table of several columns, such as "Printed on Monday".
-    bool is_remark(const TextRecord& row) const {
-        return names_.size() > 1 && std::ranges::count_if(row.cells, [](const Cell& cell) {
-                                        return !trimmed(cell.text).empty();
-                                    }) == 1;
+    /// The only cell of a row, such as "Printed on Monday", unless it may be a book that lacks its number.
+    std::string lone_text(const TextRecord& row) const {
+        const auto is_filled = [](const Cell& cell) { return !trimmed(cell.text).empty(); };
+        if (names_.size() < 2 || std::ranges::count_if(row.cells, is_filled) != 1) return "";
+        const auto index =
+            static_cast<std::size_t>(std::ranges::find_if(row.cells, is_filled) - row.cells.begin());
+        const std::string_view text = text_at(row, index);
+        const auto column = std::ranges::find(columns_.taken, index, &Column::index);
+        const bool may_be_book = column != columns_.taken.end() && !text.ends_with(':') &&
+                                 is_among(column->field, "title sku") &&
+                                 (options_.defaults.contains("stock") ||
+                                  (columns_.find("isbn") == nullptr && columns_.find("barcode") == nullptr));
+        const bool is_code =
+            parse_isbn_cell(text, false).isbn || std::ranges::none_of(text, is_ascii_letter) ||
+            (text.find(' ') == std::string_view::npos && std::ranges::any_of(text, is_digit));
+        return after_totals_ || (options_.purpose != Purpose::catalogue && !may_be_book && !is_code)
+                   ? excerpt(text)
+                   : "";
     }
 
     /// The header is the first row, or pair of rows, with the most known names.
@@ -510,7 +531,7 @@ private:
     RowMapper mapper_;
     std::int64_t copies_ = 0, missing_copies_ = 0, totalled_copies_ = 0; ///< in the rows so far
     bool after_totals_ = false;
-    bool lists_missing_ = false; ///< the rows stand under a heading such as "To follow:"
+    std::string title_, heading_; ///< a title that is a question; the latest line of text
 };
 
 /// The number of a member as the JSON text has it, if it has a fraction and no exponent. The parsed value
@@ -551,13 +572,13 @@ public:
     }
 
     std::optional<RawBook> next() {
-        const auto object = objects_.next();
+        auto object = objects_.next();
         check_frame(objects_.frame());
         if (!object) return std::nullopt;
         RawBook book;
-        book.line = notes_.own_line(object->line);
+        book.line = object->line = notes_.own_line(object->line);
         if (object->problem.empty())
-            take_members(object->json, object->members, book);
+            take_members(*object, book);
         else
             book.refuse("unreadable-row", "", object->problem);
         return book;
@@ -588,16 +609,16 @@ private:
                                        "ambiguous-columns");
     }
 
-    void take_members(const std::string& json, std::size_t members, RawBook& book) {
+    void take_members(TextRecord& row, RawBook& book) {
         boost::json::parse_options lenient;
         lenient.allow_invalid_utf8 = true; // reported later, with the field's name
         lenient.allow_trailing_commas = true;
         boost::system::error_code failure;
-        const auto parsed = boost::json::parse(json, failure, {}, lenient);
+        const auto parsed = boost::json::parse(row.json, failure, {}, lenient);
         if (failure) return book.refuse("unreadable-row", "", "is not JSON: " + failure.message());
-        if (parsed.get_object().size() < members)
+        if (parsed.get_object().size() < row.members)
             return book.refuse("unreadable-row", "", "has two members with the same name");
-        if (members > columns_max)
+        if (row.members > columns_max)
             return book.refuse("unreadable-row", "",
                                "has more than " + std::to_string(columns_max) + " members");
         std::vector<Cell> names;
@@ -609,13 +630,16 @@ private:
             if (is_empty && !lists_quantities(options_.purpose)) continue;
             names.push_back({std::string(member.key())});
             values.push_back(&member.value());
+            auto cell = json_cell(member.value());
+            row.cells.push_back(cell ? std::move(*cell) : Cell{boost::json::serialize(member.value())});
         }
-        const Columns& columns = columns_of(names, values);
+        Columns& columns = columns_of(names, row);
+        compare_rivals(columns, names, row, options_, notes_);
         if (!columns.duplicate.empty())
             return book.refuse("unreadable-row", "", "two members are named " + shown(columns.duplicate));
-        book = columns.empty_book(book.line);
+        book = columns.empty_book(row);
         for (const Column& column : columns.taken)
-            take_member(column, *values[column.index], json, book);
+            take_member(column, *values[column.index], row.json, book);
         if (book.currency.empty()) book.currency = book.text("currency");
     }
 
@@ -646,8 +670,7 @@ private:
         }
     }
 
-    const Columns& columns_of(const std::vector<Cell>& names,
-                              const std::vector<const boost::json::value*>& values) {
+    Columns& columns_of(const std::vector<Cell>& names, const TextRecord& row) {
         constexpr std::size_t known_bytes_max = 256u << 10;
         std::string key;
         for (const Cell& name : names)
@@ -659,14 +682,10 @@ private:
             known_.clear();
             known_bytes_ = key.size();
         }
-        TextRecord row;
-        for (const auto* value : values)
-            row.cells.push_back(json_cell(*value).value_or(Cell{boost::json::serialize(*value)}));
-        const Columns& columns =
+        Columns& columns =
             known_.insert_or_assign(std::move(key), columns_named(names, options_, {&row})).first->second;
         describe_columns(columns, names, {&row}, notes_);
-        report_doubts(columns, names, {&row}, options_, notes_);
-        note_columns(columns, notes_);
+        note_columns(columns, names, notes_);
         require_same_choice();
         return columns;
     }

@@ -23,7 +23,7 @@ struct FileColumn {
     static constexpr std::size_t values_max = 3;
 
     std::string name;
-    std::string field;               ///< a key of CatalogFileOptions::columns; empty: none
+    std::string field;               ///< a key of CatalogFileOptions::columns, or "remark"; empty: none
     std::vector<std::string> values; ///< the beginnings of its first values
 
     static constexpr auto fields() {
@@ -55,6 +55,23 @@ struct FileNote {
         return list(field("code", &FileNote::code), field("text", &FileNote::text),
                     field("value", &FileNote::value), field("line", &FileNote::line),
                     field("rows", &FileNote::rows));
+    }
+};
+
+/// A row with free text beside or above it, or one whose number is not taken as it stands.
+struct RowRemark {
+    static constexpr std::size_t count_max = 1'000; ///< further ones are only counted, in a note
+
+    std::uint64_t line = 0;
+    std::string book;    ///< its title, else its code
+    std::string number;  ///< the quantity, or the price of a price list
+    std::string text;    ///< "Notes: signed"
+    std::string outcome; ///< "read", "asked", "not-delivered" or "left-out"; "text" for a line without a book
+
+    static constexpr auto fields() {
+        using R = RowRemark;
+        return list(field("line", &R::line), field("book", &R::book), field("number", &R::number),
+                    field("text", &R::text), field("outcome", &R::outcome));
     }
 };
 
@@ -92,6 +109,11 @@ struct CatalogFileOptions {
     std::map<std::string, std::string> columns;
     /// Maps a field to the value of empty cells, written as in a cell. Not for id, title, isbn and sku.
     std::map<std::string, std::string> defaults;
+    /// Maps a line to "take", "skip" or its copies. "all" stands for the other rows that are a question;
+    /// with "ask" for it, a chosen column of quantities answers none of them.
+    std::map<std::string, std::string> rows;
+    /// "price" and "stock", if known books take them from a catalogue. A similar column is then a question.
+    std::vector<std::string> updates;
     /// Numbers books without an id, beginning here and continuing after the highest id so far. If not set,
     /// such books keep the id 0.
     std::optional<std::uint64_t> first_id;
@@ -141,6 +163,7 @@ struct BookRow {
     std::string form{};
     bool keeps_cost = false; ///< the price can start a new book, but must not replace one that the shop has
     std::uint64_t exported = 0; ///< the column "version" of the shop's own export
+    bool left_out = false;      ///< by CatalogFileOptions::rows, or as uncounted. The row has no values.
 };
 
 /// The problem "repeated".
@@ -164,6 +187,7 @@ public:
     /// Sentences for the user: the format, the columns taken, and warnings. Complete after the last row.
     std::vector<std::string> notes() const;
     std::vector<FileNote> coded_notes() const;
+    const std::vector<RowRemark>& remarks() const;
     /// In the file's order; none for ONIX. Those of JSON are complete after the last row.
     const std::vector<FileColumn>& columns() const;
     /// The doubts that the names of the columns have decided. Other doubts refuse the file.

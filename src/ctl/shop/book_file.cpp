@@ -42,6 +42,11 @@ shop::CatalogFileOptions file_options(const Options& options) {
     wanted.encoding = options.setting("encoding").value_or("");
     wanted.columns = parse_pairs(options, "columns");
     wanted.defaults = parse_pairs(options, "defaults");
+    wanted.rows = parse_pairs(options, "rows");
+    for (const auto& [line, book] : parse_pairs(options, "match"))
+        if (book == "skip") wanted.rows[line] = book; // before the reader adds it to another row
+    const char* all = options.has("update-stock") ? "price,stock" : options.has("update") ? "price" : "";
+    boost::split(wanted.updates, options.setting("fields").value_or(all), [](char c) { return c == ','; });
     if (options.has("first-id"))
         wanted.first_id = static_cast<std::uint64_t>(options.number("first-id", 0, 1, INT64_MAX / 2));
     return wanted;

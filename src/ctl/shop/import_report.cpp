@@ -100,7 +100,7 @@ boost::json::object difference_json(const BookDifference& one) {
 }
 
 std::string show_surprise(const std::string& surprise, const Book& row, const shop::ImportResult& result,
-                          int decimals) {
+                          int decimals, shop::Purpose purpose) {
     namespace is = shop::surprise;
     const Book& former = result.former.values;
     const bool is_new = result.item == ItemId{};
@@ -114,7 +114,14 @@ std::string show_surprise(const std::string& surprise, const Book& row, const sh
         return book + " gets the price " + amount(row.cost, decimals) +
                (is_new ? "" : " instead of " + amount(former.cost, decimals));
     if (surprise == is::other_variant) return book + " is a known book in another variant or condition";
-    if (surprise == is::held_copies) return book + " has copies in orders; check its stock with `count`";
+    if (surprise == is::held_copies)
+        return book + " has copies in orders; " +
+               (purpose == shop::Purpose::catalogue && !result.stock && !is_new
+                    ? "if the file's stock includes them, add --stock-on-shelf"
+                    : "check its stock with `count`");
+    if (surprise == is::counted) return book + " was counted after the delivery, and keeps its stock";
+    if (surprise == is::gone)
+        return book + " has fewer copies left than the correction takes; check its stock with `count`";
     if (surprise == is::capitals)
         return book + " keeps its texts, which the file has in capitals; --fields=title takes them";
     if (surprise == is::outdated) return book + " has changed since the export, and keeps its stock";
@@ -137,7 +144,8 @@ void ChangedBooks::add(const std::vector<std::string>& changed) {
 void ImportReport::note_surprises(const shop::BookRow& row, const shop::ImportResult& result) {
     for (const std::string& surprise : result.surprises) {
         if (surprises.size() < problems_max)
-            surprises.push_back({row.line, surprise, show_surprise(surprise, row.book, result, decimals)});
+            surprises.push_back(
+                {row.line, surprise, show_surprise(surprise, row.book, result, decimals, purpose)});
         else
             ++surprises_not_shown;
     }
@@ -147,7 +155,7 @@ std::vector<std::string> ImportReport::warnings() const {
     std::vector<std::string> lines;
     lines.reserve(surprises.size() + 1);
     for (const shop::RowProblem& surprise : surprises)
-        lines.push_back(printable(to_string(surprise)));
+        lines.push_back(printable(surprise.line == 0 ? surprise.reason : to_string(surprise)));
     if (surprises_not_shown > 0)
         lines.push_back("and " + quantity_of(surprises_not_shown, "more surprise", "more surprises"));
     return lines;
@@ -180,6 +188,7 @@ void ImportReport::refuse(const shop::BookRow& row, const shop::ImportResult& re
     if (text.ends_with("needs a topic")) text += "; --defaults=topic=books gives it one";
     if (text.ends_with("needs a price")) text += "; --defaults=price=AMOUNT gives it one";
     if (result.reason == "unknown") text += "; --add-new adds it";
+    if (result.reason == "held") text += "; --take-from-orders lets the newest orders wait again";
     if (result.reason == "outdated")
         text += purpose == shop::Purpose::count ? "; count it again"
                                                 : "; export it again, name the fields to take with --fields";
@@ -187,8 +196,18 @@ void ImportReport::refuse(const shop::BookRow& row, const shop::ImportResult& re
         text = "item " + item + " has this code, but may be another book; " + choice;
     else if (!result.candidates.empty() || result.reason == "outdated" || result.reason == "other_book")
         text += ", or " + choice;
+    if (result.reason == "ambiguous" && !row.book.condition.empty())
+        text += "; --columns=condition= ignores the conditions";
     refuse(row,
            std::vector<shop::RowProblem>{{row.line, has_id && result.item == row.book.id ? "id" : "", text}});
+}
+
+void ImportReport::refuse_price(const shop::BookRow& row) {
+    const std::string option = "--rows=" + std::to_string(row.line);
+    const std::string reason = "the price " + amount(row.book.cost, decimals) +
+                               " is not taken: it may not be today's selling price; answer with " + option +
+                               "=take or " + option + "=skip";
+    refuse(row, std::vector<shop::RowProblem>{{row.line, "price", reason, "unclear-price"}});
 }
 
 void ImportReport::count_new(const shop::BookRow& row) {
@@ -215,8 +234,41 @@ void ImportReport::count_copies(const shop::BookRow& row, const shop::ImportResu
         result.stock.value_or(result.changed.empty() && !is_new ? result.former.values.stock : book.stock);
 }
 
+void ImportReport::count_correction(const shop::BookRow& row, const shop::ImportResult& result,
+                                    std::int64_t before) {
+    if (result.result == shop::import_result::same) return;
+    const bool is_new = result.result == shop::import_result::added;
+    ++(is_new ? added : updated.count);
+    Book& book = booked.emplace_back(row.book);
+    book.id = result.item;
+    book.stock = result.stock.value_or(book.stock);
+    if (corrections)
+        *corrections += printable(show_value(is_new ? book : result.former.values, "title", decimals)) +
+                        ": " + std::to_string(row.book.stock) + " came, not " + std::to_string(before) + "\n";
+}
+
 std::uint64_t ImportReport::done() const {
     return std::min(answered, first_refused - 1);
+}
+
+std::string ImportReport::reading(const Style& style) const {
+    std::string out;
+    for (const std::string& note : notes)
+        out += printable(note) + "\n";
+    TextTable header({{"COLUMN"}, {"TAKEN FOR"}, {"FIRST VALUES"}});
+    for (const auto& [name, field, values] : columns)
+        header.add({printable(name), field.empty() ? "-" : field,
+                    printable(cut_to(boost::join(values, " | "), 70))});
+    if (kind != Kind::import && !columns.empty()) out += header.text(style) + "\n";
+    TextTable rows({{"LINE", Align::right},
+                    {"BOOK"},
+                    {lists_quantities(purpose) ? "COPIES" : "PRICE", Align::right},
+                    {"ROW"},
+                    {"REMARK"}});
+    for (const shop::RowRemark& row : remarks)
+        rows.add({std::to_string(row.line), printable(row.book), printable(row.number), row.outcome,
+                  printable(row.text)});
+    return remarks.empty() ? out : out + rows.text(style) + "\n";
 }
 
 std::string ImportReport::problems_text() const {
@@ -225,6 +277,8 @@ std::string ImportReport::problems_text() const {
         out += printable(to_string(problem)) + "\n";
     if (problems_not_shown > 0)
         out += "and " + quantity_of(problems_not_shown, "more problem", "more problems") + "\n";
+    if (std::ranges::count_if(problems, [](const auto& one) { return one.code.starts_with("unclear-"); }) > 1)
+        out += "commas join answers; `all` in place of a line answers all other questions\n";
     return out;
 }
 
@@ -248,6 +302,9 @@ std::string ImportReport::text(const Style& style) const {
     if (import != shop::EntryNumber{})
         out += "`bookstorectl import --undo " + decimal(import) + "` undoes this import\n";
     if (!lists_quantities(purpose)) return out + show_counts(*this) + "\n";
+    if (corrections)
+        return out + *corrections + quantity_of(booked.size(), "book", "books") +
+               (kind == Kind::import ? " corrected\n" : " would be corrected; nothing was changed\n");
     const char* verb = purpose == shop::Purpose::count ? " counted" : " added";
     out += quantity_of(copies, "copy", "copies") + " of " + quantity_of(booked.size(), "book", "books");
     out += kind == Kind::import ? verb : std::string(" would be") + verb;
@@ -279,6 +336,8 @@ boost::json::object ImportReport::json() const {
         out["surprises"].as_array().push_back(boost::json::object{
             {"line", surprise.line}, {"kind", surprise.field}, {"reason", surprise.reason}});
     if (import != shop::EntryNumber{}) out["import"] = number(import);
+    if (!remarks.empty()) out["remarks"] = boost::json::parse(record::to_json(remarks));
+    if (!taken.empty()) out["taken_from_orders"] = boost::json::parse(record::to_json(taken));
     if (!put_aside.empty()) out["put_aside"] = boost::json::parse(record::to_json(put_aside));
     if (purpose == shop::Purpose::prices) out["unknown"] = unknown;
     if (lists_quantities(purpose)) {

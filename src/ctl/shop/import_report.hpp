@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,8 @@ struct ImportReport {
     shop::Purpose purpose = shop::Purpose::catalogue;
     int decimals = 2;
     std::vector<std::string> notes, ignored_columns;
+    std::vector<shop::FileColumn> columns;
+    std::vector<shop::RowRemark> remarks;
 
     std::uint64_t valid = 0; ///< rows in which the reader has found no problem
     std::uint64_t added = 0, same = 0, refused = 0;
@@ -53,7 +56,8 @@ struct ImportReport {
     std::uint64_t unknown = 0;      ///< books of a price list that the shop does not have
     std::uint64_t copies = 0;       ///< of a delivery or a count
     std::vector<shop::Book> booked; ///< its books, with their stock afterwards
-    std::vector<shop::PutAside> put_aside;
+    std::vector<shop::PutAside> put_aside, taken;
+    std::optional<std::string> corrections; ///< of a corrected delivery: a line for each book
     ChangedBooks updated, kept;
     std::uint64_t answered = 0; ///< all rows up to this one have an outcome
     std::uint64_t first_refused = std::numeric_limits<std::uint64_t>::max();
@@ -74,15 +78,21 @@ struct ImportReport {
     void refuse(const shop::BookRow& row, std::vector<shop::RowProblem> reasons);
     /// Adds the option that helps to the shop's reason.
     void refuse(const shop::BookRow& row, const shop::ImportResult& result);
+    /// For a row of a price list with BookRow::keeps_cost that would change a price.
+    void refuse_price(const shop::BookRow& row);
     void count_new(const shop::BookRow& row);
     /// For a row of a delivery or a count that is not refused.
     void count_copies(const shop::BookRow& row, const shop::ImportResult& result);
+    /// The same in a correction. `before`: the copies that were booked.
+    void count_correction(const shop::BookRow& row, const shop::ImportResult& result, std::int64_t before);
     /// The number of rows, from the beginning of the file, that are all in the shop.
     std::uint64_t done() const;
 
+    /// The file as it was read: the notes, the remarks, and in a dry run the columns.
+    std::string reading(const Style& style) const;
     /// One line for each problem.
     std::string problems_text() const;
-    /// Without the notes, which are shown before the import begins. The last line has the counts.
+    /// Without the reading(), which is shown before the import begins. The last line has the counts.
     std::string text(const Style& style) const;
     boost::json::object json() const;
 };

@@ -43,13 +43,13 @@ TEST_CASE("a delivery has the copies that came", "[import]") {
         "ISBN,On Hand,Ship Qty\n#,90,4\n@,70,0", "EAN;Lagerbestand;Liefermenge\n#;90;4\n@;70;0",
         "ISBN,Stock,Qty\n#,90,4\n@,70,0", "ISBN,Qty (ordered),Qty (shipped)\n#,6,4\n@,1,0",
         "ISBN,Qty,Status\n#,4,Shipped\n@,6,Back-ordered", "EAN;Menge;Status\n#;4;geliefert\n@;6;storniert",
-        "ISBN,Qty,Remarks\n#,4,top box\n@,6,Out of print", "ISBN,Qty,Received\n#,4,yes\n@,6,no",
+        "ISBN,Qty,Remarks\n#,4,\n@,6,Out of print", "ISBN,Qty,Received\n#,4,yes\n@,6,no",
         "ISBN,Qty,Shipped,Status\n#,9,4,Backordered\n@,6,-,Cancelled",
         "ISBN,Ordered,Supplied\n#,4,4\nisbn,ORDERED,Supplied ,\n@,2,",
         "Note 7\nISBN,Qty,Delivered\n#,5,4\nSubtotal,5,4\nNote 7\nISBN,Qty,Delivered\n@,2,",
         R"([{"isbn":"#","qty":5,"supplied":4},{"isbn":"@","qty":2,"supplied":null}])",
         "ISBN,Qty,Received\n#,4,2030-05-06\n@,0,2030-05-06", "ISBN,RRP,List price,Qty\n#,soon,7,4\n@,8,9,0",
-        "ISBN,Qty\n#,4\nTo follow:,\n@,6", "EAN;Menge\n#;4\nSumme;4\nNachlieferung;\n@;6",
+        "ISBN,Qty\n#,4\nTo follow:,\n@,6", "EAN;Menge\n#;4\nSumme;4\nNicht geliefert:;\n@;6",
         "id,stock\n7,1\n8,0\n7,3", "SKU,Quantity\nZ-1,3\nZ-2,0\nz-1,1");
     INFO(file);
     CHECK(each(&Book::stock, all_of(file, meant_as(Purpose::delivery))) == Copies{4, 0});
@@ -58,24 +58,22 @@ TEST_CASE("a delivery has the copies that came", "[import]") {
 TEST_CASE("a line that leaves open how many copies came is a question", "[import]") {
     const std::string rest =
         GENERATE("Notes\n1;6;Temporarily out of stock", "Notes\n1;6;only 4 sent", "Bemerkung\n1;6;2 fehlen",
-                 "Status\n1;6;2 to follow", "Answer;Notes\n1;6;03;Out of print",
-                 "Answer;Notes\n1;6;BO;due in May", "Answer code\n1;6;Backorder now supplied",
-                 "Status\n1;6;Backordered: 2", "Line total\n1;6;-30.00", "Line total\n1;6;(30.00)");
+                 "Status\n1;6;2 to follow", "Answer;Notes\n1;6;BO;due in May",
+                 "Answer code\n1;6;Backorder now supplied", "Status\n1;6;Backordered: 2",
+                 "Line total\n1;6;-30.00", "Line total\n1;6;(30.00)");
     CatalogFileOptions options = meant_as(Purpose::delivery);
     CHECK(first_row("id;Qty;" + rest, options).problems.at(0).code == "unclear-status");
-    CHECK(each(&Book::stock,
-               all_of("id;Qty;Notes;Betrag\n1;6;Firm sale only;30,-\n2;9;Reprinting, due 5 May;0\n;;;30,00",
-                      options)) == Copies{6, 0});
-    options.columns = {{"stock", "Qty"}};
+    CHECK(each(&Book::stock, all_of("id;Qty;Notes;Betrag\n1;6;;30,-\n2;9;Reprinting;0\n;;;30,00", options)) ==
+          Copies{6, 0});
+    options.rows = {{"2", "take"}};
     CHECK(first_row("id;Qty;" + rest, options).book.stock == 6);
-    CHECK_THAT(all_of("id;Qty;" + rest, options).notes, Contains("may not have come in full"));
 }
 
 TEST_CASE("a heading that contradicts the purpose gives a note", "[import]") {
-    CHECK_THAT(all_of("CREDIT NOTE 44\nISBN,Qty\n#,4", meant_as(Purpose::delivery)).notes,
+    CHECK_THAT(contents("CREDIT NOTE 44\nid,Qty\n1,4", meant_as(Purpose::delivery)).notes,
                Contains("no copies came"));
     CHECK_THAT(all_of("Trade prices\nISBN,Price\n#,4", meant_as(Purpose::prices)).notes,
-               Contains("taken as selling prices"));
+               Contains("read as selling prices"));
 }
 
 TEST_CASE("a count has the counted copies", "[import]") {
@@ -95,8 +93,8 @@ TEST_CASE("a doubtful quantity is a question", "[import]") {
     for (const auto& [file, options] : {std::pair{"Title,On hand\nEmma,9", delivery},
                                         {"Title,Ordered\nEmma,9", delivery},
                                         {"Title,Stock,Actual\nEmma,9,", count}})
-        CHECK_THAT(contents(file, options).problems.at(0),
-                   Contains("--columns=stock=NAME") && Contains("--defaults=stock=1"));
+        CHECK_THAT(error_of(file, options).what(),
+                   Contains("--columns=stock=NAME") && !Contains("--defaults=stock=1"));
     const std::string partly = "Title,Qty,Status\nEmma,9,partly shipped\nKim,2,Cancelled";
     CHECK(first_row(partly, delivery).problems.at(0).code == "unclear-status");
     delivery.columns = {{"stock", "Qty"}};

@@ -74,15 +74,16 @@ struct FileSummary {
     std::vector<shop::FileColumn> columns;
     std::vector<shop::ColumnDoubt> doubts;
     bool counts_shelf = false;
+    std::vector<shop::RowRemark> remarks;
 
     static constexpr auto fields() {
         using record::field;
         using S = FileSummary;
-        return record::list(field("defaults", &S::defaults), field("problems", &S::problems),
-                            field("refused", &S::refused), field("notes", &S::notes),
-                            field("ignored_columns", &S::ignored_columns),
-                            field("coded_notes", &S::coded_notes), field("columns", &S::columns),
-                            field("doubts", &S::doubts), field("counts_shelf", &S::counts_shelf));
+        return record::list(
+            field("defaults", &S::defaults), field("problems", &S::problems), field("refused", &S::refused),
+            field("notes", &S::notes), field("ignored_columns", &S::ignored_columns),
+            field("coded_notes", &S::coded_notes), field("columns", &S::columns), field("doubts", &S::doubts),
+            field("counts_shelf", &S::counts_shelf), field("remarks", &S::remarks));
     }
 };
 
@@ -96,6 +97,7 @@ http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
         if (cancelled) return reading_cancelled();
         if (++rows > limits.rows_max)
             return too_many_books("The file has more than " + std::to_string(limits.rows_max) + " rows");
+        if (row->left_out) continue;
         if (!row->problems.empty()) {
             ++summary.refused;
             for (shop::RowProblem& problem : row->problems)
@@ -116,6 +118,7 @@ http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
     summary.ignored_columns = file.ignored_columns();
     summary.coded_notes = file.coded_notes();
     summary.columns = file.columns();
+    summary.remarks = file.remarks();
     summary.doubts = file.doubts();
     summary.counts_shelf = file.counts_shelf();
     body.append("],").append(record::to_members(summary)).append("}");
@@ -125,7 +128,8 @@ http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
 } // namespace
 
 void BookFileOptions::read(http::Parameters& given) {
-    for (const auto& [name, into] : {std::pair{"defaults", &defaults}, {"columns", &columns}}) {
+    for (const auto& [name, into] :
+         {std::pair{"defaults", &defaults}, {"columns", &columns}, {"rows", &rows}}) {
         if (auto texts = parse_field_texts(given.text({name}).value_or("")))
             *into = std::move(*texts);
         else
@@ -136,6 +140,7 @@ void BookFileOptions::read(http::Parameters& given) {
         given.text({.name = "partial", .type = "boolean", .initial = "false"}).value_or("false");
     if (flag != "true" && flag != "false") given.refuse("partial must be true or false.");
     partial = flag == "true";
+    if (partial) updates = {"price"};
     std::string wanted(shop::purpose_names.front());
     given.choice("purpose", wanted, shop::purpose_names);
     purpose = shop::parse_purpose(wanted).value_or(purpose);

@@ -1,0 +1,57 @@
+"""A question about a file changes nothing, and each answer that its message proposes gives the right number."""
+import re
+import subprocess
+import unittest
+
+from support.shop import BIN, TIMEOUT_S, Shop
+
+
+class Questions(unittest.TestCase):
+    shop: Shop
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.shop = cls.enterClassContext(Shop(1, 1, 1, books=[{'title': 'Emma', 'topic': 't', 'cost': 1, 'stock': 1}]))
+        cls.shop.start()
+
+    def ctl(self, command: str, file: str, *options: str, status: int = 0) -> tuple[str, tuple[int, int]]:
+        """The output, and the price and stock of a book that had 10.00 and 5."""
+        program = [str(BIN / 'bookstorectl'), f'--endpoints={self.shop.frontend().address}']
+        subprocess.run([*program, 'set', '1', 'price=10.00', 'stock=5'],
+                       check=True, capture_output=True, timeout=TIMEOUT_S)
+        done = subprocess.run([*program, command, '--file=-', *options],
+                              input=file, text=True, capture_output=True, timeout=TIMEOUT_S)
+        self.assertEqual(status, done.returncode, done.stdout + done.stderr)
+        book = self.shop.get('/v1/books/1').json()
+        return done.stdout + done.stderr, (book['cost'], book['stock'])
+
+    def test_the_advice_is_followed(self) -> None:
+        for command, file, name, outcomes in (
+            ('restock', 'id,Qty,Notes\n1,2,Not sent', '', [(1000, 7), (1000, 5), (1000, 6), (1000, 5)]),
+            ('restock', 'id,Qty\n1,\n1,2', '', [(1000, 8), (1000, 7)]),
+            ('restock', 'id,Ordered\n1,2', 'Ordered', [(1000, 7)]),
+            ('count', 'id\n1\n1', '', [(1000, 2)]),
+            ('count', 'id,Stock,Stocktake\n1,5,4\n2,5,', 'Stocktake', [(1000, 4)]),
+            ('price', 'id,Price,New Price\n1,10,11', 'New Price', [(1100, 5)]),
+            ('price', 'id,Price,Discount\n1,11,40%', 'Price', [(1100, 5), (1100, 5), (1000, 5)]),
+            ('price', 'id,RRP\n1,0.00', '', [(0, 5), (1000, 5)]),
+        ):
+            with self.subTest(file):
+                said, book = self.ctl(command, file, status=1)
+                self.assertEqual((1000, 5), book)
+                options = [option.replace('NAME', name).replace('COPIES', '1').replace('LINE', '2')
+                           for option in re.findall(r'--\w+=[\w=]+', said)]
+                self.assertEqual(outcomes, [self.ctl(command, file, option)[1] for option in options], said)
+
+    def test_a_doubtful_price_that_changes_nothing_is_no_question(self) -> None:
+        self.assertEqual((1000, 5), self.ctl('price', 'id,Price,Discount\n1,10,40%\n99,0,40%')[1])
+
+    def test_the_preview_has_the_columns_and_each_remark_beside_its_row(self) -> None:
+        said, book = self.ctl('restock', 'Title,Ordered,Supplied,Notes\nEmma,3,2,one follows', '--dry-run')
+        self.assertEqual((1000, 5), book)
+        self.assertRegex(said, r'Ordered +- +3\nSupplied +stock +2\nNotes +remark')
+        self.assertRegex(said, r'2 +Emma +2 +read +Notes: one follows')
+
+
+if __name__ == '__main__':
+    unittest.main()
