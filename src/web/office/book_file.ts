@@ -11,9 +11,11 @@ export interface Column { name: string; field: string; values: string[] }
 export interface Header { columns?: Column[]; doubts?: {field: string; columns: string[]}[] }
 interface RowProblem { line: number; field?: string; reason: string; code?: string; value?: string }
 interface Note { code: string; text: string; value: string; line: number; rows: number }
+export interface Remark { line: number; book: string; number: string; text: string; outcome: 'read' | 'asked' | 'not-delivered' | 'left-out' | 'text' }
 
 export interface Contents extends Header {
-    rows: {line: number; book: Partial<Book> & {new_variant?: string; exported?: number}}[];
+    rows: {line: number; book: Partial<Book> & {new_variant?: string; exported?: number; keeps_cost?: boolean}}[];
+    remarks?: Remark[];
     defaults?: Partial<Book>;
     problems?: RowProblem[];
     refused?: number;
@@ -30,9 +32,18 @@ export const purposes = ['catalogue', 'prices', 'delivery', 'count'] as const;
 export type Purpose = typeof purposes[number];
 export const lists_quantities = (purpose: Purpose): purpose is 'delivery' | 'count' => purpose === 'delivery' || purpose === 'count';
 
-/** The staff's answers to questions about the file. `partial`: a catalogue only changes books that the shop has.
- *  `add_new`: a file with another purpose adds unknown books. */
-export interface Answers { purpose: Purpose; topic?: string; price?: string; encoding?: string; partial?: boolean; add_new?: boolean }
+/** The staff's answers to questions about the file. */
+export interface Answers {
+    purpose: Purpose;
+    topic?: string;
+    price?: string;
+    encoding?: string;
+    partial?: boolean; ///< a catalogue only changes books that the shop has
+    add_new?: boolean; ///< a file with another purpose adds unknown books
+    rows?: Record<string, string | undefined>; ///< by line, or for 'all' questions: 'take', 'skip' or the copies
+    counted?: boolean; ///< a catalogue's stock includes the copies of open orders
+    take_from_orders?: boolean;
+}
 
 const headers_max = 50;
 /** By header, the latest first. */
@@ -47,11 +58,13 @@ export function remember_columns(header: Header, chosen?: ChosenColumns) {
     choices.value = chosen ? [[key_of(header), chosen], ...others.slice(0, headers_max - 1)] : others;
 }
 
-function read_file(file: File, {purpose, topic, price, encoding, partial}: Answers, chosen: ChosenColumns) {
+function read_file(file: File, {purpose, topic, price, encoding, partial, rows: answered}: Answers, chosen: ChosenColumns) {
+    // With 'ask', a column that was chosen for an earlier file answers no remark of this one.
+    const rows = Object.entries({...answered, all: answered?.['all'] ?? 'ask'}).filter(([, answer]) => answer).map(pair => pair.join('=')).join();
     const columns = Object.entries(chosen).map(pair => pair.join('=')).join();
     const cost = parse_price(price ?? '');
     const defaults = [topic?.trim() && `topic=${topic.trim()}`, cost !== undefined && `price=${price_text(cost, '.')}`].filter(Boolean).join();
-    const query = new URLSearchParams({purpose, ...columns && {columns}, ...defaults && {defaults}, ...encoding && {encoding}, ...partial && {partial: 'true'}});
+    const query = new URLSearchParams({purpose, rows, ...columns && {columns}, ...defaults && {defaults}, ...encoding && {encoding}, ...partial && {partial: 'true'}});
     return staff_request<Contents>(`v1/book-files?${query}`, {method: 'POST', body: file, timeout_ms: 300_000});
 }
 
@@ -72,7 +85,7 @@ async function read_books_or_changes(file: File, answers: Answers, chosen: Chose
 
 /** The readers end some sentences with advice for the command line. */
 export function without_options(sentence: string): string {
-    const before = /^(.*)(?:; |\. |, or |, and ).*--(?:columns|defaults|encoding|update)\b/s.exec(sentence)?.[1];
+    const before = /^(.*)(?:; |\. |, or |, and ).*--(?:columns|defaults|encoding|rows|update)\b/s.exec(sentence)?.[1];
     return before === undefined ? sentence : without_options(before);
 }
 

@@ -3,11 +3,11 @@
 import type {Book, Import, Problem} from '../common/api';
 import {Refusal} from '../common/request';
 import {signal} from '../common/signal';
-import {Answers, Contents, Unreadable, field_label, lists_quantities, read_as_remembered, sentence_of} from './book_file';
-import {byte_count} from './fields';
+import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, sentence_of} from './book_file';
+import {byte_count, shown_value} from './fields';
 import {make, new_key, persist, staff_request, unless_upgrading} from './session';
 import {t} from './texts';
-import {Served, remember_put_aside} from './waiting';
+import {remember_put_aside} from './waiting';
 
 interface Result {
     result: 'added' | 'same' | 'differs' | 'updated' | 'refused';
@@ -20,7 +20,9 @@ interface Result {
     former?: Partial<Book>;
     stock?: number;
 }
-interface Imported extends Served { results: Result[]; planned?: boolean; import?: number; checksum?: number }
+export interface OrderCopies { order: number; item: number; quantity: number }
+interface Moved { put_aside: OrderCopies[]; taken_from_orders: OrderCopies[] }
+interface Imported extends Partial<Moved> { results: Result[]; planned?: boolean; import?: number; checksum?: number }
 /** `match`: the book that the row means; 0: a new one. */
 export interface Row extends Partial<Result> { line: number; book: Contents['rows'][0]['book']; match?: number }
 export interface Refused { line: number; reason: string; title?: string }
@@ -28,7 +30,7 @@ export interface Refused { line: number; reason: string; title?: string }
 /** Row::match by line. */
 export type Matches = Record<number, number>;
 
-export interface Preview {
+export interface Preview extends Moved {
     planned: boolean; ///< false during an upgrade: the shop takes no matches yet
     takes_fields: boolean; ///< false during an upgrade: known books take all details or none
     matches: Matches;
@@ -40,6 +42,8 @@ export interface Preview {
     lacking: string[]; ///< 'topic' and 'price', if new books need them
     refused: Refused[];
     refused_count: number; ///< the shop names only the first rows
+    remarks: Remark[];
+    lacks_held: boolean; ///< a count has fewer copies than open orders hold
     contents: Contents;
     same_delivery?: Import; ///< it has booked the same copies of the same books
 }
@@ -48,7 +52,7 @@ export type Step =
     | {name: 'reading' | 'too large' | 'upgrading'}
     | {name: 'unreadable'; problem?: Unreadable}
     | {name: 'comparing' | 'saving'; done: number; total: number}
-    | {name: 'preview'; preview: Preview}
+    | {name: 'preview'; preview: Preview; outdated?: boolean}
     | {name: 'saved'; added: number; updated: number; id?: number; refused: Refused[]; stopped: boolean; problem?: Problem};
 
 export const upload = signal<{file: File; answers: Answers; step: Step} | null>(null);
@@ -98,10 +102,22 @@ type Level = Pick<Preview, 'planned' | 'takes_fields'>;
 /** The staff decides about a doubtful id and an outdated row. Of the rows about one book, only quantities all count. */
 function as_shown(row: Row, {purpose}: Answers): Row {
     if (has_doubtful_id(row) || row.reason === 'outdated') return {...row, result: 'refused', candidates: row.candidates ?? [row.item!]};
+    if (purpose === 'prices' && row.book.keeps_cost && row.result === 'updated') return {...row, result: 'refused', reason: 'unclear_price'};
     return row.reason === 'repeated' && !lists_quantities(purpose) ? {...row, result: 'refused'} : row;
 }
 
-function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matches): Preview {
+/** The remarks under the shop's titles. A doubtful price is a question only if it would change a book. */
+function remarks_of({remarks = []}: Contents, rows: Row[]): Remark[] {
+    const found = new Map(remarks.map(remark => [remark.line, remark]));
+    for (const {line, book, former, reason} of rows) {
+        const remark = found.get(line), name = former?.title ?? name_of(book) ?? '';
+        if (reason === 'unclear_price') found.set(line, {line, book: name, number: shown_value(book, 'cost'), text: remark?.text ?? '', outcome: 'asked'});
+        else if (remark) found.set(line, {...remark, book: name || remark.book, outcome: remark.outcome === 'asked' ? 'read' : remark.outcome});
+    }
+    return [...found.values()].sort(by_line);
+}
+
+function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matches): Omit<Preview, keyof Moved> {
     const having = (result: Result['result']) => rows.filter(row => row.result === result);
     const lacks = (member: string) => rows.some(({reason, book}) => (reason === 'needs_topic' || reason === 'needs_price') && !(member in {...contents.defaults, ...book}));
     const unread = (contents.problems ?? []).map(problem => ({line: problem.line, reason: sentence_of(problem), title: problem.field && field_label(problem.field)}));
@@ -116,13 +132,16 @@ function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matc
         lacking: [...lacks('topic') ? ['topic'] : [], ...lacks('cost') ? ['price'] : []],
         refused: [...unread, ...having('refused').filter(row => !row.candidates).map(refusal_of)].sort(by_line),
         refused_count: (contents.refused ?? 0) + having('refused').length,
+        remarks: remarks_of(contents, rows),
+        lacks_held: rows.some(row => row.reason === 'held'),
         contents,
     };
 }
 
-function body_of(batch: Row[], {defaults, counts_shelf: counted}: Contents, {purpose, add_new}: Answers, {planned}: Level) {
+function body_of(batch: Row[], {defaults, counts_shelf}: Contents, {purpose, add_new, counted = counts_shelf, take_from_orders}: Answers, {planned}: Level) {
     const matches = batch.flatMap(({match}, row) => match === undefined ? [] : [{row, item: match || undefined}]);
-    return {books: batch.map(row => row.book), defaults, ...planned && {counted, matches}, ...purpose !== 'catalogue' && {purpose, add_new}};
+    const books = batch.map(({book}) => purpose === 'prices' ? {...book, keeps_cost: undefined} : book); // as_shown() asks instead
+    return {books, defaults, ...take_from_orders && {take_from_orders}, ...planned && {counted, matches}, ...purpose !== 'catalogue' && {purpose, add_new}};
 }
 
 const dry_run = (body: object) => staff_request<Imported>('v1/book-batches?dry_run=true', {method: 'POST', body, timeout_ms: 20_000});
@@ -132,26 +151,31 @@ async function ask_level(): Promise<Level> {
     return {planned: (with_fields ?? await dry_run({books})).planned ?? false, takes_fields: with_fields !== undefined};
 }
 
-/** Changes nothing in the shop. Stops when another file is chosen. `read`: the file's contents, if they are known. */
-export async function examine(file: File, answers: Answers, matches: Matches = {}, read?: Contents) {
+/** Changes nothing in the shop. Stops when another file is chosen. A preview stays on the page until the next one is ready. */
+export async function examine(file: File, answers: Answers, matches: Matches = {}) {
+    const former = upload.value?.file === file ? upload.value.step : undefined;
+    const meanwhile = (step: Step): Step => former?.name === 'preview' ? {name: 'preview', preview: {...former.preview, matches}, outdated: true} : step;
     const show = (step: Step) => { if (upload.value?.answers === answers) upload.value = {file, answers, step}; };
-    upload.value = {file, answers, step: {name: 'reading'}};
+    upload.value = {file, answers, step: meanwhile({name: 'reading'})};
     // The shop would close the connection, and a browser that is still sending shows no reason.
     if (file.size > file_bytes_max) return show({name: 'too large'});
     try {
         const level = await persist(ask_level), is_catalogue = answers.purpose === 'catalogue';
         if (!level.takes_fields && !is_catalogue) return show({name: 'upgrading'});
-        const contents = read ?? await read_as_remembered(file, answers);
+        const contents = await read_as_remembered(file, answers);
         // The staff's answer replaces what the row says about its book's id and version.
         const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined, exported: undefined}, match: matches[row.line]} : row);
+        const moved: Moved = {put_aside: [], taken_from_orders: []};
         const judge = async (given: Row[]) => {
             const judged: Row[] = [];
             const checksums: number[] = []; // after each batch, where an earlier attempt may have ended
             for (const batch of batches(given)) {
                 if (upload.value?.answers !== answers) break;
-                show({name: 'comparing', done: judged.length, total: given.length});
+                show(meanwhile({name: 'comparing', done: judged.length, total: given.length}));
                 const answer = await persist(() => dry_run({...body_of(batch, contents, answers, level), ...is_catalogue && {update: true, update_stock: true}}));
                 judged.push(...batch.map(({line, book, match}, index) => ({line, book, match, ...answer.results[index]})));
+                for (const list of ['put_aside', 'taken_from_orders'] as const)
+                    moved[list] = [...moved[list].filter(({item}) => !answer.results.some(one => one.item === item)), ...answer[list] ?? []];
                 if (answer.checksum) checksums.push(((checksums.at(-1) ?? 0) + answer.checksum) % 2 ** 32);
             }
             return {groups: by_book(judged), checksums};
@@ -164,10 +188,16 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
         });
         const {imports} = checksums.length === 0 ? {imports: []} : await persist(() => staff_request<{imports: Import[]}>('v1/imports'));
         const same_delivery = imports.find(one => checksums.includes(one.checksum ?? -1) && !one.undone);
-        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), same_delivery}});
+        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), ...moved, same_delivery}});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});
     }
+}
+
+/** Examines the file again, with further answers. */
+export function revise(change: Partial<Answers>, matches?: Matches) {
+    const {file, answers, step} = upload.value!;
+    void examine(file, {...answers, ...change}, matches ?? (step.name === 'preview' ? step.preview.matches : {}));
 }
 
 /** The option with which known books take this member of a catalogue. */
@@ -191,9 +221,9 @@ function terms_of({purpose}: Answers, {takes_fields}: Level, chosen: string[], f
     return takes_fields ? {fields: chosen} : Object.fromEntries(chosen.map(option => [option, true]));
 }
 
-/** Does nothing unless a preview is shown. */
+/** Does nothing unless a current preview is shown. */
 export async function save_upload(chosen: string[]) {
-    if (upload.value?.step.name !== 'preview') return;
+    if (upload.value?.step.name !== 'preview' || upload.value.step.outdated) return;
     const {file, answers, step: {preview}} = upload.value;
     const has_fields = preview.takes_fields && answers.purpose === 'catalogue', saved: Row[] = [];
     // With a match, the shop would not notice that a counted book has changed since the preview.

@@ -4,6 +4,7 @@ import {useAnswer} from '../common/answer';
 import type {Book, Import, Problem} from '../common/api';
 import {edition_label, full_title} from '../common/order';
 import {Notice} from '../common/parts';
+import {link} from '../common/route';
 import {locale} from '../common/settings';
 import type {Purpose} from './book_file';
 import {shown_value} from './fields';
@@ -11,14 +12,15 @@ import {count_text} from './numbers';
 import {Explained, Paged} from './parts';
 import {make, new_key, staff_request} from './session';
 import {t} from './texts';
-import {Matches, Preview, Row, by_line, examine, has_doubtful_id, name_of, upload} from './upload';
+import {Matches, OrderCopies, Preview, Row, by_line, has_doubtful_id, name_of, revise} from './upload';
+import {LeaveOut} from './upload_remarks';
 
 export const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
 
 export function Surprises({preview: {differing, added, same}}: {preview: Preview}) {
     const draw = ({line, book, former, surprises = []}: Row) => (
         <tr key={line}>
-            <td>{former?.title ?? name_of(book)}<p class="soft small">{t.row} {line}</p></td>
+            <td>{former?.title ?? name_of(book)}<LeaveOut line={line} /></td>
             <td>
                 {surprises.map(kind => <p key={kind}>{(t.surprises as Record<string, string>)[kind]}</p>)}
                 {former && surprises.some(kind => kind.startsWith('price')) && <strong>{shown_value(former, 'cost')} → {shown_value(book, 'cost')}</strong>}
@@ -47,10 +49,13 @@ function OpenRow({row: {line, book, reason, candidates = []}, match, choose}: {r
     );
 }
 
-export function OpenRows({preview: {open, contents, matches: given}}: {preview: Preview}) {
+export function OpenRows({preview: {open, matches: given}}: {preview: Preview}) {
     const [matches, setMatches] = useState(given);
     if (open.length === 0) return null;
-    const compare = (chosen: Matches) => void examine(upload.value!.file, {...upload.value!.answers}, chosen, contents);
+    const compare = (chosen: Matches) => {
+        setMatches(chosen);
+        revise({}, chosen);
+    };
     const by_id = open.filter(has_doubtful_id), outdated = open.filter(row => row.reason === 'outdated');
     const confirm_all = (rows: Row[]) => compare({...Object.fromEntries(rows.map(row => [row.line, row.candidates![0]!])), ...matches});
     return (
@@ -69,34 +74,47 @@ export function OpenRows({preview: {open, contents, matches: given}}: {preview: 
     );
 }
 
-/** `stock`: draws the copies, and the stock before and after. */
-function QuantityRows({rows, stock}: {rows: Row[]; stock: boolean}) {
+/** `stock`: draws the copies, and the stock before and after. The copies for `orders` do not go on sale. */
+function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; orders?: OrderCopies[]}) {
     const ids = rows.flatMap(row => row.item ?? []);
     const {value} = useAnswer<{books: Book[]}>(ids.length > 0 ? `v1/books?ids=${[...new Set(ids)].join()}` : null);
     return rows.map(({line, item, book, result, reason, former, stock: after = book.stock ?? 0}) => {
         const known = value?.books.find(({id}) => id === item);
-        const before = reason === 'repeated' ? after - (book.stock ?? 0) : former?.stock ?? 0;
+        const on_sale = (copies: number) => Math.max(0, orders.reduce((left, line) => left - (line.item === item ? line.quantity : 0), copies));
+        const before = reason === 'repeated' ? on_sale(after - (book.stock ?? 0)) : former?.stock ?? 0;
         return (
             <tr key={line}>
                 <td>
                     {full_title(known ?? {...book, title: former?.title ?? name_of(book) ?? ''})} {result === 'added' && <span class="pill good">{t.counts.added}</span>}
-                    <p class="soft small">{t.row} {line}</p>
+                    {stock ? <LeaveOut line={line} /> : <p class="soft small">{t.row} {line}</p>}
                 </td>
                 {stock && <td class="amount">{count_text(book.stock ?? 0)}</td>}
-                {stock && <td class="amount">{result === 'same' ? t.counts.same : <>{count_text(before)} → <strong>{count_text(after)}</strong></>}</td>}
+                {stock && <td class="amount">{result === 'same' ? t.counts.same : <>{count_text(before)} → <strong>{count_text(on_sale(after))}</strong></>}</td>}
             </tr>
         );
     });
 }
 
-export function Quantities({preview: {differing, added, same}, purpose}: {preview: Preview; purpose: 'delivery' | 'count'}) {
+export function Quantities({preview: {differing, added, same, put_aside}, purpose}: {preview: Preview; purpose: 'delivery' | 'count'}) {
     const rows = [...differing, ...added].sort(by_line), is_count = purpose === 'count';
     return (
         <>
             <Paged title={t.purposes[purpose].rows} kind="quantities" all={is_count ? [...rows, ...same] : rows} heads={[t.book, t.how_many, t.fields.stock]}
-                draw={page => <QuantityRows rows={page} stock />} />
+                draw={page => <QuantityRows rows={page} stock orders={put_aside} />} />
             <Paged title={t.not_delivered} kind="missing" all={is_count ? [] : same} heads={[t.book]} draw={page => <QuantityRows rows={page} stock={false} />} />
         </>
+    );
+}
+
+function Undone({kept, from_orders, gone}: Import) {
+    const {value} = useAnswer<{books: Book[]}>(gone ? `v1/books?ids=${gone.map(({item}) => item).join()}` : null);
+    return (
+        <div class="undone" role="status">
+            <p>{t.imports.undone} {kept > 0 && t.imports.kept(count_text(kept))}</p>
+            {!!from_orders && <p><a href="?orders=books">{t.imports.from_orders(count_text(from_orders))}</a></p>}
+            {gone && <p>{t.imports.gone}</p>}
+            {gone?.map(({item, quantity}) => <p key={item}>{count_text(quantity)} × <a href={link({book: item})}>{value?.books.find(({id}) => id === item)?.title ?? t.book_number(item)}</a></p>)}
+        </div>
     );
 }
 
@@ -113,7 +131,7 @@ export function Undo({id, known}: {id: number; known?: Import}) {
             setState({now: outcome.answer, busy: !undone});
         }
     };
-    if (now?.undone) return <p class="undone" role="status">{t.imports.undone} {now.kept > 0 && t.imports.kept(count_text(now.kept))}</p>;
+    if (now?.undone) return <Undone {...now} />;
     if (busy) return <p role="status">{t.imports.undoing(count_text(now?.reverted ?? 0))}</p>;
     return (
         <>
@@ -127,7 +145,7 @@ export function EarlierImports() {
     const {value} = useAnswer<{imports: Import[]}>('v1/imports', staff_request);
     const draw = (one: Import) => (
         <tr key={one.id}>
-            <td><strong>{t.purposes[(one.purpose ?? 'catalogue') as Purpose].name}</strong> · {times.format(new Date(one.at))}{one.by && ` · ${one.by}`}<p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
+            <td><strong>{one.replaces ? t.imports.correction : t.purposes[(one.purpose ?? 'catalogue') as Purpose].name}</strong> · {times.format(new Date(one.at))}{one.by && ` · ${one.by}`}<p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
             <td><Undo id={one.id} known={one} /></td>
         </tr>
     );

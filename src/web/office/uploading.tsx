@@ -10,8 +10,9 @@ import {FieldName, field_names, label_of, parse_field, shown_value} from './fiel
 import {count_text} from './numbers';
 import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from './parts';
 import {t} from './texts';
-import {Matches, Preview, Refused, Row, Step, examine, file_bytes_max, name_of, option_for, rows_to_save, save_upload, upload} from './upload';
+import {Preview, Refused, Row, Step, examine, file_bytes_max, name_of, option_for, revise, rows_to_save, save_upload, upload} from './upload';
 import {EarlierImports, OpenRows, Quantities, Surprises, Undo, times} from './upload_lists';
+import {CopiesOfOrders, LeaveOut, Remarks} from './upload_remarks';
 import {PutAside} from './waiting';
 
 function PurposeQuestion({purpose}: {purpose?: Purpose}) {
@@ -39,9 +40,9 @@ function Chooser({purpose}: {purpose: Purpose}) {
 }
 
 /** Asks for the topic and the price if `missing` has them, and for the encoding if the shop has a `likely` one. */
-function Questions({missing, likely, matches}: {missing: string[]; likely?: string; matches?: Matches}) {
-    const {file, answers: given} = upload.value!;
-    const [answers, setAnswers] = useState<Answers>({encoding: likely, ...given});
+function Questions({missing, likely}: {missing: string[]; likely?: string}) {
+    const {topic, price, encoding = likely} = upload.value!.answers;
+    const [answers, setAnswers] = useState({topic, price, encoding});
     const [invalid, setInvalid] = useState<Partial<Answers>>({});
     const asked = (['topic', 'price'] as const).filter(name => missing.includes(name));
     const member = (name: 'topic' | 'price'): FieldName => name === 'price' ? 'cost' : name;
@@ -49,7 +50,7 @@ function Questions({missing, likely, matches}: {missing: string[]; likely?: stri
         event.preventDefault();
         const problems = asked.map(name => [name, parse_field(member(name), answers[name] ?? '').problem]).filter(([, problem]) => problem);
         setInvalid(Object.fromEntries(problems));
-        if (problems.length === 0) void examine(file, {...answers}, matches);
+        if (problems.length === 0) revise(answers);
     };
     return (
         <form class="stack questions" onSubmit={submit}>
@@ -74,25 +75,25 @@ function Questions({missing, likely, matches}: {missing: string[]; likely?: stri
 }
 
 const column_fields = [...field_names.map(name => name === 'cost' ? 'price' : name), 'listed', 'id', 'cost'];
+/** In a wider file, the columns that are taken come first. */
+const columns_in_order_max = 20;
 const is_price = (field: string) => field === 'price' || field === 'cost';
 
 /** Each column with its first values and its field. A change reads the file again. `refused`: the doubts are still open. */
 function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_notes'>; refused?: boolean}) {
-    const {columns = [], doubts = []} = header, {file, answers} = upload.value!;
-    const remembered = remembered_columns(header);
-    const [edits, setEdits] = useState<Record<string, string>>({});
+    const {columns = [], doubts = []} = header, remembered = remembered_columns(header);
     if (columns.length === 0) return null;
-    const field_of = ({name, field}: Column) => Object.keys(edits).find(key => edits[key] === name)
-        ?? (field in edits || (refused && doubts.some(doubt => doubt.field === field)) ? '' : field);
-    const choose = (column: Column, field: string) => {
-        const former = field_of(column);
-        setEdits({...edits, ...former && {[former]: ''}, ...is_price(field) && {price: '', cost: ''}, ...field && {[field]: column.name}});
-    };
+    const field_of = ({name, field}: Column) => Object.entries(remembered ?? {}).find(([, chosen]) => chosen === name)?.[0]
+        ?? (refused && doubts.some(doubt => doubt.field === field) ? '' : field);
     const read_with = (chosen?: Record<string, string>) => {
         remember_columns(header, chosen);
-        void examine(file, {...answers});
+        revise({});
     };
-    const is_edited = Object.keys(edits).length > 0, invoice = header.coded_notes?.find(({code}) => code === 'invoice-prices');
+    const choose = (column: Column, field: string) => {
+        const others = Object.entries(remembered ?? {}).filter(([other, name]) => name !== column.name && !(is_price(field) && is_price(other)));
+        read_with({...Object.fromEntries(others), [field || field_of(column)]: field && column.name});
+    };
+    const invoice = header.coded_notes?.find(({code}) => code === 'invoice-prices');
     return (
         <>
             {invoice && (
@@ -109,20 +110,19 @@ function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_note
                     </div>
                 </Notice>
             ))}
-            <Paged title={t.columns.title} kind="file-columns" all={[...columns].sort((a, b) => Number(!a.field) - Number(!b.field))} heads={[t.columns.column, t.columns.taken_for]}
-                draw={page => page.map((column, index) => (
-                    <tr key={index}>
+            <Paged title={t.columns.title} kind="file-columns" all={columns.length > columns_in_order_max ? [...columns].sort((a, b) => Number(!a.field) - Number(!b.field)) : columns} heads={[t.columns.column, t.columns.taken_for]}
+                draw={page => page.map(column => (
+                    <tr key={column.name}>
                         <td><strong>{column.name}</strong><p class="soft small">{column.values.join(' · ')}</p></td>
                         <td>
                             <select class="field" aria-label={column.name} value={field_of(column)} onChange={event => choose(column, event.currentTarget.value)}>
-                                <option value="">{t.columns.unused}</option>
-                                {[...new Set([...column_fields, column.field])].filter(Boolean).map(field => <option key={field} value={field}>{field_label(field)}</option>)}
+                                {field_of(column) !== 'remark' && <option value="">{t.columns.unused}</option>}
+                                {[...new Set([...column_fields, field_of(column)])].filter(Boolean).map(field => <option key={field} value={field}>{field_label(field)}</option>)}
                             </select>
                         </td>
                     </tr>
                 ))} />
-            {is_edited && <div class="buttons columns-edited"><button type="button" class="button main" onClick={() => read_with({...remembered, ...edits})}>{t.columns.apply}</button></div>}
-            {remembered && !is_edited && (
+            {remembered && (
                 <div class="buttons"><span class="soft">{t.columns.remembered}</span><button type="button" class="button" onClick={() => read_with()}>{t.columns.forget}</button></div>
             )}
         </>
@@ -164,7 +164,7 @@ function Differences({rows, is_taken}: {rows: Row[]; is_taken: (member: string) 
         // Lists leave the description out, so the old one is not shown.
         return (
             <tr key={line}>
-                <td><a href={link({book: item!})}>{old?.title ?? name_of(book)}</a> {old && edition_label(old) && <span class="pill">{edition_label(old)}</span>}</td>
+                <td><a href={link({book: item!})}>{old?.title ?? name_of(book)}</a> {old && edition_label(old) && <span class="pill">{edition_label(old)}</span>}<LeaveOut line={line} /></td>
                 <td>
                     {changed.map(member => (
                         <p key={member} class={is_taken(member) ? 'difference' : 'difference kept'}>
@@ -207,25 +207,26 @@ function FieldChoice({preview, chosen, choose}: {preview: Preview; chosen: strin
     );
 }
 
-function UnknownBooks({preview: {unknown, matches, contents}}: {preview: Preview}) {
-    const {file, answers} = upload.value!;
+function UnknownBooks({preview: {unknown}}: {preview: Preview}) {
     if (unknown.length === 0) return null;
     return (
         <Notice kind="warn">
             <p>{t.unknown_books(unknown.length)} {unknown.slice(0, 5).map(row => name_of(row.book)).join(' · ')}{unknown.length > 5 && ' …'}</p>
-            <div class="buttons"><button type="button" class="button" onClick={() => void examine(file, {...answers, add_new: true}, matches, contents)}>{t.add_unknown}</button></div>
+            <div class="buttons"><button type="button" class="button" onClick={() => revise({add_new: true})}>{t.add_unknown}</button></div>
         </Notice>
     );
 }
 
 /** These notes stand beside the button that saves. */
-const warnings = ['wrong-total', 'unclear-status', 'filtered-row', 'hidden-column', 'heading-currency', 'heading-period', 'heading-net', 'heading-no-delivery', 'price-period'];
+const warnings = ['wrong-total', 'more-remarks', 'filtered-row', 'hidden-column', 'heading-currency', 'heading-period', 'heading-net', 'heading-no-delivery', 'price-period'];
 
 /** A delivery or a count without some of its rows is wrong, so the staff has to say that these are left out. */
 function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
-    const {answers} = upload.value!, {purpose} = answers, rows = rows_to_save(preview, answers, chosen);
-    const [leaves_out, setLeavesOut] = useState(false), [books_again, setBooksAgain] = useState(false), {same_delivery} = preview;
+    const {answers, step} = upload.value!, {purpose} = answers, rows = rows_to_save(preview, answers, chosen);
+    const [agreed, setAgreed] = useState<Preview>(), leaves_out = agreed === preview; // another preview refuses other rows
+    const [books_again, setBooksAgain] = useState(false), {same_delivery} = preview;
     const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = (asks && !leaves_out) || (same_delivery && !books_again);
+    if (step.name === 'preview' && step.outdated) return <><p role="status">{t.reading}</p><progress aria-label={t.reading} /></>;
     const copies = rows.reduce((sum, row) => sum + (row.book.stock ?? 0), 0);
     return (
         <>
@@ -233,7 +234,7 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
             {preview.contents.coded_notes?.filter(({code}) => warnings.includes(code)).map(note => <Notice key={note.text} kind="warn">{note_text(note)}</Notice>)}
             {same_delivery && <Notice kind="warn">{t.imports.same_delivery(times.format(new Date(same_delivery.at)))}</Notice>}
             {same_delivery && <Switch name="book-again" label={t.imports.book_again} hint="" checked={books_again} change={setBooksAgain} />}
-            {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={setLeavesOut} />}
+            {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={on => setAgreed(on ? preview : undefined)} />}
             <div class="buttons confirm">
                 <span class="soft">{rows.length > 0 ? t.nothing_saved_yet : t.nothing_to_save}</span>
                 {rows.length > 0 && (
@@ -248,7 +249,8 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
 
 function Previewed({preview}: {preview: Preview}) {
     const {purpose, add_new} = upload.value!.answers;
-    const {added, differing, same, refused, refused_count, contents: {defaults, coded_notes = [], lacks_titles}} = preview;
+    const {added, differing, same, refused_count, contents: {defaults, coded_notes = [], lacks_titles}} = preview;
+    const asked = new Set(preview.remarks.filter(({outcome}) => outcome === 'asked').map(({line}) => line)), refused = preview.refused.filter(({line}) => !asked.has(line));
     const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', ...warnings].includes(code)).map(note_text); // these are shown above
     const empty = [...empty_fields(preview.contents), ...add_new ? preview.lacking : []];
     // During an upgrade the shop does not ask about ids that may be another system's.
@@ -261,7 +263,7 @@ function Previewed({preview}: {preview: Preview}) {
         const edition = edition_label({...book, variant: book.variant ?? book.new_variant});
         return (
             <tr key={line}>
-                <td>{book.title} {edition && <span class="pill">{edition}</span>}<p class="soft small">{[book.authors?.join(', '), book.topic ?? defaults?.topic].filter(Boolean).join(' · ')}</p></td>
+                <td>{book.title} {edition && <span class="pill">{edition}</span>}<p class="soft small">{[book.authors?.join(', '), book.topic ?? defaults?.topic].filter(Boolean).join(' · ')}</p><LeaveOut line={line} /></td>
                 {['cost', 'stock'].map(member => <td key={member} class="amount">{shown_value({stock: 0, ...defaults, ...book}, member)}</td>)}
             </tr>
         );
@@ -273,14 +275,16 @@ function Previewed({preview}: {preview: Preview}) {
                     <li key={name} class={number > 0 ? `card ${name}` : 'card'}><p class="figure number">{count_text(number)}</p><p class="soft">{labels[name as keyof typeof counts]}</p></li>
                 ))}
             </ul>
+            <Remarks preview={preview} />
             <Surprises preview={preview} />
             <OpenRows preview={preview} />
             <UnknownBooks preview={preview} />
             {lacks_titles && <Notice kind="info">{t.no_titles}</Notice>}
             {renames && <Notice kind="warn">{t.renames}</Notice>}
-            {empty.length > 0 && <Card title={add_new ? t.asks.new_books : t.asks.some_rows}><Questions missing={empty} matches={preview.matches} /></Card>}
+            {empty.length > 0 && <Card title={add_new ? t.asks.new_books : t.asks.some_rows}><Questions missing={empty} /></Card>}
             <Columns header={preview.contents} />
             {lists_quantities(purpose) && <><Quantities preview={preview} purpose={purpose} /><RefusedRows rows={refused} /></>}
+            <CopiesOfOrders preview={preview} takes_stock={is_taken('stock')} />
             <Card>
                 {purpose === 'catalogue' && <FieldChoice preview={preview} chosen={chosen} choose={setChosen} />}
                 <Confirmation preview={preview} chosen={chosen} />
@@ -336,7 +340,7 @@ export function UploadPage({chosen}: {chosen: string}) {
                 {!now && <a class="button" href="?covers">{t.images.title}</a>}
                 {now && now.step.name !== 'saving' && <button type="button" class="button" onClick={() => { upload.value = null; }}>{t.other_file}</button>}
             </PageHead>
-            <div class="stack">
+            <div class="stack upload" aria-busy={now?.step.name === 'preview' && now.step.outdated}>
                 {now ? <StepView step={now.step} purpose={now.answers.purpose} /> : <><PurposeQuestion purpose={purpose} />{purpose && <Chooser purpose={purpose} />}<EarlierImports /></>}
             </div>
         </div>
