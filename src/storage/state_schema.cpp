@@ -134,10 +134,11 @@ void require_schema(sqlite::Database& database, std::span<const base::Table> tab
 base::Table as_stored(sqlite::Database& database, const base::Table& table, std::string_view schema) {
     std::string found;
     std::size_t count = 0;
-    // Columns that were added to an archived table follow its checksum.
-    sqlite::Statement columns(
-        database, "read the schema",
-        "SELECT name, type FROM pragma_table_info(?, ?) ORDER BY name = 'checksum', cid");
+    // Columns that were added to an archived table follow its checksum. In other tables that name is
+    // an ordinary column.
+    sqlite::Statement columns(database, "read the schema",
+                              "SELECT name, type FROM pragma_table_info(?, ?) ORDER BY name = ?, cid");
+    columns.bind_text(2, table.archived ? "checksum" : "");
     columns.bind_text(0, table.name).bind_text(1, schema).each([&](const sqlite::Statement& row) {
         found += (count++ == 0 ? "" : ", ") + definition(row.text(0), row.text(1));
     });
