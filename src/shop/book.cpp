@@ -112,6 +112,7 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> days_until_arrival(std::s
 
 void Book::tidy() {
     isbn = parse_isbn(isbn).value_or(isbn);
+    if (means_new(condition)) condition.clear();
 }
 
 record::Problem Book::problem() const {
@@ -188,6 +189,14 @@ std::string edition_of(const Book& book) {
 
 std::string edition_label(const Book& book) {
     return book.variant + (book.variant.empty() || book.condition.empty() ? "" : ", ") + book.condition;
+}
+
+bool means_new(std::string_view condition) {
+    constexpr std::array words{"new",   "brandnew", "neu",   "neuware", "verlagsneu", "neuf",
+                               "neuve", "nuevo",    "nuovo", "novo",    "nieuw"};
+    std::string key = spelling_key(condition);
+    std::erase_if(key, [](char c) { return c >= ' ' && c < '0'; });
+    return std::find(words.begin(), words.end(), key) != words.end();
 }
 
 bool is_special_copy(const Book& book) {

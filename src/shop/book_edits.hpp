@@ -12,6 +12,25 @@ namespace bookstore::shop {
 /// The refusal, unless `book` has its SKU, ISBN and edition already or may take them.
 std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book);
 
+/// How many of the variants_max places of an ISBN these books take. A sold copy leaves its place when it is
+/// unlisted.
+inline std::size_t places_taken(const Catalog& catalog, const Inventory::Books& books) {
+    if (!catalog.has_release_0_4()) return books.size();
+    const auto unlisted = static_cast<std::size_t>(std::ranges::count_if(books, &StoredBook::unlisted));
+    return books.size() - std::min(unlisted, isbn_books_max - variants_max);
+}
+
+/// The lowest stock that publish_edit() accepts. Open orders give up the copies below 0.
+inline std::int64_t stock_min(const Catalog& catalog, ItemId item) {
+    return catalog.has_release_0_4() ? -copies_in_orders(catalog, item) : 0;
+}
+
+/// record::check() for a book whose stock may be as low as stock_min().
+inline record::Problem check_edited(Book book) {
+    book.stock = std::max<std::int64_t>(book.stock, 0);
+    return record::check(book);
+}
+
 /// A book with some members replaced.
 struct Edited {
     Book book;                        ///< has the description only if that is new
@@ -51,18 +70,19 @@ inline bool ends_waiting(const Book& book, const Book& given) {
 
 /// Reserved copies and those of open orders stand on the shelf, too.
 inline std::int64_t held_copies(const Catalog& catalog, const StoredBook& book) {
-    return book.reserved + catalog.holdings.ordered_copies(book.id);
+    return book.reserved + copies_in_orders(catalog, book.id);
 }
 
-/// The stock when somebody sets it to `copies`. While orders wait that is a count, or each repetition would
-/// serve further orders with the same copies.
+/// The stock when somebody sets it to `copies`. While an order that waits or has waited for the book is open,
+/// that is a count. Otherwise a repetition would offer the same copies again.
 inline std::int64_t stock_set_to(const Catalog& catalog, const StoredBook& book, std::int64_t copies,
                                  bool is_count) {
-    return is_count || book.waiting > 0 ? std::max<std::int64_t>(copies - held_copies(catalog, book), 0)
-                                        : copies;
+    const bool is_awaited =
+        book.waiting > 0 || (catalog.has_release_0_4() && catalog.holdings.was_awaited(book.id));
+    return is_count || is_awaited ? std::max<std::int64_t>(copies - held_copies(catalog, book), 0) : copies;
 }
 
-/// The entry that has last set the book's stock after an import; 0: there is none.
+/// The entry that has last set the book's stock; 0: there is none.
 EntryNumber last_count(const Catalog& catalog, ItemId item);
 
 /// Sums of these depend only on the copies of each book, and not on rows or batches.

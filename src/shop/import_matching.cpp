@@ -18,7 +18,7 @@ enum class Likeness : std::uint8_t {
     isbn,     ///< the row has no variant
     name,     ///< title, authors and variant
     title,    ///< the authors or the variant are not given
-    stripped, ///< an earlier release may have imported the row without its condition or its volume
+    stripped, ///< the book may be the row without its condition or its volume
 };
 
 struct Candidate {
@@ -179,8 +179,31 @@ std::vector<Candidate> stripped_copies_of(const Catalog& catalog, const Book& ro
     return found;
 }
 
-std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patch<ImportedBook>& given,
-                                      const Book& row, std::optional<ItemId> chosen) {
+/// The books that the row's ISBN names without its volume, and without a condition that names no used state.
+/// Such a condition is a question, and so is a volume if others share the ISBN, as those of a set do.
+std::vector<Candidate> plain_editions_for(const Inventory& inventory, const ImportBooks& import,
+                                          const Book& row) {
+    const std::string variant = spelling_key(without_volume(row.variant));
+    if (row.condition.empty() ? variant == spelling_key(row.variant) : names_used_state(row.condition))
+        return {};
+    const auto has_isbn = [&](const auto& other) { return other.values.isbn == row.isbn; };
+    bool doubtful = !row.condition.empty() || std::ranges::count_if(import.books, has_isbn) > 1;
+    std::vector<Candidate> found;
+    for (const StoredBook* stored : inventory.with_isbn(row.isbn)) {
+        const Book book = stored->book();
+        const std::string plain = without_volume(book.variant);
+        if (is_special_copy(book) || (!variant.empty() && variant != spelling_key(plain))) continue;
+        doubtful = doubtful || plain != book.variant;
+        found.push_back({stored, Likeness::stripped});
+    }
+    for (Candidate& one : found)
+        one.doubtful = doubtful;
+    return found;
+}
+
+std::vector<Candidate> candidates_for(const Catalog& catalog, const ImportBooks& import,
+                                      const record::Patch<ImportedBook>& given, const Book& row,
+                                      std::optional<ItemId> chosen) {
     const Inventory& inventory = catalog.inventory;
     if (const StoredBook* book = inventory.find(chosen.value_or(ItemId{}))) return {{book, Likeness::chosen}};
     if (const StoredBook* book = inventory.find(row.id)) return {{book, Likeness::id}};
@@ -200,6 +223,8 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patc
         found = namesakes_of(inventory, given, row, spelling);
     if (found.empty() && row.id == ItemId{} && !edition_of(row).empty())
         found = stripped_copies_of(catalog, row);
+    if (found.empty() && !row.isbn.empty() && catalog.has_release_0_4() && row.id == ItemId{})
+        found = plain_editions_for(inventory, import, row);
     // The staff may have completed a book before its import was undone.
     const bool names_edition = !row.isbn.empty() || !row.publisher.empty() || !row.published.empty();
     if (!names_edition && found.size() == 1 && found.front().likeness == Likeness::name &&
@@ -262,6 +287,31 @@ std::string identity_of(const Book& book) {
     return Spelling().identity(book);
 }
 
+std::string without_volume(const std::string& variant) {
+    const std::size_t comma = variant.rfind(", ");
+    const std::string last = comma == std::string::npos ? variant : variant.substr(comma + 2),
+                      key = spelling_key(last);
+    constexpr std::array words{"vol.", "vol ",  "volume ", "book ", "part ", "no.",
+                               "#",    "band ", "bd.",     "teil ", "tome "};
+    const bool is_volume = last.find_first_not_of("IVX.") == std::string::npos ||
+                           std::ranges::any_of(words, [&](const char* word) {
+                               return key.starts_with(word) && !key.starts_with("book club");
+                           });
+    return is_volume ? variant.substr(0, comma == std::string::npos ? 0 : comma) : variant;
+}
+
+bool names_used_state(const std::string& condition) {
+    Book copy;
+    std::string& words = copy.variant = ' ' + spelling_key(condition) + ' ';
+    std::ranges::replace_if(words, [](char c) { return c > ' ' && c < 'A'; }, ' ');
+    constexpr std::array grades{" fine ", " good ",       " vg ",          " fair ",     " poor ",
+                                " worn ", " acceptable ", " collectible ", " like new ", " as new ",
+                                " gut",   " akzeptabel ", " wie neu ",     " bon ",      " comme neuf "};
+    return is_special_copy(copy) || std::ranges::any_of(grades, [&](const char* grade) {
+               return words.find(grade) != std::string::npos;
+           });
+}
+
 bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Book& book, bool takes_title) {
     if (!catalog.has_release_0_3()) // old logs: only an id from another system counts
         return row.id == book.id && (book.isbn.empty() || row.isbn.empty()
@@ -315,7 +365,7 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
         std::size_t first = identity.empty() ? i : identities.emplace(identity, i).first->second;
         if (row.id != ItemId{}) first = ids.emplace(row.id, i).first->second;
         if (first != i) matches[i].repeats = first;
-        candidates[i] = candidates_for(catalog, import.books[i], row, chosen[i]);
+        candidates[i] = candidates_for(catalog, import, import.books[i], row, chosen[i]);
     }
     ClaimedBooks claimed;
     for (const Likeness likeness : {Likeness::chosen, Likeness::id, Likeness::identity, Likeness::isbn,

@@ -27,6 +27,12 @@ RowMatch match_before_release_0_2(const Inventory& inventory, const Book& row);
 /// it.
 bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Book& book, bool takes_title);
 
+/// "Cloth" of "Cloth, Vol. 2", as the reader writes a column Volume. Also knows "Band 2" and "II".
+std::string without_volume(const std::string& variant);
+
+/// Whether a condition has a dealer's grade, such as "Very good". "OK" may describe a parcel of new books.
+bool names_used_state(const std::string& condition);
+
 /// Whether a price halves or doubles, at least.
 constexpr bool price_jumps(std::int64_t from, std::int64_t to) {
     return from > 0 && (to >= 2 * from || 2 * to <= from);

@@ -38,6 +38,18 @@ Purpose purpose_of(const ImportBooks& import) {
     return parse_purpose(import.purpose).value_or(Purpose::catalogue);
 }
 
+bool is_correction(const ImportBooks& import) {
+    return import.replaces != EntryNumber{};
+}
+
+/// Whether the client of a correction has summed up all entries of the delivery and its other corrections.
+bool knows_replaced(const Catalog& catalog, const ImportBooks& import) {
+    std::int64_t entries = 0;
+    for (const ImportRecord& one : catalog.imports.rows_from(import.replaces))
+        if (one.original() == import.replaces && one.id != import.import) entries += one.entries();
+    return entries == import.replaced_entries;
+}
+
 /// Sales lower these members, and a file does not know of them.
 bool counts_copies(std::string_view member) {
     return member == "stock" || member == "orderable";
@@ -88,19 +100,24 @@ public:
     }
 
     std::vector<RowDecision> plan() {
+        if (is_correction(import_) && !knows_replaced(catalog_, import_))
+            return std::vector(
+                import_.books.size(),
+                refuse_row("delivery_changed", "the delivery was corrected or undone meanwhile; try again"));
         for (const ImportRow& row : import_.books)
             named_ids_.insert(row.values.id);
         const std::vector<RowMatch> matches = match_rows(catalog_, import_, lists_quantities(purpose_));
         std::vector<RowDecision> decisions(matches.size());
         for (std::size_t i = 0; i < matches.size(); ++i) {
             if (matches[i].repeats) continue;
-            RowDecision& decision = decisions[i] = decide(import_.books[i], matches[i], is_chosen(i));
+            RowDecision& decision = decisions[i] =
+                decide(row_at(i), matches[i], choice_for(i).item != ItemId{});
             if (decision.writes()) reserve_codes(decision);
             if (decision.writes()) add_surprises(import_.books[i], decision);
         }
         for (std::size_t i = 0; i < matches.size(); ++i)
             if (const auto first = matches[i].repeats)
-                decisions[i] = decide_repeated(import_.books[i], import_.books[*first], decisions[*first]);
+                decisions[i] = decide_repeated(row_at(i), import_.books[*first], decisions[*first]);
         return decisions;
     }
 
@@ -114,9 +131,16 @@ public:
     }
 
 private:
-    bool is_chosen(std::size_t index) const {
+    ChosenMatch choice_for(std::size_t index) const {
         const auto found = std::ranges::lower_bound(import_.matches, index, {}, &ChosenMatch::row);
-        return found != import_.matches.end() && found->row == index && found->item != ItemId{};
+        return found != import_.matches.end() && found->row == index ? *found : ChosenMatch();
+    }
+
+    /// In a correction, its stock is the difference, which may be negative.
+    ImportRow row_at(std::size_t index) const {
+        ImportRow row = import_.books[index];
+        row.values.stock -= choice_for(index).booked;
+        return row;
     }
 
     RowDecision decide(const ImportRow& row, const RowMatch& match, bool chosen) {
@@ -133,7 +157,7 @@ private:
         // The corrected file after an undoing. A book that has orders must not turn into another one.
         const bool returns =
             import_.planned && adds_books() && catalog_.withdrawn_books.find(book.id) != nullptr &&
-            row.values.listed &&
+            row.values.listed && row.values.stock >= 0 &&
             (book.sold + book.reserved == 0 || row.values.id != book.id || row.values.title == book.title);
         return returns ? decide_new(row, &book) : decide_known(row, book, chosen);
     }
@@ -149,7 +173,8 @@ private:
 
     /// A further row about a book applies on top of `first`. Clients that import a file leave such rows out.
     RowDecision decide_repeated(ImportRow row, const ImportRow& first_row, const RowDecision& first) {
-        if (first.result.result == import_result::refused || first.result.item == ItemId{})
+        if (first.result.result == import_result::refused || first.result.item == ItemId{} ||
+            first.edit.book.stock < 0 || row.values.stock < 0)
             return refuse_repeated_row();
         const auto [place, is_first] = repeated_books_.try_emplace(first.result.item);
         StoredBook& book = place->second;
@@ -184,14 +209,56 @@ private:
         return ItemId{next > item_number_max ? 0 : next};
     }
 
-    std::int64_t stock_for_sale(const StoredBook& book, std::int64_t copies) const {
-        return stock_set_to(catalog_, book, copies, is_counted());
+    std::int64_t stock_for_sale(const StoredBook& book, const ImportedBook& row) const {
+        if (import_.take_from_orders) return std::max(row.stock, book.reserved) - held_copies(catalog_, book);
+        // The shop's own figure is no count.
+        if (!is_counted() && book.waiting == 0 && (row.exported > 0 || row.stock == book.stock))
+            return row.stock;
+        return stock_set_to(catalog_, book, row.stock, is_counted());
+    }
+
+    std::int64_t stock_after_delivery(const StoredBook& book, std::int64_t copies,
+                                      std::vector<std::string>& surprises) const {
+        if (is_correction(import_) && last_count(catalog_, book.id) > import_.replaces) {
+            surprises.emplace_back(surprise::counted);
+            return book.stock;
+        }
+        const std::int64_t least = stock_min(catalog_, book.id);
+        if (book.stock + copies < least) surprises.emplace_back(surprise::gone);
+        return std::max(book.stock + copies, least);
+    }
+
+    std::optional<RowDecision> refuse_count(const StoredBook& book, std::int64_t copies) const {
+        const std::int64_t held = held_copies(catalog_, book);
+        const bool orders_suffice = catalog_.has_release_0_4() && copies >= book.reserved;
+        if (copies >= held || (orders_suffice && import_.take_from_orders)) return std::nullopt;
+        return refuse_row(orders_suffice ? "held" : "invalid",
+                          "open orders and reservations hold " + std::to_string(held) +
+                              " copies, which is more than the count" +
+                              (orders_suffice ? "" : "; change them first"));
+    }
+
+    /// Whether an exported row would overwrite a later change. A sale outdates only the row's copies.
+    static bool overwrites_later(const ImportRow& row, const StoredBook& book) {
+        if (row.values.id != book.id || row.values.exported == 0) return false;
+        return std::ranges::any_of(edited(book, row).changed, [&](const std::string& member) {
+            return row.values.exported < (counts_copies(member) || book.details_version == 0
+                                              ? book.change_number
+                                              : book.details_version);
+        });
+    }
+
+    /// The catalog remembers this text with the key, so old logs need the former one.
+    std::string problem_text_of(const IsbnTaken& taken) const {
+        return taken.full && !catalog_.has_release_0_4()
+                   ? "10 books have this ISBN already, which is the limit."
+                   : taken.refusal().detail;
     }
 
     std::optional<RowDecision> refuse_invalid(const Book& book, ItemId item = {}) const {
-        if (auto problem = record::check(book)) return refuse_row("invalid", std::move(*problem), item);
+        if (auto problem = check_edited(book)) return refuse_row("invalid", std::move(*problem), item);
         const auto taken = isbn_conflict(catalog_, book);
-        return taken ? std::optional(refuse_row("isbn_taken", taken->refusal().detail, item)) : std::nullopt;
+        return taken ? std::optional(refuse_row("isbn_taken", problem_text_of(*taken), item)) : std::nullopt;
     }
 
     /// `withdrawn`, if not null, becomes the new book, and keeps the details that the row lacks.
@@ -227,16 +294,17 @@ private:
         const ImportRecord* undone = catalog_.imports.find(withdrawn.import);
         const bool is_corrected_note =
             undone != nullptr && undone->purpose == import_.purpose && withdrawn.staying < amount_max;
+        ImportResult result{std::string(import_result::added), book.id};
         if (purpose_ == Purpose::count)
-            stock = stock_for_sale(book, stock);
-        else if (purpose_ == Purpose::delivery && !is_corrected_note)
-            stock += book.stock;
+            stock = stock_for_sale(book, row.values);
+        else if (purpose_ == Purpose::delivery && (!is_corrected_note || is_correction(import_)))
+            stock = stock_after_delivery(book, stock, result.surprises);
         else
             stock = std::max(book.stock, stock + (withdrawn.staying < 0 ? -book.sold - book.reserved
                                                                         : book.stock - withdrawn.staying));
         Edited edit = edited(book, patch);
         if (auto refusal = refuse_invalid(edit.book)) return std::move(*refusal);
-        return {{std::string(import_result::added), book.id}, std::move(edit)};
+        return {std::move(result), std::move(edit)};
     }
 
     /// Takes the members out of `row` that would spoil the owner's work, and returns the surprises.
@@ -248,6 +316,13 @@ private:
         };
         keep("cover", is_image_url(book.cover) && !is_image_url(given.cover));
         keep("sku", !by_id && (!book.sku.empty() || catalog_.inventory.with_sku(given.sku) != nullptr));
+        if (catalog_.has_release_0_4() && !by_id) {
+            keep("variant", !book.variant.empty() && without_volume(book.variant) == book.variant &&
+                                !given.variant.empty() && without_volume(given.variant).empty());
+            keep("condition", book.condition.empty() && !given.condition.empty() &&
+                                  catalog_.inventory.with_sku(given.sku) == nullptr &&
+                                  !names_used_state(given.condition));
+        }
         bool has_capitals = false;
         for (const auto& [member, text] : {std::pair("title", &Book::title),
                                            {"topic", &Book::topic},
@@ -297,18 +372,15 @@ private:
             return !takes(name) && (counts_copies(name) || !only_.empty());
         });
         const bool is_count = purpose_ == Purpose::count;
-        const std::int64_t held = held_copies(catalog_, book);
         // An export has the copies for sale, so a row that nobody has changed lacks the held ones.
         if (is_count && !import_.counted && row.values.exported > 0 && row.values.stock == book.stock)
-            row.values.stock += held;
-        if (is_count && row.values.stock < held)
-            return refuse_row("invalid", "open orders and reservations hold " + std::to_string(held) +
-                                             " copies, which is more than the count; change them first");
-        row.values.stock = adds ? book.stock + row.values.stock : stock_for_sale(book, row.values.stock);
-        const bool is_outdated = row.values.id == book.id && row.values.exported > 0 &&
-                                 row.values.exported < book.change_number && !adds &&
-                                 (import_.update || import_.update_stock || !only_.empty()) &&
-                                 !edited(book, row).changed.empty();
+            row.values.stock += held_copies(catalog_, book);
+        if (auto refusal = is_count ? refuse_count(book, row.values.stock) : std::nullopt)
+            return std::move(*refusal);
+        row.values.stock =
+            adds ? stock_after_delivery(book, row.values.stock, surprises) : stock_for_sale(book, row.values);
+        const bool is_outdated = !adds && (import_.update || import_.update_stock || !only_.empty()) &&
+                                 overwrites_later(row, book);
         if (is_outdated && (only_.empty() || is_count) && !chosen)
             return refuse_row("outdated",
                               "item " + std::to_string(number(book.id)) +
@@ -346,10 +418,11 @@ private:
         using enum TakenCodes::Clash;
         const bool joins = catalog_.inventory.find(book.id) == nullptr || decision.edit.changes("isbn");
         const auto clash = codes_.take(
-            book, joins ? std::optional(catalog_.inventory.with_isbn(book.isbn).size()) : std::nullopt);
+            book, joins ? std::optional(places_taken(catalog_, catalog_.inventory.with_isbn(book.isbn)))
+                        : std::nullopt);
         if (clash == sku) decision = refuse_row("isbn_taken", "another row has this SKU");
         if (clash == edition) decision = refuse_repeated_row();
-        if (clash == variants) decision = refuse_row("isbn_taken", IsbnTaken{.full = true}.refusal().detail);
+        if (clash == variants) decision = refuse_row("isbn_taken", problem_text_of(IsbnTaken{.full = true}));
     }
 
     /// An earlier release may have imported the same row without its condition or its volume.
@@ -366,14 +439,16 @@ private:
         const auto note = [&](std::string_view surprise, bool applies) {
             if (applies) result.surprises.emplace_back(surprise);
         };
+        const std::int64_t stock = std::max<std::int64_t>(book.stock, 0);
         const StoredBook* old = catalog_.inventory.find(book.id);
         if (old == nullptr || result.result == import_result::added) {
             note(surprise::price_zero, book.cost == 0 && row.has("cost"));
-            note(surprise::held_copies, old != nullptr && old->sold + old->reserved > 0);
+            note(surprise::held_copies,
+                 old != nullptr && !is_correction(import_) && old->sold + old->reserved > 0);
             note(surprise::other_variant,
                  old == nullptr && (book.isbn.empty() ? has_plain_namesake(book)
                                                       : !catalog_.inventory.with_isbn(book.isbn).empty()));
-            if (old != nullptr && purpose_ != Purpose::catalogue) result.stock = book.stock;
+            if (old != nullptr && purpose_ != Purpose::catalogue) result.stock = stock;
             return;
         }
         const bool renames = base::lower_ascii(book.title) != base::lower_ascii(old->title);
@@ -385,10 +460,12 @@ private:
                                       ? held_copies(catalog_, *old)
                                       : 0;
         const bool may_lack_held = purpose_ == Purpose::count && held > 0 && row.values.stock == old->stock;
+        const bool was_counted = is_counted() || (catalog_.has_release_0_4() && stock != row.values.stock);
         note(surprise::held_copies,
-             is_counted() ? row.values.stock < held || may_lack_held : held > 0 && book.stock > old->stock);
+             was_counted ? (row.values.stock < held && !import_.take_from_orders) || may_lack_held
+                         : held > 0 && book.stock > old->stock);
         note(surprise::sold_copies, purpose_ == Purpose::count && book.stock > old->stock && old->sold > 0);
-        if (edit.changes("stock") && book.stock != row.values.stock) result.stock = book.stock;
+        if (edit.changes("stock") && stock != row.values.stock) result.stock = stock;
         const bool has_purpose = purpose_ != Purpose::catalogue;
         if (has_purpose || !result.surprises.empty()) result.former = former_values(*old, has_purpose);
     }
@@ -426,6 +503,11 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
 
 std::optional<CatalogOutcome> refuse_batch(const Catalog& catalog, const ImportBooks& import) {
     if (record::check(import)) return InvalidCommand{};
+    if ((import.take_from_orders || is_correction(import)) && !catalog.has_release_0_4()) return NotReady{};
+    if (const ImportRecord* replaced = catalog.imports.find(import.replaces);
+        is_correction(import) &&
+        (replaced == nullptr || replaced->purpose != import.purpose || replaced->original() != replaced->id))
+        return UnknownImport{};
     for (const ChosenMatch& match : import.matches)
         if (match.item != ItemId{} && catalog.inventory.find(match.item) == nullptr)
             return UnknownItem{match.item};
@@ -442,6 +524,13 @@ std::optional<Purpose> parse_purpose(std::string_view name) {
 
 record::Problem ImportBooks::problem() const {
     if (!parse_purpose(purpose)) return "purpose must be catalogue, prices, delivery or count";
+    if (take_from_orders && purpose_of(*this) != Purpose::count)
+        return "take_from_orders needs the purpose count";
+    if (is_correction(*this) && purpose_of(*this) != Purpose::delivery)
+        return "replaces needs the purpose delivery";
+    for (const ChosenMatch& match : matches)
+        if (match.booked != 0 && (!is_correction(*this) || match.item == ItemId{}))
+            return "booked needs an item, and a batch with replaces";
     for (const std::string& name : only) {
         bool is_member = false;
         record::for_each_field<Book>(
@@ -476,7 +565,9 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
     }
     const ImportRecord* begun = catalog.imports.find(import.import);
     const EntryNumber next{catalog.shop.journal ? number(catalog.journal.head().number) + 1 : 0};
-    const EntryNumber id = begun != nullptr && begun->pending == begun->last ? begun->id : next;
+    const EntryNumber id =
+        begun != nullptr && begun->pending == begun->last && begun->replaces == import.replaces ? begun->id
+                                                                                                : next;
     std::vector<RowDecision> plan = ImportPlanner(catalog, import).plan();
     const auto is_refused = [](const RowDecision& one) {
         return one.result.result == import_result::refused;
@@ -485,7 +576,9 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
         std::ranges::replace_if(plan, std::not_fn(is_refused),
                                 refuse_row("other_row", "another row is refused"));
     if (id != EntryNumber{})
-        entry.import = ImportMark{.id = id, .purpose = purpose == Purpose::catalogue ? "" : import.purpose};
+        entry.import = ImportMark{.id = id,
+                                  .purpose = purpose == Purpose::catalogue ? "" : import.purpose,
+                                  .replaces = import.replaces};
     for (const bool repeated : {false, true})
         for (RowDecision& decision : plan) {
             if ((decision.result.reason == "repeated") != repeated || !decision.writes()) continue;
@@ -503,17 +596,25 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
     if (!catalog.is_open() || catalog.may_be_outdated()) return NotReady{};
     if (auto refusal = refuse_batch(catalog, import)) return std::move(*refusal);
     Imported imported{.results = {}, .planned = import.planned};
+    std::map<ItemId, std::int64_t> stocks;
     if (import.planned)
-        for (RowDecision& decision : ImportPlanner(catalog, import).plan())
+        for (RowDecision& decision : ImportPlanner(catalog, import).plan()) {
+            if (decision.edit.changes("stock") &&
+                (decision.result.reason == "repeated" || !stocks.contains(decision.result.item)))
+                stocks[decision.result.item] = decision.edit.book.stock;
             imported.results.push_back(std::move(decision.result));
+        }
     else
         for (const ImportRow& row : import.books)
             imported.results.push_back(ImportPlanner(catalog, import).decide_alone(row).result);
+    for (const auto& [item, stock] : stocks)
+        list_moves(catalog, item, stock, imported.put_aside, imported.taken);
     for (std::size_t i = 0; i < import.books.size() && purpose_of(import) == Purpose::delivery; ++i)
         if (imported.results[i].result != import_result::refused)
             imported.checksum += delivery_checksum({imported.results[i].item, import.books[i].values.stock});
     for (ImportResult& result : imported.results)
-        if (result.result == import_result::added || catalog.inventory.find(result.item) == nullptr)
+        if ((result.result == import_result::added && !is_correction(import)) ||
+            catalog.inventory.find(result.item) == nullptr)
             result.item = {};
     return imported;
 }

@@ -20,7 +20,7 @@ void set_pending(ImportRecord& import, EntryNumber pending) {
 
 std::uint32_t checksum_of(const Entry& entry, const ImportMark& mark) {
     const bool delivers = parse_purpose(mark.purpose) == Purpose::delivery && !entry.stock.empty();
-    return delivers ? delivery_checksum(entry.stock.front()) : 0;
+    return delivers ? delivery_checksum(entry.net_stock().front()) : 0;
 }
 
 /// The values before `made`, or before an earlier import that has set them and was undone since.
@@ -102,6 +102,18 @@ record::Patch<Book> members_to_revert(const Catalog& catalog, const StoredBook& 
     return patch;
 }
 
+/// Notes for the owner where the copies were that the stock lacked.
+void note_lacking(Catalog& catalog, EntryNumber import, std::int64_t from_orders, GoneCopies gone) {
+    catalog.imports.change(import, [&](ImportRecord& row) {
+        row.from_orders += from_orders;
+        if (const auto same = std::ranges::find(row.gone, gone.item, &GoneCopies::item);
+            same != row.gone.end())
+            same->quantity += gone.quantity;
+        else if (gone.quantity > 0 && row.gone.size() < GoneCopies::count_max)
+            row.gone.push_back(gone);
+    });
+}
+
 /// Returns whether a member could not return to its former value.
 bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     const StoredBook* book = catalog.inventory.find(made.stock.item);
@@ -114,14 +126,17 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
         ImportMark{.id = made.mark.id, .undoes = made.entry, .former_count = made.mark.former_count});
     const std::int64_t delta = std::clamp(made.stock.delta, -amount_max, amount_max) +
                                (was_count ? release_kept_copies(catalog, book->id, mark) : 0);
+    const std::int64_t wanted = is_counted ? book->stock : book->stock - delta,
+                       least = stock_min(catalog, book->id);
     const bool keeps = (!made.mark.added && patch.members.size() < made.imported.members.size()) ||
                        (is_counted && made.stock.delta != 0) ||
-                       (!made.mark.added && book->stock < delta && catalog.has_release_0_3());
+                       (!made.mark.added && wanted < least && catalog.has_release_0_3());
     patch.members.emplace_back("stock");
-    patch.values.stock =
-        is_counted ? book->stock : std::clamp<std::int64_t>(book->stock - delta, 0, amount_max);
+    patch.values.stock = std::clamp(wanted, least, amount_max);
     Edited edit = edited(*book, patch);
-    if (record::check(edit.book)) return true;
+    if (check_edited(edit.book)) return true;
+    if (wanted < 0 && catalog.has_release_0_4())
+        note_lacking(catalog, made.mark.id, -edit.book.stock, {book->id, edit.book.stock - wanted});
     if (edit.changed.empty() && !was_count) return keeps;
     mark.added = made.mark.added && edit.changes("listed");
     if (is_counted) mark.former_count = last_count(catalog, book->id);
@@ -138,8 +153,9 @@ std::optional<ImportedChange> ImportedChange::of(const Entry& entry, EntryNumber
     const std::vector<ItemId> items = entry.items();
     if (!entry.import || entry.import->id != import || entry.import->undoes != EntryNumber{} || items.empty())
         return std::nullopt;
-    ImportedChange made{
-        entry.number, {items.front(), entry.stock.empty() ? 0 : entry.stock.front().delta}, *entry.import};
+    ImportedChange made{entry.number,
+                        {items.front(), entry.stock.empty() ? 0 : entry.net_stock().front().delta},
+                        *entry.import};
     if (entry.book && !made.mark.added) made.imported = {*entry.book, entry.changed};
     if (made.imported.has("description") && made.mark.description_version == 0) made.restore_description("");
     return made;
@@ -161,7 +177,8 @@ EntryNumber last_count(const Catalog& catalog, ItemId item) {
 }
 
 void enact_import(Catalog& catalog, const Entry& entry) {
-    if (entry.count && !catalog.imports.empty()) // a count matters only to earlier imports
+    // Below release_0_4_level a count matters only to earlier imports.
+    if (entry.count && (!catalog.imports.empty() || catalog.has_release_0_4()))
         for (const ItemId item : entry.count->items)
             catalog.counted_books.put({item, entry.number});
     if (entry.book && entry.book->listed && catalog.withdrawn_books.find(entry.book->id) != nullptr)
@@ -177,7 +194,11 @@ void enact_import(Catalog& catalog, const Entry& entry) {
         if (undoes) return;
         if (catalog.imports.size() == ImportRecord::count_max)
             catalog.imports.erase(catalog.imports.front().id);
-        catalog.imports.put({.id = mark.id, .at = entry.at, .by = entry.by, .purpose = mark.purpose});
+        catalog.imports.put({.id = mark.id,
+                             .at = entry.at,
+                             .by = entry.by,
+                             .purpose = mark.purpose,
+                             .replaces = mark.replaces});
     }
     catalog.imports.change(mark.id, [&](ImportRecord& import) {
         ++(undoes ? import.reverted : mark.added ? import.added : import.updated);
@@ -205,6 +226,8 @@ CatalogOutcome change(Catalog& catalog, const UndoImport& undo, const Entry& ent
     if (import == nullptr) return UnknownImport{};
     // A repeated or overtaken step changes nothing.
     if (import->undone || import->pending != undo.pending) return *import;
+    for (const ImportRecord& later : catalog.imports.rows_from(import->id))
+        if (later.rests_on(*import)) return *import;
     if (undo.after >= undo.pending) return InvalidCommand{};
     EntryNumber highest = undo.pending;
     for (const ImportedChange& made : undo.changes) {

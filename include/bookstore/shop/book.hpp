@@ -52,13 +52,14 @@ std::uint64_t level_of_cover(std::string_view cover);
 /// them.
 inline constexpr std::uint64_t release_0_2_level = 10;
 inline constexpr std::uint64_t release_0_3_level = 11;
+inline constexpr std::uint64_t release_0_4_level = 12;
 
 inline constexpr record::Rules sku_rules{.max = 64, .since = release_0_3_level, .optional = true};
 inline constexpr record::Rules orderable_rules{
     .min = 0, .max = amount_max, .since = release_0_3_level, .optional = true};
 
-/// Books with one ISBN.
-inline constexpr std::size_t variants_max = 10;
+/// No further book gets an ISBN that so many listed books have, or so many in all.
+inline constexpr std::size_t variants_max = 10, isbn_books_max = 100;
 
 /// The 13 digits of an ISBN-10 or ISBN-13, which may have hyphens and blanks. Nothing unless its check digit
 /// is right.
@@ -126,7 +127,7 @@ struct Book {
     }
     auto operator<=>(const Book&) const = default;
 
-    /// Turns a valid ISBN into its 13 digits.
+    /// Turns a valid ISBN into its 13 digits, and removes a condition that means_new().
     void tidy();
     record::Problem problem() const;
 };
@@ -135,6 +136,8 @@ struct Book {
 std::string edition_of(const Book& book);
 /// The variant and the condition, for people: "Hardback, used".
 std::string edition_label(const Book& book);
+/// Whether a condition is a word such as "New".
+bool means_new(std::string_view condition);
 /// A used, signed or damaged copy. An ISBN alone does not name it.
 bool is_special_copy(const Book& book);
 /// The book that an ISBN alone names in a command, among all that have it. Nothing if that is open.
@@ -182,6 +185,8 @@ struct StoredBook {
     std::uint64_t description_key = 0;  ///< of its row in the table `descriptions`
     bool unlisted = false;
     std::int64_t reserved = 0, orderable = 0, waiting = 0;
+    std::uint64_t details_version =
+        0; ///< only copies have moved since this change_number; 0: the present one
 
     static constexpr auto fields() {
         using B = StoredBook;
@@ -198,7 +203,8 @@ struct StoredBook {
             field("description_key", &B::description_key, added), field("unlisted", &B::unlisted, added),
             field("reserved", &B::reserved, {.min = 0, .max = INT64_MAX / 4, .since = checkout_level}),
             field("orderable", &B::orderable, orderable_rules),
-            field("waiting", &B::waiting, {.min = 0, .since = release_0_3_level}));
+            field("waiting", &B::waiting, {.min = 0, .since = release_0_3_level}),
+            field("details_version", &B::details_version, {.since = release_0_4_level}));
     }
     bool operator==(const StoredBook&) const = default;
     record::Problem problem() const;

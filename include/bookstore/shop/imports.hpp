@@ -33,6 +33,7 @@ struct ImportMark {
     std::optional<std::int64_t> staying = {};
     /// With `undoes` of a count: undone entries whose copies had stayed because of that count, and go now.
     std::vector<EntryNumber> completes = {};
+    EntryNumber replaces{}; ///< the delivery that this import corrects
     static constexpr auto fields() {
         using M = ImportMark;
         constexpr record::Rules optional{.optional = true};
@@ -42,9 +43,21 @@ struct ImportMark {
                     field("undoes", &M::undoes, optional), field("purpose", &M::purpose, rules_0_3),
                     field("former_count", &M::former_count, rules_0_3),
                     field("staying", &M::staying, hidden_rules_0_3),
-                    field("completes", &M::completes, rules_0_3));
+                    field("completes", &M::completes, rules_0_3), field("replaces", &M::replaces, rules_0_4));
     }
     bool operator==(const ImportMark&) const = default;
+};
+
+/// Imported copies that an undoing could not take away, because they are shipped or reserved.
+struct GoneCopies {
+    static constexpr std::size_t count_max = 100; ///< books in one import
+
+    ItemId item{};
+    std::int64_t quantity = 0;
+    static constexpr auto fields() {
+        return list(field("item", &GoneCopies::item), field("quantity", &GoneCopies::quantity));
+    }
+    bool operator==(const GoneCopies&) const = default;
 };
 
 /// A row of the catalog's table `imports`.
@@ -61,16 +74,30 @@ struct ImportRecord {
     EntryNumber pending{};               ///< the entries above this one are undone
     bool undone = false;                 ///< all of them
     std::string purpose = {};
-    std::uint32_t checksum = 0; ///< of a delivery: the sum of delivery_checksum() of its entries
+    std::uint32_t checksum = 0;   ///< of a delivery: the sum of delivery_checksum() of its entries
+    EntryNumber replaces{};       ///< ImportMark::replaces
+    std::int64_t from_orders = 0; ///< copies that the undoing has taken from open orders
+    std::vector<GoneCopies> gone = {};
     static constexpr auto fields() {
         using R = ImportRecord;
         return list(field("id", &R::id, {.min = 1}), field("at", &R::at),
                     field("by", &R::by, {.optional = true, .free_text = true}), field("added", &R::added),
                     field("updated", &R::updated), field("reverted", &R::reverted), field("kept", &R::kept),
                     field("last", &R::last), field("pending", &R::pending), field("undone", &R::undone),
-                    field("purpose", &R::purpose, rules_0_3), field("checksum", &R::checksum, rules_0_3));
+                    field("purpose", &R::purpose, rules_0_3), field("checksum", &R::checksum, rules_0_3),
+                    field("replaces", &R::replaces, rules_0_4),
+                    field("from_orders", &R::from_orders, rules_0_4), field("gone", &R::gone, rules_0_4));
     }
     bool operator==(const ImportRecord&) const = default;
+
+    /// Its own id, or that of the delivery that it corrects.
+    EntryNumber original() const { return replaces == EntryNumber{} ? id : replaces; }
+    /// A correction has only the differences from `earlier`, so it has to be undone first.
+    bool rests_on(const ImportRecord& earlier) const {
+        return !undone && id > earlier.id && replaces == earlier.original();
+    }
+    /// The number of its entries in the journal, with those of its undoing.
+    std::int64_t entries() const { return added + updated + reverted; }
 };
 
 /// Equal for two rows of a file that name their book in the same way, apart from ids: by ISBN and edition,

@@ -96,18 +96,22 @@ awaitable<ItemId> find_item(ShopClient& shop, std::string argument) {
                         "; name one by its number or its SKU");
 }
 
-awaitable<std::string> show_put_aside(ShopClient& shop, std::vector<shop::PutAside> lines,
-                                      const std::vector<Book>& books) {
+awaitable<std::string> show_moved_copies(Context& context, std::vector<shop::PutAside> put_aside,
+                                         std::vector<shop::PutAside> taken, const std::vector<Book>& books) {
     std::string text;
     bool has_names = true;
-    for (const shop::PutAside& line : lines) {
+    for (std::size_t i = 0; i < put_aside.size() + taken.size(); ++i) {
+        const bool gets = i < put_aside.size();
+        const shop::PutAside& line = gets ? put_aside[i] : taken[i - put_aside.size()];
+        if (context.options.has("dry-run")) text += "would ";
         const auto book = std::ranges::find(books, line.item, &Book::id);
-        text += "put aside " + std::to_string(line.quantity) + " of item " + decimal(line.item) +
-                (book == books.end() ? "" : " \"" + printable(book->title) + '"') + " for order " +
-                decimal(line.order);
+        text += (gets ? "put aside " : "take back ") + std::to_string(line.quantity) + " of item " +
+                decimal(line.item) + (book == books.end() ? "" : " \"" + printable(book->title) + '"') +
+                (gets ? " for order " : " from order ") + decimal(line.order);
         try {
             if (has_names) {
-                const http::Response order = co_await fetch(shop, "/v1/orders/" + decimal(line.order));
+                const http::Response order =
+                    co_await fetch(context.shop, "/v1/orders/" + decimal(line.order));
                 text += with_json(order, [](const boost::json::value& json) {
                     boost::system::error_code missing;
                     const auto* name = json.find_pointer("/customer/name", missing);
@@ -117,10 +121,10 @@ awaitable<std::string> show_put_aside(ShopClient& shop, std::vector<shop::PutAsi
         } catch (const CommandFailed&) {
             has_names = false; // the copies are booked, so the command must not fail
         }
-        text += '\n';
+        text += gets ? "\n" : "; it waits again\n";
     }
-    if (std::cmp_greater_equal(lines.size(), shop::PutAside::count_max))
-        text += "further orders may have got copies; see `bookstorectl journal`\n";
+    if (std::max(put_aside.size(), taken.size()) >= shop::PutAside::count_max)
+        text += "further orders may get or lose copies; see `bookstorectl journal`\n";
     co_return text;
 }
 

@@ -4,6 +4,7 @@
 /// progress. Loop thread only.
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <ostream>
 #include <string>
@@ -25,9 +26,20 @@ boost::asio::awaitable<std::string> upload_image(ShopClient& shop, std::string b
 /// CommandFailed.
 boost::asio::awaitable<int> import_file(Context& context, std::string file, shop::Purpose purpose);
 
-/// One line for each order that has got copies of `books`, with its customer if the shop tells the name.
-boost::asio::awaitable<std::string> show_put_aside(ShopClient& shop, std::vector<shop::PutAside> lines,
-                                                   const std::vector<Book>& books);
+/// The copies that a delivery has left in the shop's stock, after its corrections and undoings.
+struct BookedDelivery {
+    shop::EntryNumber id{};
+    std::int64_t entries = 0; ///< of the journal, that `copies` sums up
+    std::map<ItemId, std::int64_t> copies = {};
+};
+/// `id` may be that of a correction. Throws CommandFailed.
+boost::asio::awaitable<BookedDelivery> read_delivery(Context& context, shop::EntryNumber id);
+
+/// One line for each order that gets or loses copies of `books`, with its customer if the shop tells the
+/// name.
+boost::asio::awaitable<std::string> show_moved_copies(Context& context, std::vector<shop::PutAside> put_aside,
+                                                      std::vector<shop::PutAside> taken,
+                                                      const std::vector<Book>& books);
 
 /// The shop refuses a request because some of its processes are of an earlier release.
 class NotUpgraded : public CommandFailed {

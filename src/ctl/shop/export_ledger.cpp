@@ -20,6 +20,12 @@ std::string hledger_word(std::string text, std::string_view allowed = ".") {
     return text;
 }
 
+/// A spreadsheet would read 2026-0001 as a month, and would keep an apostrophe before it as part of the text.
+/// This formula gives exactly the numbers.
+std::string csv_paper_numbers(const std::string& numbers) {
+    return numbers.empty() ? "" : R"("="")" + hledger_word(numbers, "- ") + R"(""")";
+}
+
 std::string ledger_csv_lines(const roles::LedgerTransaction& transaction) {
     using shop::csv_text;
     std::string lines;
@@ -34,7 +40,7 @@ std::string ledger_csv_lines(const roles::LedgerTransaction& transaction) {
             csv_text(transaction.currency),
             csv_text(transaction.payment_id),
             transaction.test ? "true" : "false",
-            csv_text(boost::join(transaction.invoices, " "))};
+            csv_paper_numbers(boost::join(transaction.invoices, " "))};
         lines += boost::join(cells, ",") + "\r\n";
     }
     return lines;
@@ -51,10 +57,10 @@ std::string invoice_csv_lines(const roles::ListedInvoice& invoice) {
     if (parts.empty()) parts.push_back({"", invoice.total, 0, invoice.total});
     std::string lines;
     for (const shop::InvoiceTax& part : parts) {
-        const std::vector<std::string> cells{csv_text(invoice.number),
+        const std::vector<std::string> cells{csv_paper_numbers(invoice.number),
                                              hledger_word(invoice.day, "-"),
                                              decimal(invoice.order),
-                                             csv_text(invoice.corrects),
+                                             csv_paper_numbers(invoice.corrects),
                                              csv_text(to.name),
                                              csv_text(to.tax_number),
                                              csv_text(invoice.country),

@@ -54,6 +54,8 @@ std::string purpose_members(const Options& options, shop::Purpose purpose) {
             R"(,"purpose":")" + std::string(shop::purpose_names.at(static_cast<std::size_t>(purpose))) + '"';
     if (options.has("fields")) json += R"(,"fields":)" + record::to_json(chosen_fields(options));
     if (options.has("add-new")) json += R"(,"add_new":true)";
+    if (options.has("take-from-orders") && purpose == shop::Purpose::count)
+        json += R"(,"take_from_orders":true)";
     if (const auto reason = options.setting("reason")) json += R"(,"reason":)" + record::to_json(*reason);
     return json;
 }
@@ -86,7 +88,7 @@ public:
           chosen_(chosen_books(context.options)),
           purpose_members_(purpose_members(context.options, report.purpose)),
           quantities_(lists_quantities(report.purpose)),
-          key_(quantities_ ? purchase_key(context) : ""),
+          key_(quantities_ && !context.options.has("replaces") ? purchase_key(context) : ""),
           has_answers_(!purpose_members_.empty()),
           shop_plans_(has_answers_) {}
 
@@ -97,6 +99,13 @@ public:
     awaitable<void> preview(CatalogFile rows, std::uint64_t total, bool counted) {
         counted_ = counted && (report_.purpose == shop::Purpose::count ||
                                context_.options.has("update-stock") || context_.options.has("fields"));
+        if (context_.options.has("replaces")) {
+            const auto id =
+                static_cast<shop::EntryNumber>(context_.options.number("replaces", 0, 1, INT64_MAX));
+            replaced_ = co_await read_delivery(context_, id);
+            purpose_members_ += R"(,"replaces":)" + decimal(replaced_.id) + R"(,"replaced_entries":)" +
+                                std::to_string(replaced_.entries);
+        }
         opening_ = R"({"defaults":)" + record::to_json(rows.defaults()) + R"(,"update":)" +
                    record::to_json(takes_values(context_.options)) + R"(,"update_stock":)" +
                    record::to_json(context_.options.has("update-stock")) + purpose_members_ + R"(,"books":[)";
@@ -112,15 +121,39 @@ public:
         return groups_rows_;
     }
 
+    bool corrects() const { return replaced_.id != shop::EntryNumber{}; }
+
+    /// After the preview of a corrected note, which has found its books: plans one row for each book whose
+    /// copies differ from the booked ones, and previews those. It needs a new report.
+    awaitable<void> preview_differences() {
+        std::map<ItemId, BookRow> totals;
+        for (Waiting& one : std::exchange(corrected_, {})) {
+            const ItemId item = one.match.value_or(ItemId{});
+            if (item == ItemId{}) // a new title
+                corrected_.push_back(std::move(one));
+            else if (const auto [total, is_first] = totals.try_emplace(item, one.row); !is_first)
+                total->second.book.stock += one.row.book.stock;
+        }
+        for (const auto& booked : replaced_.copies)
+            totals.try_emplace(booked.first);
+        for (auto& [item, row] : totals) {
+            if (row.book.stock == replaced_.copies[item]) continue;
+            if (row.members.empty()) row.members.emplace_back("stock");
+            corrected_.push_back({row, record::to_json(shop::to_patch(row)), item, replaced_.copies[item]});
+        }
+        has_differences_ = true;
+        co_await send_differences();
+    }
+
     /// After the preview: reads the imports that may have had the same key, or the same copies.
     awaitable<void> read_earlier() {
-        if (!context_.options.has("key") && checksum_ == 0) co_return;
+        if (corrects() || (!context_.options.has("key") && checksum_ == 0)) co_return;
         const http::Response response = co_await fetch(context_.shop, "/v1/imports");
         earlier_ = parse<roles::FoundImports>(response).imports;
     }
 
-    /// Throws unless --key says that a repetition is meant. No undoing takes copies from the orders that
-    /// waited.
+    /// Throws unless --key says that a repetition is meant. The customers who wait would be told of copies
+    /// that have not come.
     awaitable<void> refuse_same_delivery() {
         if (context_.options.has("key")) co_return;
         const auto refusal = [](const std::string& delivery, const char* rows) {
@@ -154,6 +187,9 @@ public:
         report_.updated = {};
         report_.copies = 0;
         report_.booked.clear();
+        report_.put_aside.clear();
+        report_.taken.clear();
+        if (corrects()) co_return co_await send_differences();
         co_await run(rows, total);
         if (!plan_.empty()) throw CommandFailed(changed_file);
     }
@@ -161,6 +197,7 @@ public:
     /// How to go on after a failure of save(). `is_open`: the outcome of its last batch is unknown.
     std::string remedy(bool is_open) const {
         if (quantities_ && !is_open && report_.import == shop::EntryNumber{}) return "";
+        if (corrects()) return "; a part may be corrected. Repeat the command: it books only the rest";
         if (quantities_)
             return "; a part may be booked. Repeat it unchanged with --key=" + key_ +
                    ": no row will count twice. Or see `import --list`, and undo it";
@@ -185,7 +222,7 @@ public:
             for (Book& stored : parse<Page>(response).books) {
                 const auto book = std::ranges::find(part, stored.id, &Book::id);
                 if (book == part.end()) continue;
-                if (!saving_) stored.stock = book->stock;
+                if (!saving_) stored.stock = std::max<std::int64_t>(book->stock - stored.waiting, 0);
                 *book = std::move(stored);
             }
         }
@@ -200,6 +237,7 @@ private:
         BookRow row;
         std::string json;
         std::optional<ItemId> match;
+        std::int64_t booked = 0; ///< see shop::ChosenMatch
     };
     /// A row that changes something.
     struct Planned {
@@ -212,10 +250,23 @@ private:
 
     /// Names an earlier delivery that is not undone.
     std::optional<std::string> delivery_with(std::uint32_t checksum) const {
-        for (const shop::ImportRecord& one : earlier_)
-            if (checksum != 0 && one.checksum == checksum && !one.undone)
+        std::map<shop::EntryNumber, std::uint32_t> sums; // with the corrections, which come first
+        for (const shop::ImportRecord& one : earlier_) {
+            if (one.undone) continue;
+            sums[one.original()] += one.checksum;
+            if (checksum != 0 && sums[one.id] == checksum)
                 return "delivery " + decimal(one.id) + " of " + utc_text(one.at);
+        }
         return std::nullopt;
+    }
+
+    awaitable<void> send_differences() {
+        report_.corrections.emplace();
+        for (const Waiting& one : corrected_) {
+            co_await take(one);
+            co_await check_interruption(context_);
+        }
+        co_await flush();
     }
 
     awaitable<void> run(CatalogFile& rows, std::uint64_t total) {
@@ -240,8 +291,7 @@ private:
     }
 
     std::optional<Waiting> select_valid(BookRow row) {
-        const auto chosen = chosen_.find(row.line);
-        if (row.number <= skip_ || (chosen != chosen_.end() && !chosen->second)) return std::nullopt;
+        if (row.number <= skip_ || row.left_out) return std::nullopt;
         const bool repeats = !row.problems.empty() && row.problems.front().code == "repeated";
         if (repeats) ++report_.repeated;
         if ((repeats || row.problems.empty()) && ++report_.valid <= ImportReport::books_max)
@@ -263,6 +313,8 @@ private:
 
     Waiting waiting_for(BookRow row) const {
         auto patch = shop::to_patch(row);
+        // The preview has to tell whether a doubtful price would change anything.
+        if (report_.purpose == shop::Purpose::prices) std::erase(patch.members, "keeps_cost");
         std::optional<ItemId> match;
         if (const auto chosen = chosen_.find(row.line); chosen != chosen_.end()) {
             match = chosen->second;
@@ -272,7 +324,7 @@ private:
     }
 
     awaitable<void> take(Waiting one) {
-        const std::size_t bytes = one.json.size() + 1 + match_bytes_max;
+        const std::size_t bytes = one.json.size() + 1 + match_bytes_max * (corrects() ? 2 : 1);
         if (opening_.size() + batch_bytes_ + bytes + closing_bytes_max > ImportBooks::json_bytes_max)
             co_await flush();
         batch_bytes_ += bytes;
@@ -307,7 +359,7 @@ private:
         auto request =
             request_to(http::Verb::post, saving_ ? "/v1/book-batches" : "/v1/book-batches?dry_run=true");
         if (const std::uint64_t first = batch.front().row.number; saving_)
-            request.headers.emplace_back("Idempotency-Key", !quantities_ ? context_.random.uuid()
+            request.headers.emplace_back("Idempotency-Key", key_.empty() ? context_.random.uuid()
                                                             : first == 1
                                                                 ? key_
                                                                 : key_ + "/" + std::to_string(first));
@@ -316,7 +368,7 @@ private:
         for (std::size_t i = 0; i < batch.size(); ++i) {
             (request.body += shop_plans_ && !is_before_0_3_ ? batch[i].json : older_json(batch[i].row)) +=
                 ',';
-            if (const auto match = batch[i].match) matches.push_back({i, *match});
+            if (const auto match = batch[i].match) matches.push_back({i, *match, batch[i].booked});
         }
         request.body.back() = ']';
         if (shop_plans_)
@@ -391,6 +443,7 @@ private:
         const bool was_undone = report_.import != shop::EntryNumber{} && answer.import != report_.import;
         report_.import = answer.import;
         report_.put_aside.insert(report_.put_aside.end(), answer.put_aside.begin(), answer.put_aside.end());
+        report_.taken.insert(report_.taken.end(), answer.taken.begin(), answer.taken.end());
         if (answer.checksum != 0) checksums_.insert(checksum_ += answer.checksum);
         ++answers_;
         for (std::size_t i = 0; i < batch.size(); ++i)
@@ -423,6 +476,10 @@ private:
             (repeats_other_batch(row, result) || (result.reason == "repeated" && !quantities_)))
             result = {.result = std::string(is::refused), .reason = "repeated"};
         const bool taken = result.result == is::updated;
+        if (taken && row.keeps_cost && report_.purpose == shop::Purpose::prices) {
+            report_.refuse_price(row);
+            co_return;
+        }
         if (!saving_ && (taken || result.result == is::added || quantities_))
             plan_.push_back({row.number, std::hash<std::string>()(one.json), result.item});
         if (!saving_) report_.note_surprises(row, result);
@@ -430,6 +487,11 @@ private:
             ++report_.unknown;
         } else if (result.result == is::refused) {
             report_.refuse(row, result);
+        } else if (has_differences_) {
+            report_.count_correction(row, result, one.booked);
+        } else if (corrects()) {
+            if (row.book.stock > 0) corrected_.push_back(one);
+            if (row.book.stock > 0 && result.item != ItemId{}) corrected_.back().match = result.item;
         } else if (quantities_) {
             report_.count_copies(row, result);
         } else if (result.result == is::added) {
@@ -453,7 +515,7 @@ private:
     std::map<std::uint64_t, std::optional<ItemId>> chosen_;
     std::string purpose_members_;
     bool quantities_;
-    std::string key_; ///< of a delivery or a count
+    std::string key_; ///< of a delivery or a count; a correction can be repeated without one
     bool has_answers_, shop_plans_;
     std::string opening_; ///< of each request's body, up to its first book
     std::vector<Waiting> batch_;
@@ -466,6 +528,9 @@ private:
     std::set<std::uint32_t> checksums_; ///< after each of its batches
     std::deque<Planned> plan_;
     std::vector<shop::ImportRecord> earlier_;
+    BookedDelivery replaced_;
+    std::vector<Waiting> corrected_; ///< the rows of a corrected note, and then its differences
+    bool has_differences_ = false;
     bool is_before_0_3_ = false, counted_ = false, saving_ = false;
     bool has_split_group_ = false, groups_rows_ = false;
 };
@@ -489,8 +554,10 @@ awaitable<FileSurvey> survey(Context& context, CatalogFile rows, ImportReport& r
     co_await check_interruption(context); // Ctrl-C also ends the writer of a pipe, which cuts the file short
     if (found.rows == 0) throw CommandFailed("there is no book in it");
     report.notes = rows.notes();
+    report.columns = rows.columns();
+    report.remarks = rows.remarks();
     report.ignored_columns = rows.ignored_columns();
-    found.counts_shelf = rows.counts_shelf();
+    found.counts_shelf = rows.counts_shelf() || context.options.has("stock-on-shelf");
     co_return found;
 }
 
@@ -521,8 +588,7 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
         report.notes.emplace_back(
             "no shop has named its currency, so prices have two decimals; see --currency");
     if (!context.json() || quantities)
-        for (const std::string& note : report.notes)
-            (quantities ? context.err : context.out) << printable(note) << std::endl;
+        (quantities ? context.err : context.out) << report.reading(context.style) << std::flush;
     // A row without an id must not take the id of a later row.
     if (!wanted.first_id && file.highest_id > 0 && file.highest_id < shop::item_number_max / 2)
         wanted.first_id = file.highest_id + 1;
@@ -533,11 +599,15 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
         report = before_preview;
         co_await importer.preview(open_rows(input.open(), wanted), file.rows, file.counts_shelf);
     }
+    if (importer.corrects() && report.refused == 0) {
+        report = before_preview;
+        co_await importer.preview_differences();
+    }
     for (const std::string& warning : report.warnings())
         context.warn(warning);
     if (quantities && report.refused > 0)
         throw CommandFailed("nothing was changed, because of these rows:\n" + report.problems_text() +
-                            "--match=LINE=skip leaves a row out");
+                            "--rows=LINE=skip leaves a row out");
     co_await importer.read_earlier();
     co_await importer.refuse_same_delivery();
     std::string failure;
@@ -556,10 +626,13 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
                 << std::flush;
     importer.warn_of_same_delivery();
     if (!context.json()) {
-        const std::string put_aside = co_await show_put_aside(context.shop, report.put_aside, report.booked);
-        context.out << put_aside;
+        const std::string moved =
+            co_await show_moved_copies(context, report.put_aside, report.taken, report.booked);
+        context.out << moved;
     }
     if (!failure.empty()) throw CommandFailed(failure + importer.remedy(is_open));
+    if (report.refused > 0 && !dry && purpose == shop::Purpose::prices)
+        throw CommandFailed("some prices were not taken; answer or correct their rows, and repeat the list");
     if (report.refused > 0 && !dry)
         throw CommandFailed("some rows were refused; correct them and import the file again, which adds only "
                             "missing books");

@@ -1,5 +1,8 @@
 // The command `import`, with its list and its undoing. import.cpp sends the files.
 
+#include <set>
+#include <utility>
+
 #include <bookstore/protocol/import_protocol.hpp>
 
 #include "ctl/shop/book_file.hpp"
@@ -14,21 +17,49 @@ std::string show_import(const shop::ImportRecord& import) {
     return (import.purpose.empty() ? "import" : import.purpose) + " " + decimal(import.id) + " of " +
            utc_text(import.at) + (import.by.empty() ? "" : " by " + printable(import.by)) + ": " +
            std::to_string(import.added) + " added, " + std::to_string(import.updated) + " updated" +
+           (import.original() == import.id ? "" : "; corrects delivery " + decimal(import.replaces)) +
            (import.undone                  ? "; undone"
             : import.pending < import.last ? "; partly undone"
                                            : "") +
            "\n";
 }
 
+/// What the undoing has taken from orders, and what it could not take.
+std::string show_undoing(const shop::ImportRecord& import) {
+    const auto copies = [](std::int64_t count) {
+        return quantity_of(static_cast<std::uint64_t>(count), "copy", "copies");
+    };
+    std::string text;
+    if (import.from_orders > 0)
+        text += "open orders give up " + copies(import.from_orders) + " and wait again\n";
+    if (import.kept > 0)
+        text += "not all of it could be taken back: later corrections, sales or counts stay in " +
+                quantity_of(static_cast<std::uint64_t>(import.kept), "book", "books") + "\n";
+    for (const shop::GoneCopies& gone : import.gone)
+        text +=
+            "shipped or reserved already: " + copies(gone.quantity) + " of item " + decimal(gone.item) + "\n";
+    if (import.gone.size() == shop::GoneCopies::count_max) text += "and perhaps copies of further books\n";
+    if (!import.gone.empty() && import.purpose == "delivery")
+        text += "book the corrected note with `restock --file=FILE --replaces=" + decimal(import.original()) +
+                "`, or these copies count twice\n";
+    return text;
+}
+
 /// Without an argument the last one, even if it is undone: a repeated command must not undo another import.
-awaitable<shop::ImportRecord> choose_import(Context& context) {
+/// It follows the corrections that rest on it.
+awaitable<std::vector<shop::ImportRecord>> choose_imports(Context& context) {
     const std::vector<std::string>& arguments = context.options.arguments;
     const auto id = static_cast<shop::EntryNumber>(
         arguments.empty() ? 0 : parse_integer("import", arguments.front(), 1, INT64_MAX));
     const http::Response response = co_await fetch(context.shop, "/v1/imports");
     const auto found = parse<roles::FoundImports>(response);
-    for (const shop::ImportRecord& import : found.imports)
-        if (arguments.empty() || import.id == id) co_return import;
+    for (const shop::ImportRecord& import : found.imports) {
+        if (!arguments.empty() && import.id != id) continue;
+        std::vector<shop::ImportRecord> chosen;
+        for (const shop::ImportRecord& one : found.imports)
+            if (one.id == import.id || (!import.undone && one.rests_on(import))) chosen.push_back(one);
+        co_return chosen;
+    }
     throw CommandFailed("the shop has no such import; `import --list` shows those that can be undone");
 }
 
@@ -60,11 +91,8 @@ awaitable<int> list_imports(Context& context) {
     co_return 0;
 }
 
-awaitable<int> undo_import(Context& context) {
-    shop::ImportRecord import = co_await choose_import(context);
-    const bool undoes = !import.undone && !context.options.has("dry-run");
-    if (undoes && context.options.arguments.empty()) co_await require_recent(context, import);
-    for (Progress progress(context.err, false, context.scheduler.now()); undoes && !import.undone;) {
+awaitable<void> undo_all_steps(Context& context, shop::ImportRecord& import) {
+    for (Progress progress(context.err, false, context.scheduler.now()); !import.undone;) {
         co_await check_interruption(context);
         auto request = request_to(http::Verb::post, "/v1/imports/" + decimal(import.id) + "/undo", "{}");
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
@@ -73,16 +101,20 @@ awaitable<int> undo_import(Context& context) {
         progress.show(context.scheduler.now(), "books", static_cast<std::uint64_t>(import.reverted),
                       static_cast<std::uint64_t>(import.added + import.updated));
     }
-    if (context.json()) {
-        context.out << record::to_json(import) << "\n";
-        co_return 0;
+}
+
+awaitable<int> undo_import(Context& context) {
+    std::vector<shop::ImportRecord> imports = co_await choose_imports(context);
+    const bool undoes = !imports.back().undone && !context.options.has("dry-run");
+    if (undoes && context.options.arguments.empty()) co_await require_recent(context, imports.back());
+    for (shop::ImportRecord& import : imports) {
+        if (undoes) co_await undo_all_steps(context, import);
+        if (!context.json()) context.out << show_import(import) << (undoes ? show_undoing(import) : "");
     }
-    context.out << show_import(import);
-    if (!undoes)
+    if (context.json())
+        context.out << record::to_json(imports.back()) << "\n";
+    else if (!undoes)
         context.out << "nothing was changed\n";
-    else if (import.kept > 0)
-        context.out << "not all of it could be taken back: later corrections, sales or counts stay in "
-                    << quantity_of(static_cast<std::uint64_t>(import.kept), "book", "books") << "\n";
     co_return 0;
 }
 
@@ -92,6 +124,9 @@ awaitable<int> import_books(Context& context) {
     if (context.options.arguments.empty())
         throw UsageError("import: an argument is missing; usage: bookstorectl import " +
                          std::string(context.options.definition->synopsis));
+    if (context.options.has("stock-on-shelf") && !context.options.has("update-stock") &&
+        !context.options.has("fields"))
+        throw UsageError("--stock-on-shelf: allowed only with --update-stock or --fields");
     const std::string file = context.options.arguments.front();
     co_return co_await import_file(context, file, shop::Purpose::catalogue);
 }
@@ -100,7 +135,9 @@ constexpr CommandOption import_options[] = {
     {"dry-run", "", "Only shows what would change."},
     {"update", "", "Known books take the file's prices and details."},
     {"update-stock", "", "As --update, and they also take the file's stock."},
+    {"stock-on-shelf", "", "The file's stock includes the copies of open orders."},
     {"fields", "FIELD,...", "Known books take only these fields, e.g. price,stock."},
+    {"rows", "LINE=ANSWER,...", "Skips a line, or takes its doubtful price: 2=skip,7=take."},
     {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new,9=skip."},
     {"undo", "", "Undoes the last import, or the one with the given ID."},
     {"list", "", "Lists the last imports."},
@@ -114,6 +151,41 @@ constexpr CommandOption import_options[] = {
 };
 
 } // namespace
+
+awaitable<BookedDelivery> read_delivery(Context& context, shop::EntryNumber id) {
+    const http::Response listed = co_await fetch_from_upgraded(context.shop, "/v1/imports");
+    const auto imports = parse<roles::FoundImports>(listed).imports;
+    const auto named = std::ranges::find(imports, id, &shop::ImportRecord::id);
+    if (named == imports.end() || named->purpose != "delivery")
+        throw CommandFailed("the shop has no delivery " + decimal(id) + "; see `import --list`");
+    BookedDelivery delivery{named->original()};
+    std::int64_t unread = 0; // the undoing of a later count may take copies of the delivery, too
+    std::set<shop::EntryNumber> parts;
+    for (const shop::ImportRecord& import : imports) {
+        if (import.id >= delivery.id) unread += import.entries();
+        if (import.original() == delivery.id) parts.insert(import.id);
+    }
+    std::map<shop::EntryNumber, std::vector<shop::StockDelta>> deltas;
+    for (shop::EntryNumber after{number(delivery.id) - 1}; unread > 0;) {
+        co_await check_interruption(context);
+        const http::Response response =
+            co_await fetch(context.shop, "/v1/journal?limit=1000&after=" + decimal(after));
+        const auto page = parse<EntryPage>(response);
+        for (const shop::Entry& entry : page.entries) {
+            if (!entry.import || entry.import->id < delivery.id) continue;
+            --unread;
+            if (parts.contains(entry.import->id)) deltas[entry.number] = entry.net_stock();
+            for (const shop::EntryNumber completed : entry.import->completes)
+                if (deltas.contains(completed)) deltas[completed].clear();
+        }
+        if (page.next <= std::exchange(after, page.next)) break;
+    }
+    delivery.entries = std::ssize(deltas);
+    for (const auto& of_entry : deltas)
+        for (const shop::StockDelta& change : of_entry.second)
+            delivery.copies[change.item] += change.delta;
+    co_return delivery;
+}
 
 const Command import_command{
     .name = "import",
@@ -131,7 +203,8 @@ const Command import_command{
         "Empty cells change nothing. Needs the admin credential when the shop has one.\n"
         "\n"
         "Surprises, such as a price of 0, come first, as warnings. --undo gives books their former values,\n"
-        "takes the imported copies away and unlists new books. Later sales, counts and corrections stay.\n"
+        "takes the imported copies away, also from open orders, and unlists new books. Shipped copies,\n"
+        "later counts and corrected values stay.\n"
         "\n"
         "Exit status: 0 all books are in the shop; 1 some are not; 2 bad usage.\n",
     .options = import_options,

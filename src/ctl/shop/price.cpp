@@ -37,6 +37,7 @@ boost::asio::awaitable<int> price(Context& context) {
 constexpr CommandOption price_options[] = {
     {"file", "FILE", "A price list. Known books take its prices, and nothing else."},
     {"dry-run", "", "With --file: only shows what would change."},
+    {"rows", "LINE=ANSWER,...", "Takes or skips a line, e.g. 2=take,all=skip."},
     {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g. price=RRP."},
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},

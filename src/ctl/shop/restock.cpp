@@ -25,12 +25,20 @@ awaitable<http::Response> send_stock_changes(Context& context, ChangeStock chang
         co_return response;
     } catch (const OutcomeUnknown& e) {
         throw OutcomeUnknown(e.what() + advice);
+    } catch (const CommandFailed& e) {
+        const std::string problem = e.what();
+        if (!problem.starts_with("out of stock")) throw;
+        throw CommandFailed(problem +
+                            (change.take_from_orders
+                                 ? ", and open orders have too few; reservations keep theirs"
+                                 : "; --take-from-orders takes copies from the newest open orders"));
     }
 }
 
 ChangeStock change_with_reason(const Options& options, StockMember member) {
     ChangeStock change;
     change.reason = options.setting("reason").value_or(member == &StockChange::delta ? "delivery" : "count");
+    change.take_from_orders = options.has("take-from-orders");
     return change;
 }
 
@@ -43,6 +51,7 @@ awaitable<int> change_stock_before_release_0_3(Context& context, std::string nam
     wanted.merges_repeats = true;
     shop::CatalogFile rows = open_rows(open_input(name), std::move(wanted));
     while (const auto row = rows.next()) {
+        if (row->left_out) continue;
         const Book& book = row->book;
         if (!row->problems.empty()) throw CommandFailed(name + ": " + to_string(row->problems.front()));
         change.changes.push_back(book.isbn.empty() ? StockChange{book.id}
@@ -64,6 +73,7 @@ awaitable<int> change_stock_by_file(Context& context, std::string name, StockMem
     const auto purpose = member == &StockChange::delta ? shop::Purpose::delivery : shop::Purpose::count;
     const Options& options = context.options;
     const bool has_old_way = !options.has("dry-run") && !options.has("add-new") && !options.has("match") &&
+                             !options.has("replaces") && !options.has("take-from-orders") &&
                              std::filesystem::is_regular_file(name);
     if (has_old_way) context.shop.wait_for_level(base::seconds(1)); // a new shop is just raising its level
     try {
@@ -94,7 +104,8 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
     const int decimals = co_await shown_decimals(context);
     http::Response response;
     shop::StockChanged changed;
-    bool patches = is_delta && !options.has("reason"); // works at every feature level, but names no orders
+    // A patch works at every feature level, but names no orders.
+    bool patches = is_delta && !options.has("reason") && !options.has("take-from-orders");
     if (patches && copies > 0) patches = !co_await is_awaited(context.shop, item);
     if (patches) {
         response = co_await change_book(context, item, "delta", copies);
@@ -111,8 +122,9 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
         response.body = record::to_json(changed.books.front());
     }
     print_book(context, response, decimals);
-    const std::string put_aside = co_await show_put_aside(context.shop, changed.put_aside, changed.books);
-    (context.json() ? context.err : context.out) << put_aside;
+    const std::string moved =
+        co_await show_moved_copies(context, changed.put_aside, changed.taken, changed.books);
+    (context.json() ? context.err : context.out) << moved;
     co_return 0;
 }
 
@@ -125,21 +137,29 @@ awaitable<int> change_stock(Context& context, StockMember member) {
     if (options.arguments.size() < 2)
         throw UsageError(options.command + ": an argument is missing; usage: bookstorectl " +
                          options.command + " " + std::string(options.definition->synopsis));
-    for (const std::string name : {"columns", "defaults", "encoding", "dry-run", "add-new", "match"})
+    for (const std::string name :
+         {"columns", "defaults", "encoding", "dry-run", "add-new", "rows", "match", "replaces"})
         if (options.has(name)) throw UsageError("--" + name + ": allowed only with --file");
     co_return co_await change_stock_of_book(context, member);
 }
 
+/// `count` lacks the last one.
 constexpr CommandOption stock_options[] = {
     {"file", "FILE", "Books and quantities, as CSV, xlsx or JSON; - is the\nstandard input."},
+    {"take-from-orders", "",
+     "The newest open orders give up the copies that the\nstock lacks, and wait again."},
     {"dry-run", "", "Only shows what the file would change."},
     {"add-new", "", "Adds the file's unknown titles."},
+    {"rows", "LINE=ANSWER,...",
+     "The answer for a line: take, skip or its copies, e.g.\n2=4,7=skip,all=take. all: the other questions."},
     {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new,9=skip."},
     {"reason", "TEXT", "For the journal, e.g. the number of the delivery note."},
     {"key", "K", "With --file: the same key again changes nothing more."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\nisbn=EAN,stock=Menge."},
     {"defaults", "FIELD=TEXT,...", "Values that rows lack, e.g. stock=1,topic=books."},
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
+    {"replaces", "ID",
+     "The file corrects this delivery: only the differences\nare booked. `import --list` has the ids."},
 };
 
 } // namespace
@@ -170,7 +190,7 @@ const Command count_command{
         "\n"
         "The file is that of `restock --file`: rows about one book add up, and one refused row stops it.\n"
         "Books that it does not name keep their stock. Needs the admin credential when the shop has one.\n",
-    .options = stock_options,
+    .options = std::span(stock_options).first(std::size(stock_options) - 1),
     .arguments_max = 2,
     .run = [](Context& context) { return change_stock(context, &StockChange::counted); },
 };

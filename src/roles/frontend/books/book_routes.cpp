@@ -12,6 +12,14 @@ Handling read_books(const RouteContext& context, http::Request& request, Wanted 
     return context.reads.answer(request, std::move(query));
 }
 
+/// Other shops have their search page at this address, so old links lead browsers here.
+Handling search_topic(const RouteContext& context, http::Request& request, Checked<SearchQuery> query) {
+    if (query) co_return co_await context.reads.answer(request, std::move(*query));
+    if (!request.header("Accept").value_or("").starts_with("text/html")) co_return query.error();
+    const std::string words = http::percent_encode(request.parameter("q").value_or(""));
+    co_return http::text_response("", 302).with("Location", "./?q=" + words);
+}
+
 Handling add_book(const RouteContext& context, http::Request& request, shop::Book book) {
     return propose_change(context.changes, request, shop::AddBook{std::move(book)});
 }
@@ -102,30 +110,35 @@ Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& step, base:
 }
 
 /// Does not wait for the order group's level, because the catalog alone can answer.
-Checking<FoundImports> find_imports(ShopLink& link, shop::EntryNumber id, base::TimePoint deadline) {
+Checking<FoundImports> find_imports(ShopLink& link, base::TimePoint deadline) {
     if (link.feature_level() < shop::release_0_2_level)
         co_return feature_level_response(shop::release_0_2_level);
-    const FindImports wanted{id};
+    const FindImports wanted{};
     CO_TRY(found, co_await link.ask(method::find_imports, wanted, deadline));
     co_return std::move(found);
 }
 
 Handling list_imports(const RouteContext& context, http::Request& request) {
-    CO_TRY(found, co_await find_imports(context.link, {}, request.deadline));
+    CO_TRY(found, co_await find_imports(context.link, request.deadline));
     co_return found;
 }
 
 Handling undo_import(const RouteContext& context, http::Request& request, ImportPath path,
                      OrEmpty<NoRequest>) {
-    CO_TRY(found, co_await find_imports(context.link, path.id, request.deadline));
-    if (found.imports.empty()) co_return refusal_response(shop::UnknownImport().refusal());
-    if (found.imports.front().undone) co_return found.imports.front();
+    CO_TRY(found, co_await find_imports(context.link, request.deadline));
+    const auto import = std::ranges::find(found.imports, path.id, &shop::ImportRecord::id);
+    if (import == found.imports.end()) co_return refusal_response(shop::UnknownImport().refusal());
+    if (import->undone) co_return *import;
 
-    shop::UndoImport step{.import = path.id, .pending = found.imports.front().pending};
+    const auto corrects = [&](const shop::ImportRecord& later) { return later.rests_on(*import); };
+    const auto next = std::find_if(found.imports.begin(), import, corrects);
+    shop::UndoImport step{.import = next->id, .pending = next->pending};
     CO_CHECK(co_await read_undo_step(context.link, step, request.deadline));
     CO_CHECK(co_await add_former_descriptions(context.link, step, request.deadline));
     shop::CatalogCommand command = std::move(step);
-    co_return co_await propose_change(context.changes, request, std::move(command));
+    Reply response = co_await propose_change(context.changes, request, std::move(command));
+    if (next != import && response.status == 200) co_return *import;
+    co_return response;
 }
 
 } // namespace
@@ -135,7 +148,7 @@ void book_routes(Routes& routes, const RouteContext& context) {
     using enum http::Access;
     constexpr RouteRules change{.access = administrator, .body = BodyType::json};
     const auto route = routes.of(context);
-    route(get, "/search", {open}, &read_books<SearchQuery>);
+    route(get, "/search", {open}, &search_topic);
     route(get, "/lookup", {open}, &read_books<LookupQuery>);
     route(get, "/v1/books", {open}, &read_books<BookListQuery>);
     route(get, "/v1/books/{id}", {open}, &read_books<BookQuery>);
