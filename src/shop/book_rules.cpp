@@ -17,12 +17,14 @@ std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book)
         return holder->id == book.id ? std::nullopt : std::optional(IsbnTaken{holder->id});
     auto others = catalog.inventory.with_isbn(book.isbn);
     std::erase(others, catalog.inventory.find(book.id));
-    return others.size() < variants_max ? std::nullopt : std::optional(IsbnTaken{others.front()->id, true});
+    return places_taken(catalog, others) < variants_max ? std::nullopt
+                                                        : std::optional(IsbnTaken{others.front()->id, true});
 }
 
 void publish_edit(Catalog& catalog, const StoredBook& stored, Edited edit, bool moves, Entry entry) {
     entry.type = entry_type::stock_changed;
-    if (moves) entry.stock = {{stored.id, edit.book.stock - stored.stock}};
+    if (moves) set_stock(entry, stored, edit.book.stock, entry.import && !entry.count);
+    edit.book.stock = std::max<std::int64_t>(edit.book.stock, 0);
     entry.changed = std::move(edit.changed);
     std::erase(entry.changed, "stock");
     if (!entry.changed.empty() || !moves) {
@@ -115,6 +117,7 @@ CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry) {
 
 CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry) {
     if (record::check(command)) return InvalidCommand{};
+    if (command.take_from_orders && !catalog.has_release_0_4()) return NotReady{};
     Inventory::Books books; // each once, in the order of the changes
     std::map<ItemId, std::int64_t> stocks;
     for (const StockChange& one : command.changes) {
@@ -132,8 +135,9 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
     for (const StoredBook* book : books) {
         const std::int64_t stock = stocks.at(book->id);
         if (stock > amount_max) return UpdateRefused{book->book()};
-        if (stock < 0) shortages.items.push_back({book->id, book->stock});
-        entry.stock.push_back({book->id, stock - book->stock});
+        if (stock < (command.take_from_orders ? -copies_in_orders(catalog, book->id) : 0))
+            shortages.items.push_back({book->id, book->stock});
+        set_stock(entry, *book, stock, false);
     }
     if (!shortages.items.empty()) return shortages;
     entry.type = entry_type::stock_changed;

@@ -84,6 +84,30 @@ struct InvoiceCount {
     }
 };
 
+/// The sum of a book's Shortfall, while that is above 0.
+struct ShortBook {
+    ItemId id{};
+    std::int64_t copies = 0;
+    bool mistaken = false;
+    static constexpr auto fields() {
+        return list(field("id", &ShortBook::id), field("copies", &ShortBook::copies, {.min = 1}),
+                    field("mistaken", &ShortBook::mistaken));
+    }
+};
+
+/// The waiting orders that one client has placed on one day, without paying for them at once.
+struct WaitingCount {
+    static constexpr std::int64_t orders_max = 10;
+
+    std::int64_t id = 0, orders = 0;
+    static constexpr auto fields() {
+        return list(field("id", &WaitingCount::id), field("orders", &WaitingCount::orders));
+    }
+    static std::int64_t id_of(base::WallTime at, std::uint32_t client) {
+        return static_cast<std::int64_t>(static_cast<std::uint64_t>(at) / 86'400'000 << 32 | client);
+    }
+};
+
 struct Catalog {
     explicit Catalog(InventoryObserver* observer) : inventory(tables, shop, observer) {}
 
@@ -93,6 +117,12 @@ struct Catalog {
 
     /// Both groups have release_0_3_level, whose rules apply to the next entry.
     bool has_release_0_3() const { return holdings.packs_orders(); }
+    bool has_release_0_4() const { return shop.release_0_4; }
+
+    ShortBook shortfall(ItemId item) const {
+        const ShortBook* row = shortfalls.find(item);
+        return row == nullptr ? ShortBook{item} : *row;
+    }
 
     /// Limits of remembered outcomes: see CatalogState::memory_max().
     std::uint64_t refusals_bytes_max() const { return shop.memory_max() / 16; }
@@ -138,6 +168,9 @@ struct Catalog {
     record::Table<CountedBook> counted_books{tables,
                                              {counted_books_table, "counted_books", release_0_3_level}};
     record::Table<KeptChanges> kept_changes{tables, {kept_changes_table, "kept_changes", release_0_3_level}};
+    record::Table<ShortBook> shortfalls{tables, {shortfalls_table, "shortfalls", release_0_4_level}};
+    record::Table<WaitingCount> waiting_counts{tables,
+                                               {waiting_counts_table, "waiting_counts", release_0_4_level}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
     ServeQueues touched;      ///< the awaited books that the present command has changed
 };
@@ -209,7 +242,17 @@ CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry)
 /// Issues the invoice that the checkout of a published entry asks for, if the entry has placed its order.
 void invoice_new_order(Catalog& catalog, const Entry& placed);
 /// Gives a waiting order the free copies of `book`. Without any, it tells the order of Book::arrives.
+/// During a shortfall, it takes the order's copies instead.
 void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, base::WallTime at);
+
+// ---- order_undo.cpp ----
+
+/// Notes in `step` what its first entry does to the order's copies.
+void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, const OrderView& before,
+                 const OrderView& after);
+std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order);
+/// Enters the undoing of `step` into `entry`, but for its money. False: the shelf lacks the copies.
+bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& order, const StaffStep& step);
 
 // ---- queue_rules.cpp ----
 
@@ -223,7 +266,22 @@ void queue_checkout(const Catalog& catalog, Entry& entry, const std::vector<Sold
                     std::int64_t sign);
 /// The same for an entry that changes a waiting order. Starts the time to pay when the order is complete.
 void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order);
-std::optional<OrderNumber> next_to_serve(const Catalog& catalog, ItemId item);
+/// The same for a line that waits for `copies` more. `orderable` is added to the book.
+void queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
+                 std::int64_t copies, std::int64_t orderable = 0);
+/// The deadline of an order that `entry` makes complete, if it has one.
+std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const Entry& entry,
+                                                  const OrderView& order);
+/// The copies of open orders that stand on the shelf. A stock can fall so far below 0.
+std::int64_t copies_in_orders(const Catalog& catalog, ItemId item);
+/// The copies of open orders after `order`, counted until they reach `enough`.
+std::int64_t copies_of_newer(const Catalog& catalog, ItemId item, OrderNumber order, std::int64_t enough);
+/// Adds the delta to `entry`. The part of `stock` below 0 is a Shortfall.
+void set_stock(Entry& entry, const StoredBook& book, std::int64_t stock, bool mistaken);
+/// Appends the copies that open orders get or lose if the book has this `stock`, which may be below 0.
+void list_moves(const Catalog& catalog, ItemId item, std::int64_t stock, std::vector<PutAside>& put_aside,
+                std::vector<PutAside>& taken);
+bool needs_serving(const Catalog& catalog, ItemId item);
 /// Ends a command: makes a first step in the queues of its books, and brings its outcome up to date.
 void serve_touched(Catalog& catalog, CatalogOutcome& outcome);
 CatalogOutcome decide(Catalog& catalog, const ServeQueues& command);

@@ -126,6 +126,7 @@ CatalogOutcome decide(Catalog& catalog, const PackOrders& command) {
     if (record::check(command)) return InvalidCommand{};
     if (!catalog.file_tariff.empty()) catalog.file_tariff.erase(EntryNumber{1});
     if (command.plain_tariff) catalog.file_tariff.put({EntryNumber{1}, *command.plain_tariff});
+    if (command.release_0_4) catalog.shop.release_0_4 = true;
     if (catalog.holdings.packs_orders()) return Done{};
     catalog.shop.packed_from = EntryNumber{number(catalog.journal.head().number) + 1};
     if (!catalog.imports.empty())

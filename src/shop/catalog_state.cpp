@@ -177,11 +177,17 @@ std::vector<const StoredBook*> CatalogState::awaited(ItemId after, std::size_t l
     const auto& queues = impl_->holdings.queues();
     for (auto one = queues.upper_bound(after); one != queues.end() && books.size() < limit; ++one)
         if (const StoredBook* book = find(one->first)) books.push_back(book);
+    for (const ShortBook& row :
+         impl_->shortfalls.rows_from(ItemId{number(after) + 1}) | std::views::take(std::min(limit, size())))
+        if (const StoredBook* book = find(row.id); book != nullptr && !queues.contains(row.id))
+            books.push_back(book);
+    std::ranges::sort(books, {}, &StoredBook::id);
+    books.resize(std::min(books.size(), limit));
     return books;
 }
 
 bool CatalogState::needs_serving(const StoredBook& book) const {
-    return next_to_serve(*impl_, book.id).has_value();
+    return shop::needs_serving(*impl_, book.id);
 }
 
 const Reservation* CatalogState::find_reservation(EntryNumber id) const {

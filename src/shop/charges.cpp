@@ -1,5 +1,4 @@
-// The charges of an order as a function of its totals: copies ordered and returned, adjustments, money
-// received and money refunded (docs/design/checkout.md).
+// The charges of an order, and the purposes of its refunds and adjustments (docs/design/checkout.md).
 
 #include <map>
 #include <ranges>
@@ -49,8 +48,8 @@ std::optional<Copies> removed_before_payment(const OrderView& order) {
 }
 
 /// The position of its charge; without an item, that of the shipping.
-std::size_t charge_of(const Adjustment& adjustment, const OrderView& order) {
-    return static_cast<std::size_t>(std::ranges::find(order.lines, adjustment.item, &SoldLine::item) -
+std::size_t charge_of(ItemId item, const OrderView& order) {
+    return static_cast<std::size_t>(std::ranges::find(order.lines, item, &SoldLine::item) -
                                     order.lines.begin());
 }
 
@@ -63,37 +62,171 @@ std::int64_t shown_price(const OrderView& order, std::size_t i) {
 Charges named_adjustments(const OrderView& order) {
     Charges sums(order.lines.size() + 1);
     for (const Adjustment& one : order.adjustments)
-        sums[charge_of(one, order)] -= one.write_off ? 0 : one.amount;
+        sums[charge_of(one.item, order)] -= one.write_off ? 0 : one.amount;
     return sums;
 }
 
-/// The charges before any refund.
-struct Bill {
-    Charges all, returned; ///< the second is the part for copies that came back after the payment
-    bool is_paid = false;
-};
-
-Bill bill_before_refunds(const OrderView& order) {
-    const std::optional<Copies> removed = removed_before_payment(order);
-    const Copies gone = removed ? plus(*removed, unsupplied_copies(order)) : returned_copies(order);
-    Charges prices = prices_without(order, gone);
-    // Nothing else could end a debt for the shipping alone.
-    if (std::ranges::equal(gone, order.lines, {}, {}, &OrderLine::quantity)) prices.back() = 0;
-    Bill bill{plus(prices, adjusted_amounts(order), -1), plus(prices, prices_of_rest(order), -1),
-              removed.has_value()};
-    for (std::size_t i = 0; i < prices.size(); ++i) {
-        bill.all[i] = std::max<std::int64_t>(bill.all[i], 0);
-        bill.returned[i] = std::clamp<std::int64_t>(bill.returned[i], 0, bill.all[i]);
-    }
-    return bill;
+/// The share `part` / `whole` of `amount`, and at most all of it.
+std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole) {
+    return part <= 0 ? 0 : apportion(amount, {part, std::max<std::int64_t>(whole - part, 0)}).front();
 }
+
+/// Adds the tax on top, at the present rates, to a part of each shown price.
+Charges with_tax(const OrderView& order, Charges amounts) {
+    const Charges prices = ordered_prices(order);
+    for (std::size_t i = 0; i < amounts.size(); ++i)
+        amounts[i] = fraction(prices[i], amounts[i], shown_price(order, i));
+    return amounts;
+}
+
+Charges shown_prices_of_rest(const OrderView& order) {
+    Charges prices(order.lines.size() + 1, order.shipping.value_or(0));
+    std::ranges::transform(order.lines, prices.begin(),
+                           [](const OrderLine& line) { return line.left() * line.cost; });
+    return prices;
+}
+
+/// The prices of the copies that are left, and of the shipping, after their discounts.
+Charges agreed_prices(const OrderView& order, const Purposes& purposes) {
+    const Charges prices = lesser(prices_of_rest(order), billed_prices(order));
+    return plus(prices, lesser(with_tax(order, purposes.discounts), prices), -1);
+}
+
+std::int64_t bill_of(const OrderView& order, const Purposes& purposes) {
+    return sum_of(agreed_prices(order, purposes)) + sum_of(purposes.kept);
+}
+
+std::int64_t written_off(const OrderView& order) {
+    std::int64_t sum = 0;
+    for (const Adjustment& one : order.adjustments)
+        sum -= one.write_off ? one.amount : 0;
+    return sum;
+}
+
+/// The refunded money whose purpose is unknown.
+std::int64_t goodwill_of(const OrderView& order, const Purposes& purposes) {
+    std::int64_t rest = granted_refunds(order);
+    for (const RefundPart& part : purposes.refunds)
+        rest -= part.amount;
+    return rest;
+}
+
+/// The part of the bill that the customer has not paid, whatever was written off. Below 0: the shop's debt.
+std::int64_t unpaid_part(const OrderView& order, const Purposes& purposes) {
+    return bill_of(order, purposes) - goodwill_of(order, purposes) - order.received() +
+           granted_refunds(order);
+}
+
+/// A write-off forgives only what is still unpaid.
+std::int64_t forgiven(const OrderView& order, const Purposes& purposes) {
+    if (MUTANT("keeps-write-off")) return written_off(order);
+    return std::max<std::int64_t>(std::min(unpaid_part(order, purposes), written_off(order)), 0);
+}
+
+// ---- The purposes of refunds ----
+
+/// Gives `amount` of the newest refunds a purpose: see RefundPart::item.
+void earmark(Purposes& purposes, const OrderView& order, ItemId item, std::int64_t amount) {
+    for (const Refund& refund : order.refunds | std::views::reverse) {
+        if (amount <= 0) return;
+        std::int64_t free = refund.amount;
+        for (const RefundPart& part : purposes.refunds)
+            free -= part.refund == refund.id ? part.amount : 0;
+        if (free <= 0) continue;
+        auto same = std::ranges::find_if(purposes.refunds, [&](const RefundPart& part) {
+            return part.refund == refund.id && part.item == item;
+        });
+        if (same == purposes.refunds.end()) same = purposes.refunds.insert(same, RefundPart{refund.id, item});
+        same->amount += std::min(free, amount);
+        amount -= free;
+    }
+}
+
+void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts) {
+    if (MUTANT("refunds-at-average-rate")) return;
+    for (std::size_t i = 0; i < order.lines.size(); ++i)
+        earmark(purposes, order, order.lines[i].item, amounts[i]);
+    purposes.kept = plus(purposes.kept, amounts, -1);
+}
+
+/// Removes the purposes of a refund that was taken back. After a failed one, they may be under another id.
+void release_refund(Purposes& purposes, const OrderView& order, const std::string& id, std::int64_t amount) {
+    const auto release = [&](RefundPart& part, std::int64_t most) {
+        const std::int64_t freed = std::clamp<std::int64_t>(most, 0, part.amount);
+        part.amount -= freed;
+        amount -= freed;
+        if (part.item != ItemId{} && was_paid_in_full(order))
+            purposes.kept[charge_of(part.item, order)] += freed;
+    };
+    for (RefundPart& part : purposes.refunds)
+        if (part.refund == id) release(part, amount);
+    for (RefundPart& part : purposes.refunds | std::views::reverse)
+        release(part, -goodwill_of(order, purposes));
+    std::erase_if(purposes.refunds, [](const RefundPart& part) { return part.amount == 0; });
+}
+
+/// The money that the shop owes beyond the bill. Goodwill has repaid none of it.
+std::int64_t surplus_of(const OrderView& order, const Purposes& purposes) {
+    std::int64_t beyond_total = order.received() - order.total;
+    for (const RefundPart& part : purposes.refunds)
+        beyond_total -= part.item == ItemId{} ? part.amount : 0;
+    // A payment that makes up for a lost dispute is no surplus.
+    return -unpaid_part(order, purposes) - std::clamp<std::int64_t>(beyond_total, 0, order.charged_back());
+}
+
+// ---- The purposes of adjustments ----
+
+/// Copies that leave take their discounts along. Returns the money that a paid order keeps for them.
+Charges remove_copies(Purposes& purposes, const OrderView& before, const OrderView& after) {
+    const bool is_paid = was_paid_in_full(before) && !before.is_unpaid() && forgiven(before, purposes) == 0;
+    const Charges former = agreed_prices(before, purposes);
+    for (std::size_t i = 0; i < after.lines.size() && !MUTANT("keeps-whole-discount"); ++i)
+        purposes.discounts[i] =
+            fraction(purposes.discounts[i], after.lines[i].left(), before.lines[i].left());
+    const Charges prices = plus(former, lesser(agreed_prices(after, purposes), former), -1);
+    Charges kept(prices.size());
+    for (std::size_t i = 0; i < after.lines.size() && is_paid; ++i) {
+        const std::int64_t gone = before.lines[i].left() - after.lines[i].left();
+        kept[i] = fraction(prices[i], gone - (after.lines[i].unsupplied - before.lines[i].unsupplied), gone);
+    }
+    purposes.kept = plus(purposes.kept, kept);
+    return kept;
+}
+
+/// A discount beyond the price of the copies that are left lowers the money kept for returned ones.
+void add_discount(Purposes& purposes, const OrderView& order, const Adjustment& adjustment) {
+    Charges wanted = purposes.discounts;
+    wanted[charge_of(adjustment.item, order)] -= adjustment.amount;
+    purposes.discounts = lesser(wanted, shown_prices_of_rest(order));
+    const Charges beyond = plus(with_tax(order, wanted), with_tax(order, purposes.discounts), -1);
+    purposes.kept = plus(purposes.kept, lesser(beyond, purposes.kept), -1);
+}
+
+void follow_tax(Purposes& purposes, const OrderView& before, const OrderView& after) {
+    const Charges former = ordered_prices(before), prices = ordered_prices(after);
+    for (std::size_t i = 0; i < prices.size(); ++i)
+        purposes.kept[i] = fraction(prices[i], purposes.kept[i], former[i]);
+}
+
+} // namespace
 
 /// A failed refund counts, because the shop still owes it. A lost one waits for the repetition of its return.
 std::int64_t granted_refunds(const OrderView& order) {
     return order.refunded.value_or(0) - order.unexplained + order.unsent;
 }
 
-} // namespace
+bool was_paid_in_full(const OrderView& order) {
+    return removed_before_payment(order).has_value();
+}
+
+Charges billed_prices(const OrderView& order) {
+    const std::optional<Copies> removed = removed_before_payment(order);
+    const Copies gone = removed ? plus(*removed, unsupplied_copies(order)) : returned_copies(order);
+    Charges prices = prices_without(order, gone);
+    // Nothing else could end a debt for the shipping alone.
+    if (std::ranges::equal(gone, order.lines, {}, {}, &OrderLine::quantity)) prices.back() = 0;
+    return prices;
+}
 
 Charges ordered_prices(const OrderView& order) {
     Charges prices(order.lines.size() + 1, order.shipping.value_or(0));
@@ -107,53 +240,67 @@ Charges prices_of_rest(const OrderView& order) {
 }
 
 Charges adjusted_amounts(const OrderView& order) {
-    Charges lowered = named_adjustments(order);
-    const Charges prices = ordered_prices(order);
-    // The tax on top falls in proportion, at the present rates.
-    for (std::size_t i = 0; i < lowered.size(); ++i)
-        if (lowered[i] > 0)
-            lowered[i] = apportion(prices[i], {lowered[i],
-                                               std::max<std::int64_t>(shown_price(order, i) - lowered[i], 0)})
-                             .front();
+    Charges lowered = with_tax(order, named_adjustments(order));
     for (const Adjustment& one : order.adjustments)
         if (one.write_off) lowered = plus(std::move(lowered), one.lowers);
     return lowered;
 }
 
-Charges charges_by_totals(const OrderView& order) {
-    if (order.is_cancelled()) return Charges(order.lines.size() + 1);
-    const Bill bill = bill_before_refunds(order);
-    Charges charges = bill.all;
-    std::int64_t given_back = 0;
-    for (const Refund& refund : order.refunds)
-        given_back += refund.gives_back && !refund.failed ? refund.amount : 0;
-    const std::int64_t paid = order.received() - given_back, granted = granted_refunds(order) - given_back;
-    // A payment that makes up for a lost dispute is no surplus.
-    const std::int64_t made_up = std::clamp<std::int64_t>(paid - order.total, 0, order.charged_back());
-    const std::int64_t debt = paid - made_up - sum_of(charges);
-    // Refunds lower no charge of an order that is still unpaid.
-    if (!bill.is_paid && (debt < 0 || charges == ordered_prices(order))) return charges;
-    // A later payment does not take back a reduction.
-    const std::int64_t earlier =
-        order.payments.empty() ? 0 : std::min(order.payments.back().reduced, granted);
-    std::int64_t rest = std::max({granted - std::max<std::int64_t>(debt, 0), earlier, std::int64_t{0}});
-
-    const auto lower = [&](const Charges& limits) {
-        const std::int64_t part = std::min(rest, sum_of(limits));
-        charges = plus(charges, apportion(part, limits), -1);
-        rest -= part;
-    };
-    if (!MUTANT("refunds-at-average-rate")) lower(bill.returned);
-    Charges shipping(charges.size());
-    if (sum_of(returned_copies(order)) > 0) shipping.back() = charges.back();
-    lower(shipping);
-    lower(charges);
-    return charges;
+Charges after_goodwill(const OrderView& order, Charges charges, std::int64_t goodwill) {
+    const std::int64_t for_shipping =
+        sum_of(returned_copies(order)) > 0 ? std::min(goodwill, charges.back()) : 0;
+    charges.back() -= for_shipping;
+    return plus(charges, part_of(goodwill - for_shipping, charges), -1);
 }
 
-bool agrees_with_totals(const OrderView& order) {
-    return (order.is_unpaid() || order.is_cancelled() || removed_before_payment(order)) &&
-           order.charges == charges_by_totals(order);
+Purposes purposes_of(const OrderView& order) {
+    if (order.purposes) return *order.purposes;
+    Purposes purposes{lesser(named_adjustments(order), shown_prices_of_rest(order)),
+                      returned_by_totals(order)};
+    const std::int64_t reduction = std::max<std::int64_t>(reduction_by_totals(order), 0);
+    pay_for_copies(purposes, order, part_of(reduction, purposes.kept));
+    earmark(purposes, order, {}, granted_refunds(order) - reduction);
+    return purposes;
+}
+
+Purposes purposes_after(const OrderView& before, const OrderView& after, const Entry& entry,
+                        Charges& returned) {
+    Purposes purposes = purposes_of(before);
+    const std::int64_t former_bill = bill_of(before, purposes);
+    if (!entry.returned.empty()) returned = remove_copies(purposes, before, after);
+    if (entry.adjustment && !entry.adjustment->write_off) add_discount(purposes, after, *entry.adjustment);
+    if (entry.tax_change) follow_tax(purposes, before, after);
+    if (!was_paid_in_full(after)) std::ranges::fill(purposes.kept, 0);
+    const std::int64_t fall = std::max<std::int64_t>(former_bill - bill_of(after, purposes), 0);
+    const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
+    if (refund < 0) release_refund(purposes, after, entry.refund_id, -refund);
+    if (MUTANT("forgets-refund-purpose") && entry.adjustment)
+        for (const Refund& one : after.refunds)
+            release_refund(purposes, after, one.id, one.amount);
+
+    returned.resize(purposes.kept.size());
+    const Charges for_copies = part_of(refund, lesser(returned, purposes.kept));
+    pay_for_copies(purposes, after, for_copies);
+    returned = plus(returned, for_copies, -1);
+
+    // Earlier goodwill covers only a debt from a falling bill: a later payment does not take it back.
+    const std::int64_t rest = std::max<std::int64_t>(refund - sum_of(for_copies), 0);
+    const std::int64_t goodwill = goodwill_of(after, purposes), debt = surplus_of(after, purposes);
+    std::int64_t repaid = std::min(debt, rest + fall);
+    // Refunding a part payment only gives that back.
+    if (after.is_cancelled() || before.is_unpaid()) repaid = std::max(repaid, rest);
+    if (!was_paid_in_full(after) && debt + written_off(after) < 0) repaid = goodwill;
+    earmark(purposes, after, {}, std::min(repaid, goodwill));
+    pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), purposes.kept));
+    return purposes;
+}
+
+Charges charges_by_purposes(const OrderView& order, const Purposes& purposes) {
+    if (order.is_cancelled()) return Charges(order.lines.size() + 1);
+    const Charges bill = lesser(plus(agreed_prices(order, purposes), purposes.kept), ordered_prices(order));
+    const Charges charges =
+        after_goodwill(order, bill, std::max<std::int64_t>(goodwill_of(order, purposes), 0));
+    return plus(charges, part_of(forgiven(order, purposes), charges), -1);
 }
 
 std::int64_t unsent_after(const OrderView& before, const OrderView& after) {
@@ -165,28 +312,33 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after) {
 }
 
 void note_state_before(Payment& payment, const OrderView& order) {
-    const Bill bill = bill_before_refunds(order);
-    payment.reduced = order.is_cancelled() ? 0 : sum_of(bill.all) - sum_of(order.charges);
-    if (!order.is_cancelled() && !bill.is_paid && payment.amount >= balance_of(order))
+    payment.reduced = order.purposes ? 0 : reduction_by_totals(order);
+    if (!order.is_cancelled() && !was_paid_in_full(order) && payment.amount >= balance_of(order))
         payment.removed = plus(returned_copies(order), unsupplied_copies(order), -1);
 }
 
 Charges lowered_by(const Adjustment& adjustment, const OrderView& order) {
     if (adjustment.write_off) return apportion(-adjustment.amount, order.charges);
-    const std::size_t i = charge_of(adjustment, order);
+    const std::size_t i = charge_of(adjustment.item, order);
     if (-adjustment.amount > shown_price(order, i) - named_adjustments(order)[i]) return {};
     OrderView after = order;
     after.adjustments.push_back(adjustment);
     return plus(adjusted_amounts(after), adjusted_amounts(order), -1);
 }
 
-std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned) {
+std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned, bool purposes) {
+    const OrderView before = order;
     for (OrderLine& line : order.lines)
         if (const auto back = std::ranges::find(returned, line.item, &Line::item); back != returned.end())
             line.returned = std::min(line.returned.value_or(0) + back->quantity, line.quantity);
-    const Bill bill = bill_before_refunds(order);
-    Charges fair = charges_by_totals(order);
-    std::ranges::transform(fair, plus(bill.all, bill.returned, -1), fair.begin(), std::ranges::min);
+    Charges fair = rest_by_totals(order);
+    if (order.purposes || (purposes && order.by_totals)) {
+        Entry entry;
+        entry.returned = returned;
+        Charges kept;
+        const Purposes after = purposes_after(before, order, entry, kept);
+        fair = lesser(charges_by_purposes(order, after), agreed_prices(order, after));
+    }
     if (order.withdrawn_at && !has_copies(order)) fair.back() = 0;
     return std::max<std::int64_t>(refund_max(order) - sum_of(fair), 0);
 }

@@ -56,6 +56,7 @@ void place(OrderView& order, const Entry& entry) {
         order.tax_area = sale->tax_area;
         order.added_tax = sale->added_tax;
         order.pay_seconds = sale->pay_seconds;
+        order.prepays = order.may_prepay = sale->prepays;
         order.took_no_stock = std::ranges::none_of(order.lines, &OrderLine::on_shelf);
         open_account(order);
     }
@@ -112,6 +113,44 @@ void set_dispute(OrderView& order, Dispute dispute, const std::string& status) {
     order.dispute = order.disputes.empty() ? "" : order.disputes.back().status;
 }
 
+/// `removes`: the copies that stop waiting leave the order.
+void count_waiting(OrderView& order, const QueueChange& queue, bool removes, std::int64_t sign) {
+    for (const QueueDelta& change : queue.lines) {
+        const auto line = std::ranges::find(order.lines, change.item, &SoldLine::item);
+        if (line == order.lines.end()) continue;
+        line->waiting += sign * change.waiting;
+        line->arrives = sign > 0 ? change.arrives : change.former;
+        if (change.awaited) line->awaited = sign > 0 ? change.awaited : std::nullopt;
+        if (removes) line->unsupplied -= sign * change.waiting;
+    }
+    if (queue.pay_by && order.pay_seconds == 0)
+        order.pay_seconds = std::max<std::int64_t>(
+            (static_cast<std::int64_t>(*queue.pay_by) - static_cast<std::int64_t>(order.at)) / 1'000, 1);
+    if (queue.pay_by) order.pay_by = queue.pay_by;
+    if (queue.ready_at) order.ready_at = queue.ready_at;
+    if (!order.waits()) return;
+    order.pay_by = order.ready_at = std::nullopt;
+    order.may_prepay = order.prepays;
+}
+
+void undo_step(OrderView& order, const Undone& undone, bool forwards) {
+    const std::int64_t sign = forwards ? 1 : -1;
+    for (const StepLine& moved : undone.lines) {
+        const auto line = std::ranges::find(order.lines, moved.item, &SoldLine::item);
+        if (line == order.lines.end()) continue;
+        line->returned = line->returned.value_or(0) - sign * moved.returned;
+        line->unsupplied -= sign * moved.unsupplied;
+    }
+    if (undone.adjustment) push_or_pop(order.adjustments, !forwards, *undone.adjustment);
+    if (undone.type == entry_type::order_returned && order.withdrawn_at)
+        order.returns_since_withdrawal = std::max<std::int64_t>(order.returns_since_withdrawal - sign, 0);
+    if (!undone.reopens()) return;
+    order.status = undone.step == step_kind::shipment ? order_status::completed : order_status::cancelled;
+    if (forwards) order.status = order_status::open;
+    order.tracking = forwards ? "" : undone.tracking;
+    order.lapsed = false;
+}
+
 /// The changes that only an account has.
 void book(OrderView& order, const Entry& entry, const Booking& booking, bool forwards) {
     using namespace entry_type;
@@ -123,14 +162,9 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     order.unsent += sign * booking.unsent;
     if (entry.adjustment) push_or_pop(order.adjustments, forwards, *entry.adjustment);
     if (entry.expires_at) order.pay_by = entry.expires_at;
-    for (const QueueDelta& change : entry.queue_deltas()) {
-        const auto line = std::ranges::find(order.lines, change.item, &SoldLine::item);
-        if (line == order.lines.end()) continue;
-        line->waiting += sign * change.waiting;
-        line->arrives = forwards ? change.arrives : change.former;
-        if (type == order_returned) line->unsupplied -= sign * change.waiting;
-    }
-    if (!forwards && order.waits()) order.pay_by.reset();
+    if (booking.purposes) order.purposes = forwards ? booking.purposes : booking.former_purposes;
+    if (booking.prepays) order.prepays = forwards == *booking.prepays;
+    if (entry.queue) count_waiting(order, *entry.queue, type == order_returned, sign);
     if (type == order_paid || type == order_unpaid)
         push_or_pop(order.payments, forwards == (type == order_paid),
                     booking.payment.value_or(Payment{entry.total, booking.method}));
@@ -164,6 +198,11 @@ std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, cons
 record::Problem OrderView::problem() const {
     if (!has_account()) return std::nullopt;
     if (charges.size() != lines.size() + 1) return "charges are not those of the lines";
+    const auto fits = [&](const std::optional<Purposes>& one) {
+        return !one || (one->discounts.size() == charges.size() && one->kept.size() == charges.size());
+    };
+    if (!fits(purposes) || !std::ranges::all_of(steps, fits, &StaffStep::purposes))
+        return "purposes are not those of the lines";
     const Charges prices = ordered_prices(*this);
     for (std::size_t i = 0; i < charges.size(); ++i)
         if (charges[i] < 0 || charges[i] > prices[i]) return "a charge is negative, or above its price";
@@ -249,7 +288,9 @@ void advance(OrderView& order, const Entry& entry) {
         order.tracking = entry.tracking;
     }
     count_refund(order, entry, true);
+    if (entry.undone) undo_step(order, *entry.undone, true);
     if (entry.booking) book(order, entry, *entry.booking, true);
+    follow_steps(order, entry, true);
     order.derive();
 }
 
@@ -263,7 +304,9 @@ void retreat(OrderView& order, const Entry& entry) {
         order.lapsed = false;
     }
     count_refund(order, entry, false);
+    if (entry.undone) undo_step(order, *entry.undone, false);
     if (entry.booking) book(order, entry, *entry.booking, false);
+    follow_steps(order, entry, false);
     order.derive();
     if (entry.booking && entry.booking->by_totals) order.by_totals = false;
     if (!entry.booking || !entry.booking->opens) return;
@@ -346,6 +389,26 @@ Refusal Refused::refusal() const {
     case Reason::waiting:
         return {409, "order-state",
                 "The order waits for books. Book their delivery, or take them out of the order."};
+    case Reason::waiting_limit:
+        return {429, "too-many",
+                "You have placed too many orders today for books that have not arrived. Pay online, or try "
+                "tomorrow."};
+    case Reason::no_step:
+        return {409, "order-state",
+                "The order has no shipment, cancellation, return, adjustment or write-off by the staff that "
+                "could be undone."};
+    case Reason::step_superseded:
+        return {409, "order-state",
+                "A later change depends on this step, so it cannot be undone. If that is a payment by the "
+                "staff, take it back first."};
+    case Reason::step_at_stripe:
+        return {409, "order-state",
+                "Stripe was asked to refund money for this step, so it cannot be undone."};
+    case Reason::copies_gone:
+        return {409, "order-state",
+                "The returned copies are reserved or have left the shop, so the return cannot be undone."};
+    case Reason::customer_erased:
+        return {409, "order-state", "The customer is erased, so the step cannot be undone."};
     case Reason::method_off:
         return {400, "method-off",
                 "The setting staff_payments does not have this method; nothing was changed."};

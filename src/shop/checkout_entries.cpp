@@ -76,7 +76,8 @@ void change_held_order(Catalog& catalog, const Entry& entry, void (*step)(OrderV
     catalog.holdings.put(std::move(*held));
 }
 
-/// The catalog holds every open order. Booking::former of order.reopened is the closed order, as JSON.
+/// The catalog holds every open order. Booking::former of an entry that reopens one is the closed order, as
+/// JSON.
 void recall_reopened_order(Catalog& catalog, const Entry& entry) {
     if (!entry.booking || catalog.holdings.has_order(entry.order)) return;
     auto closed = record::parse_json<OrderView>(entry.booking->former, record::Source::own);
@@ -146,7 +147,7 @@ void enact_holdings(Catalog& catalog, const Entry& entry) {
     if (entry.subject() == Subject::reservation) return enact_reservation(catalog, entry);
     if (entry.subject() == Subject::payment) return enact_payment(catalog, entry);
     move_copies(catalog, entry);
-    if (entry.type == entry_type::order_reopened) recall_reopened_order(catalog, entry);
+    if (entry.reopens()) recall_reopened_order(catalog, entry);
     change_held_order(catalog, entry, &advance);
 }
 

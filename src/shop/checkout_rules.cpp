@@ -64,8 +64,22 @@ void place_order(Catalog& catalog, const Reservation& reservation, const std::st
     invoice_new_order(catalog, entry);
 }
 
+std::int64_t waiting_orders_today(const Catalog& catalog, std::uint32_t client, base::WallTime now) {
+    const WaitingCount* count = catalog.waiting_counts.find(WaitingCount::id_of(now, client));
+    return count == nullptr ? 0 : count->orders;
+}
+
+/// Also forgets some counts of earlier days.
+void count_waiting_order(Catalog& catalog, std::uint32_t client, base::WallTime now) {
+    constexpr int forgotten_rows_max = 100;
+    auto& counts = catalog.waiting_counts;
+    counts.put({WaitingCount::id_of(now, client), waiting_orders_today(catalog, client, now) + 1});
+    for (int n = 0; n < forgotten_rows_max && counts.front().id < WaitingCount::id_of(now, 0); ++n)
+        counts.erase(counts.front().id);
+}
+
 std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout& checkout,
-                                      const std::vector<SoldLine>& lines) {
+                                      const std::vector<SoldLine>& lines, base::WallTime now) {
     const Holdings::Count& count = checkout.method == payment_method::later
                                        ? catalog.holdings.unpaid_orders()
                                        : catalog.holdings.open_checkouts();
@@ -75,6 +89,13 @@ std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout&
     if (quota.client_max > 0 && count.of(quota.client) + free_orders >= quota.client_max)
         return Refused{Reason::client_limit};
     if (quota.all_max > 0 && count.all >= quota.all_max) return Refused{Reason::shop_limit};
+    const auto waits = [&](const SoldLine& line) {
+        return line.quantity > catalog.inventory.find(line.item)->on_sale();
+    };
+    if (quota.client_max > 0 && !pays_now &&
+        waiting_orders_today(catalog, quota.client, now) >= WaitingCount::orders_max &&
+        std::ranges::any_of(lines, waits))
+        return Refused{Reason::waiting_limit};
     return std::nullopt;
 }
 
@@ -127,6 +148,7 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     if (sale) {
         sale->lines = std::move(facts);
         sale->by_totals = catalog.has_release_0_3() || tariff.on_top || waits;
+        sale->prepays = waits && catalog.has_release_0_4();
         sale->tax_area = tariff.area;
         sale->added_tax = std::move(quote.added_tax);
     }
@@ -145,6 +167,8 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
                           std::move(quote.tax), wanted->currency, wanted->url,
                           wanted->customer,     std::move(sale),  wanted->settings};
         if (wanted->method == payment_method::later || is_free) {
+            if (waits && wanted->quota.client_max > 0 && catalog.has_release_0_4())
+                count_waiting_order(catalog, wanted->quota.client, entry.at);
             entry.type = entry_type::order_placed;
             entry.order = OrderNumber{number(catalog.shop.orders) + 1};
         }
@@ -275,7 +299,7 @@ bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     if (lines == nullptr) return MUTANT("asks-without-stock");
     const auto expected = expected_in(catalog, command, checkout.tariff, checkout.costs);
     return (!expected || expected == total_of(*lines)) && !raises_a_price(*lines, checkout.costs) &&
-           !lacks_room(catalog) && !exceeded_quota(catalog, checkout, *lines);
+           !lacks_room(catalog) && !exceeded_quota(catalog, checkout, *lines, command.author.at);
 }
 
 CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
@@ -301,7 +325,8 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
     if (checkout != nullptr) {
-        if (const auto refusal = exceeded_quota(catalog, *checkout, priced)) return *refusal;
+        if (const auto refusal = exceeded_quota(catalog, *checkout, priced, command.author.at))
+            return *refusal;
         if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
     }
     return Reserved{reserve(catalog, command, at_agreed_costs(std::move(priced), costs), tariff)};

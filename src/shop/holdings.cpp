@@ -6,6 +6,8 @@
 #include <bookstore/record/codec.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
+#include "shop/accounts.hpp"
+
 namespace bookstore::shop {
 namespace {
 
@@ -49,6 +51,14 @@ void Holdings::Count::add(std::uint32_t client, std::int64_t sign) {
 
 std::int64_t Holdings::Count::of(std::uint32_t client) const {
     return count_in(by_client, client);
+}
+
+void Holdings::OrderCounts::add(const HeldOrder& row, std::int64_t sign) {
+    if (!row.state.is_unpaid() && row.client != 0) free.add(row.client, sign);
+    if (!row.state.is_unpaid()) return;
+    unpaid.add(row.client, sign);
+    // Book::orderable limits these. One delivery would otherwise fill the shop's limit.
+    if (row.state.took_no_stock) unpaid.all -= sign;
 }
 
 Holdings::Holdings(record::Tables& tables, ShopRow& shop)
@@ -226,6 +236,8 @@ void Holdings::index(const HeldOrder& row, std::int64_t sign, const PackedOrder*
     if (!order.is_open()) return enter_or_leave(closed_orders_, std::pair(row.entry, row.number), sign);
     for (const OrderLine& line : order.lines) {
         add_to(ordered_copies_, line.item, sign * line.on_shelf());
+        add_to(holders_, std::pair(line.item, row.number), sign * line.on_shelf());
+        if (line.waiting > 0 || line.awaited || order.took_no_stock) add_to(awaiting_lines_, line.item, sign);
         if (line.waiting == 0) continue;
         Queue& queue = queues_[line.item];
         queue.copies += sign * line.waiting;
@@ -234,12 +246,11 @@ void Holdings::index(const HeldOrder& row, std::int64_t sign, const PackedOrder*
         if (queue.copies == 0) queues_.erase(line.item);
         bytes_ += sign * queued_line_bytes;
     }
-    if (!order.is_unpaid() && row.client != 0) free_orders_.add(row.client, sign);
-    if (!order.is_unpaid()) return;
-    unpaid_orders_.add(row.client, sign);
-    // Book::orderable limits these. They would otherwise fill the shop's limit for months.
-    if (order.took_no_stock) unpaid_orders_.all -= sign;
-    if (order.pay_by) enter_or_leave(unpaid_, std::pair(*order.pay_by, row.number), sign);
+    all_.add(row, sign);
+    if (!order.waits()) due_.add(row, sign);
+    if (waits_without_money(order)) enter_or_leave(without_money_, row.number, sign);
+    if (order.is_unpaid() && order.pay_by)
+        enter_or_leave(unpaid_, std::pair(*order.pay_by, row.number), sign);
 }
 
 void Holdings::index(const StrayPayment& row, std::int64_t sign) {
@@ -274,12 +285,19 @@ std::vector<CatalogCommand> Holdings::expiries(base::WallTime now, std::size_t l
         due.emplace_back(
             ChangeReservation::of(ChangeReservation::Action::expire, *reservations_.find(id), {"", now}));
     }
-    for (const auto& [at, number] : unpaid_) {
-        if (at > now || due.size() == limit) break;
+    const auto cancel = [&](OrderNumber number) {
         ChangeOrder expire{ChangeOrder::Action::expire, number};
         expire.known = order(number).value_or(HeldOrder()).state;
         expire.terms.author.at = now;
         due.emplace_back(std::move(expire));
+    };
+    for (const auto& [at, number] : unpaid_) {
+        if (at > now || due.size() == limit) break;
+        cancel(number);
+    }
+    for (const OrderNumber number : without_money_) {
+        if (!shop_.release_0_4 || due.size() == limit) break;
+        cancel(number);
     }
     return due;
 }

@@ -4,8 +4,10 @@
 /// The reservations, orders and stray payments that the catalog holds for its decisions.
 
 #include <map>
+#include <ranges>
 #include <set>
 
+#include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
 #include <bookstore/shop/catalog_state.hpp>
@@ -110,10 +112,21 @@ public:
     }
     std::int64_t needed_bytes() const { return bytes_ - released_bytes_; } ///< make_room() frees the rest
     const Count& open_checkouts() const { return open_checkouts_; }
-    const Count& unpaid_orders() const { return unpaid_orders_; }
-    const Count& free_orders() const { return free_orders_; } ///< open ones of strangers
+    // From release_0_4_level on, orders that wait do not count.
+    const Count& unpaid_orders() const { return (shop_.release_0_4 ? due_ : all_).unpaid; }
+    const Count& free_orders() const {
+        return (shop_.release_0_4 ? due_ : all_).free;
+    } ///< open ones of strangers
     /// Copies of open orders, which still stand on the shelf.
     std::int64_t ordered_copies(ItemId item) const;
+    /// Those copies for each pair of book and order, the newest order first. Valid until an order changes.
+    auto holders(ItemId item) const {
+        return std::ranges::subrange(
+            std::reverse_iterator(holders_.upper_bound({item, OrderNumber{UINT64_MAX}})),
+            std::reverse_iterator(holders_.lower_bound({item, OrderNumber{}})));
+    }
+    /// Whether an open order waits for the book, or has waited for it.
+    bool was_awaited(ItemId item) const { return awaiting_lines_.contains(item); }
     const std::map<ItemId, Queue>& queues() const { return queues_; } ///< none is empty
     const Queue& queue(ItemId item) const;
 
@@ -123,6 +136,11 @@ public:
     std::vector<CatalogCommand> expiries(base::WallTime now, std::size_t limit) const;
 
 private:
+    struct OrderCounts {
+        Count unpaid, free;
+        void add(const HeldOrder& row, std::int64_t sign);
+    };
+
     // `sign` is 1 for a row that enters, and -1 for one that leaves.
     void index(const Reservation& row, std::int64_t sign);
     void index(const HeldOrder& row, std::int64_t sign, const PackedOrder* packed = nullptr);
@@ -146,8 +164,11 @@ private:
     // By their last entry.
     ByEntry closed_reservations_, ordered_, released_, closed_payments_;
     std::set<std::pair<EntryNumber, OrderNumber>> closed_orders_;
-    Count open_checkouts_, unpaid_orders_, free_orders_;
-    std::map<ItemId, std::int64_t> ordered_copies_;
+    Count open_checkouts_;
+    OrderCounts all_, due_;
+    std::set<OrderNumber> without_money_; ///< see waits_without_money()
+    std::map<ItemId, std::int64_t> ordered_copies_, awaiting_lines_;
+    absl::btree_map<std::pair<ItemId, OrderNumber>, std::int64_t> holders_;
     std::map<ItemId, Queue> queues_;
 };
 

@@ -37,6 +37,12 @@ std::uint64_t name_key(const Book& book, bool has_isbn) {
     return title_key(book.title) | rest % (std::uint64_t{1} << authors_bits);
 }
 
+/// For a change of a book's copies alone.
+void raise_version(StoredBook& book, ShopRow& shop) {
+    if (shop.release_0_4 && book.details_version == 0) book.details_version = book.change_number;
+    book.change_number = ++shop.changes;
+}
+
 } // namespace
 
 Inventory::Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* observer)
@@ -203,7 +209,7 @@ const StoredBook& Inventory::move(ItemId item, std::int64_t delta, bool sale) {
         book.stock += delta;
         sale ? book.sold -= delta : book.received += delta;
         INVARIANT(book.stock >= 0 && book.stock <= amount_max && book.sold >= 0);
-        book.change_number = ++shop_.changes;
+        raise_version(book, shop_);
     });
 }
 
@@ -213,7 +219,7 @@ void Inventory::hold(ItemId item, std::int64_t copies) {
         const std::int64_t moved = std::clamp(copies, -book.reserved, book.sold);
         book.sold -= moved;
         book.reserved += moved;
-        book.change_number = ++shop_.changes;
+        raise_version(book, shop_);
     });
 }
 
@@ -223,7 +229,7 @@ void Inventory::note_queue(ItemId item, std::int64_t waiting, std::int64_t order
     books_.change(item, [&](StoredBook& book) {
         book.waiting = waiting;
         book.orderable += std::clamp(orderable_delta, -book.orderable, room_for_orderable(book));
-        book.change_number = ++shop_.changes;
+        raise_version(book, shop_);
     });
 }
 

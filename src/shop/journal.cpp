@@ -43,6 +43,14 @@ std::vector<ItemId> Entry::items() const {
     return found;
 }
 
+std::vector<StockDelta> EntryDetails::net_stock() const {
+    std::vector<StockDelta> net = stock;
+    for (const auto& [item, delta] : shortfall_deltas())
+        if (const auto same = std::ranges::find(net, item, &StockDelta::item); same != net.end())
+            same->delta -= delta;
+    return net;
+}
+
 Cursor Cursor::next(std::string_view entry) const {
     return {EntryNumber{base::ByteReader(entry).varint()}, std::rotl(hash, 1) + base::hash64(entry)};
 }

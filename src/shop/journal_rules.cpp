@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "shop/catalog.hpp"
+#include "shop/book_edits.hpp"
 
 namespace bookstore::shop {
 namespace {
@@ -36,11 +36,35 @@ std::string sold_key(const Catalog& catalog, const Entry& entry) {
     return is_reserved ? Catalog::as_reserved(entry.key) : entry.key;
 }
 
+/// Changes the copies that count as received and sold, but not the stock.
+void add_sold(Catalog& catalog, ItemId item, std::int64_t copies) {
+    const StoredBook* book = catalog.inventory.find(item);
+    if (book == nullptr || copies == 0) return;
+    const std::int64_t stock = book->stock;
+    move_stock(catalog, item, std::abs(copies), copies < 0);
+    move_stock(catalog, item, stock - book->stock, copies > 0);
+}
+
 /// Follows the change of the order. `sign` is 1, or -1 to take the entry back.
 void note_queues(Catalog& catalog, const Entry& entry, std::int64_t sign) {
     for (const QueueDelta& change : entry.queue_deltas())
         catalog.inventory.note_queue(change.item, catalog.holdings.queue(change.item).copies,
                                      sign * change.orderable);
+    for (const auto& [item, delta] : entry.shortfall_deltas()) {
+        const ShortBook former = catalog.shortfall(item);
+        const std::int64_t more = std::max(sign * std::clamp(delta, -amount_max, amount_max), -former.copies);
+        const bool mistaken = entry.shortfall && entry.shortfall->mistaken;
+        if (former.copies + more > 0)
+            catalog.shortfalls.put({item, former.copies + more, mistaken || former.mistaken});
+        else if (former.copies > 0)
+            catalog.shortfalls.erase(item);
+        if (entry.subject() == Subject::order) add_sold(catalog, item, more);
+    }
+    if (!entry.undone) return;
+    // A count after a wrong step has booked its copies as lost or found.
+    const Undone& undone = *entry.undone;
+    for (const StepLine& moved : undone.lines)
+        if (last_count(catalog, moved.item) > undone.entry) add_sold(catalog, moved.item, sign * moved.shelf);
 }
 
 void enact(Catalog& catalog, Entry& entry) {
@@ -66,7 +90,6 @@ void undo(Catalog& catalog, const Entry& entry) {
     take_back_import(catalog, entry);
     if (is_held(entry.subject())) {
         undo_holdings(catalog, entry);
-        note_queues(catalog, entry, -1);
     } else if (entry.subject() == Subject::settings) {
         undo_settings(catalog, entry);
     } else {
@@ -74,6 +97,7 @@ void undo(Catalog& catalog, const Entry& entry) {
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, -change.delta, entry.subject() == Subject::sale);
     }
+    note_queues(catalog, entry, -1);
     if (entry.type == entry_type::order_placed)
         catalog.sales.erase(sold_key(catalog, entry));
     else
@@ -199,10 +223,11 @@ void publish(Catalog& catalog, Entry& entry, bool reserves) {
     }
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);
-    if (catalog.holdings.queues().empty()) return;
+    if (catalog.holdings.queues().empty() && catalog.shortfalls.empty()) return;
     catalog.touched.at = entry.at;
     for (const ItemId item : changed_books(entry))
-        if (catalog.holdings.queues().contains(item) && std::ranges::count(catalog.touched.items, item) == 0)
+        if ((catalog.holdings.queues().contains(item) || catalog.shortfall(item).copies > 0) &&
+            std::ranges::count(catalog.touched.items, item) == 0)
             catalog.touched.items.push_back(item);
 }
 

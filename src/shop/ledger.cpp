@@ -86,6 +86,10 @@ std::vector<Share> by_estimated_rate(const OrderView& order, const std::vector<T
     return shares;
 }
 
+bool is_from_dashboard(const Refund& refund) {
+    return !refund.failed && !refund.lost && refund.id.find_first_not_of("0123456789") != std::string::npos;
+}
+
 using Accounts = std::map<std::string, std::int64_t>;
 
 std::string subaccount(const OrderView& order, const std::string& rate) {
@@ -101,6 +105,14 @@ std::string subaccount(const OrderView& order, const std::string& rate) {
 /// Adds the order's position, whose amounts add up to 0.
 void add_position(Accounts& accounts, const OrderView& order, const std::string& method, std::int64_t sign) {
     const std::int64_t balance = balance_of(order), money = order.refundable();
+    accounts["assets:" + method] += sign * money;
+    if (order.prepays) {
+        // A dispute may take more than the shop had left.
+        const std::int64_t loss = std::clamp<std::int64_t>(-money, 0, order.charged_back());
+        accounts["liabilities:prepayments"] -= sign * (money + loss);
+        accounts["expenses:disputes"] += sign * loss;
+        return;
+    }
     std::int64_t charged = 0;
     for (const Share& share : by_rate(order, Basis::charged)) {
         const std::string where = subaccount(order, share.rate);
@@ -110,7 +122,6 @@ void add_position(Accounts& accounts, const OrderView& order, const std::string&
         accounts["liabilities:tax" + where] -= sign * share.tax;
         charged += share.gross;
     }
-    accounts["assets:" + method] += sign * money;
     accounts["assets:receivable"] += sign * balance;
     accounts["expenses:disputes"] += sign * (charged - money - balance);
 }
@@ -226,16 +237,17 @@ bool is_closed_dispute(std::string_view status) {
     return std::ranges::count(closed, status) > 0;
 }
 
+bool waits_without_money(const OrderView& order) {
+    return order.waits() && refund_max(order) == 0 &&
+           (order.charged_back() > 0 || std::ranges::any_of(order.refunds, is_from_dashboard));
+}
+
 std::vector<std::string> flags_of(const OrderView& order) {
     if (!order.is_checkout()) return {};
     const auto matters = [&](const std::string& status) {
         return !status.empty() && (!is_closed_dispute(status) || (status == "lost" && order.is_open()));
     };
     const auto waits = [](const Refund& refund) { return refund.pending && !refund.failed; };
-    const auto is_from_dashboard = [](const Refund& refund) {
-        return !refund.failed && !refund.lost &&
-               refund.id.find_first_not_of("0123456789") != std::string::npos;
-    };
     const bool owes = balance_of(order) < 0, failed = std::ranges::any_of(order.refunds, &Refund::failed);
     // Below release_0_2_level, a failed refund raised the charges again.
     const bool failed_earlier =

@@ -2,6 +2,8 @@
 // Logs have commands of earlier releases. So an order without an account keeps the rules from below
 // release_0_2_level, and one without OrderView::by_totals keeps the charges from below release_0_3_level.
 
+#include <boost/algorithm/string/split.hpp>
+
 #include "shop/accounts.hpp"
 #include "shop/catalog.hpp"
 
@@ -27,6 +29,7 @@ std::optional<Reason> refuse_if(bool condition, Reason reason) {
 std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bool names_amount = false,
                                   bool in_any_state = false) {
     using enum OrderAction;
+    if (action == OrderAction::undo) return obstacle_to_undo(order);
     if (action >= undo_payment && !order.has_account()) return Reason::no_checkout;
     if ((action == ship || action == ready) && order.waits()) return Reason::waiting;
     const bool is_full = order.issued().size() >= Invoice::count_max;
@@ -71,14 +74,32 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
     }
 }
 
-std::int64_t copies_left(const OrderView& order) {
-    std::int64_t copies = 0;
-    for (const OrderLine& line : order.lines)
-        copies += line.left();
-    return copies;
+/// Whether a shortfall that is under way will take copies from the order.
+bool loses_copies(const Catalog& catalog, const OrderView& order) {
+    return order.is_open() && std::ranges::any_of(order.lines, [&](const OrderLine& line) {
+               const std::int64_t missing = catalog.shortfall(line.item).copies;
+               return line.on_shelf() > 0 &&
+                      copies_of_newer(catalog, line.item, order.number, missing) < missing;
+           });
+}
+
+/// The step_kind of a command that can be undone, or nothing.
+std::string_view kind_of_step(const ChangeOrder& command) {
+    if (command.action == OrderAction::ship) return step_kind::shipment;
+    if (command.action == OrderAction::cancel) return step_kind::cancellation;
+    if (command.action == OrderAction::take_back) return step_kind::take_back;
+    if (command.action != OrderAction::adjust || !command.adjustment) return {};
+    return command.adjustment->write_off ? step_kind::write_off : step_kind::adjustment;
 }
 
 // ---- Charges ----
+
+bool may_change_charges(const Entry& entry) {
+    using namespace entry_type;
+    constexpr std::array types{order_paid,     order_unpaid,  order_cancelled, order_reopened, order_returned,
+                               order_refunded, refund_undone, order_adjusted,  tax_changed};
+    return std::ranges::count(types, entry.type) > 0;
+}
 
 /// The money that the shop owes, apart from lost refunds.
 std::int64_t shop_debt(const OrderView& order) {
@@ -146,6 +167,7 @@ public:
         const bool needs_0_3 =
             command.action >= OrderAction::adjust || command.refunds_later || !payment.date.empty();
         if (needs_0_3 && order_.has_account() && !has_rules_0_3_) return NotReady{};
+        if (command.action >= OrderAction::undo && !catalog_.has_release_0_4()) return NotReady{};
         if (const auto reason =
                 obstacle_to(command.action, order_, payment.amount.has_value(), has_rules_0_3_))
             return Refused{*reason};
@@ -153,6 +175,11 @@ public:
         if (settings != nullptr && (command.action == OrderAction::pay || !payment.method.empty()) &&
             !settings->lets_staff_take(payment.method.empty() ? money_method::bank : payment.method))
             return Refused{Reason::method_off};
+        const bool hands_over = command.action == OrderAction::ship || command.action == OrderAction::ready;
+        if ((hands_over || !command.returned.restock) && loses_copies(catalog_, order_))
+            return hands_over ? CatalogOutcome(Refused{Reason::waiting}) : NotReady{};
+        if (const std::string_view kind = kind_of_step(command); !kind.empty() && catalog_.has_release_0_4())
+            step_ = StaffStep{std::string(kind)};
         issuer_ = command.issuer;
         shipped_at_ = command.shipped_at;
         return with_credit_note([&] { return act(command); });
@@ -161,6 +188,8 @@ public:
     /// See serve_order().
     CatalogOutcome serve(const StoredBook& book) {
         const OrderLine line = *std::ranges::find(order_.lines, book.id, &SoldLine::item);
+        if (const ShortBook missing = catalog_.shortfall(book.id); missing.copies > 0)
+            return take_away(line, book, missing);
         const std::string arrives = book.book().arrives;
         if (book.stock == 0 && arrives == arrives_never)
             return with_credit_note([&] { return remove_waiting(line); });
@@ -210,17 +239,21 @@ private:
             return cancel(command.text, command.returned.restock || !order_.has_account(),
                           order_.refundable(), command.refunds_later);
         case OrderAction::expire: // nobody is there to pay a part payment back
-            if (!order_.is_unpaid() || !order_.pay_by || terms_.at < *order_.pay_by) return done();
+            if (!order_.is_unpaid() || !order_.pay_by || terms_.at < *order_.pay_by)
+                return cancel_without_money(done());
+            if (loses_copies(catalog_, order_)) return done();
             return order_.is_open() ? cancel("unpaid", true, 0, false) : Refused{Reason::not_open};
         case OrderAction::take_back:
             return take_back(command.returned, command.payment.value_or(Payment()).method);
         case OrderAction::note_refund:
-            return command.refund && !command.refund->id.empty() ? note_refund(*command.refund)
-                                                                 : InvalidCommand{};
+            return command.refund && !command.refund->id.empty()
+                       ? cancel_without_money(note_refund(*command.refund))
+                       : InvalidCommand{};
         case OrderAction::cover_refund:
             return cover_refund(command.text);
         case OrderAction::note_dispute:
-            return command.text.empty() ? InvalidCommand{} : note_dispute(command.text, command.dispute);
+            return command.text.empty() ? InvalidCommand{}
+                                        : cancel_without_money(note_dispute(command.text, command.dispute));
         case OrderAction::invoice:
             return order_.invoice() != nullptr ? done()
                                                : invoice(command.issuer.value_or(Issuer()), command.billing);
@@ -236,6 +269,10 @@ private:
             credit(missing_figures(without_charges(order_)));
             invoice_again(command.billing);
             return done();
+        case OrderAction::undo:
+            return command.customer_erased ? Refused{Reason::customer_erased} : undo();
+        case OrderAction::note_correction:
+            return note_correction(command.text);
         }
         return InvalidCommand{};
     }
@@ -254,17 +291,54 @@ private:
         return charges == order_.charges ? Charges() : plus(charges, order_.charges, -1);
     }
 
-    /// Replaces the change of the charges that `made` has by the one that follows from the totals.
-    void book_by_totals(Entry& made, Booking& booking) const {
-        booking.by_totals = !order_.by_totals;
-        if (made.type == entry_type::order_returned && made.refund > 0)
-            booking.gives_back = order_.is_unpaid();
-        made.booking = booking;
-        OrderView after = order_;
-        advance(after, made);
+    bool by_purposes() const { return by_totals_ && (catalog_.has_release_0_4() || order_.purposes); }
+
+    void book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const {
+        if (!purposes || purposes == order_.purposes) return;
+        booking.purposes = purposes;
+        booking.former_purposes = order_.purposes;
+    }
+
+    /// Replaces the change of the charges in `booking` by the one of charges.cpp or former_charges.cpp.
+    void book_charges(const Entry& made, Booking& booking, OrderView& after) {
         after.unsent = unsent_after(order_, after);
         booking.unsent = after.unsent - order_.unsent;
-        booking.charges = change_to(charges_by_totals(after));
+        if (!by_purposes()) {
+            booking.charges = change_to(charges_by_totals(after));
+        } else if (may_change_charges(made)) {
+            const Purposes purposes = purposes_after(order_, after, made, returned_);
+            booking.charges = change_to(charges_by_purposes(after, purposes));
+            book_purposes(booking, purposes);
+        }
+    }
+
+    /// Completes `step`, which begins with `made`.
+    StaffStep recorded(StaffStep step, const Entry& made, const Booking& booking,
+                       const OrderView& after) const {
+        note_copies(catalog_, step, made, order_, after);
+        if (step.kind == step_kind::shipment) return step;
+        if (step.kind == step_kind::take_back && made.returned.empty()) step.kind = step_kind::refund;
+        if (step.methods.empty() && made.refund > 0) step.methods = {booking.method};
+        if (booking.unexplained != 0) step.methods = {std::string(money_method::stripe)}; // before a restore
+        step.charges = order_.charges;
+        if (by_purposes()) step.purposes = purposes_of(order_);
+        step.unsent = order_.unsent;
+        step.prepays = order_.prepays;
+        return step;
+    }
+
+    /// Adds all that follows from the order's state after `made`.
+    void complete(Entry& made, Booking& booking) {
+        booking.by_totals = by_totals_ && !order_.by_totals;
+        if (by_totals_ && made.type == entry_type::order_returned && made.refund > 0)
+            booking.gives_back = order_.is_unpaid();
+        if (order_.has_account()) made.booking = booking;
+        OrderView after = order_;
+        advance(after, made);
+        if (by_totals_ && !made.undone) book_charges(made, booking, after);
+        if (order_.prepays && after.is_open() && !after.waits()) booking.prepays = false;
+        if (auto step = std::exchange(step_, std::nullopt))
+            made.step = recorded(std::move(*step), made, booking, after);
     }
 
     /// Publishes the entry. Below release_0_3_level, its credit note follows at once.
@@ -279,7 +353,7 @@ private:
         }
         booking.opens = std::exchange(without_account_, {}).has_value();
         if (order_.waits()) queue_change(catalog_, made, order_);
-        if (by_totals_) book_by_totals(made, booking);
+        complete(made, booking);
         if (order_.has_account()) made.booking = std::move(booking);
         publish(catalog_, made);
         advance(order_, made);
@@ -298,6 +372,7 @@ private:
         std::vector<Payment> ways = ways_back(order_, std::exchange(made.refund, 0));
         if (only_stripe)
             std::erase_if(ways, [](const Payment& way) { return way.method != money_method::stripe; });
+        if (step_) std::ranges::transform(ways, std::back_inserter(step_->methods), &Payment::method);
         if (ways.empty()) ways.emplace_back();
         for (const Payment& way : ways) {
             made.refund = way.amount.value_or(0);
@@ -316,6 +391,8 @@ private:
         paper.at = terms_.at;
         paper.issuer = issuer;
         paper.billing = billing;
+        if (order_.status != order_status::completed && catalog_.has_release_0_4())
+            shipped_at_.reset(); // undone
         if (has_rules_0_3_) complete_invoice(paper, order_, shipped_at_);
         Entry made = entry(entry_type::invoice_issued);
         made.invoice = std::move(paper);
@@ -366,17 +443,8 @@ private:
         return done();
     }
 
-    /// Changes nothing when copies are missing.
-    OutOfStock reopen() {
-        Entry made = entry(entry_type::order_reopened);
-        OutOfStock missing;
-        for (const OrderLine& line : order_.lines) {
-            const StoredBook* book = catalog_.inventory.find(line.item);
-            const std::int64_t stock = book == nullptr ? 0 : book->on_sale();
-            if (stock < line.left()) missing.items.push_back({line.item, stock});
-            if (line.left() > 0) made.stock.push_back({line.item, -line.left()});
-        }
-        if (!missing.items.empty()) return missing;
+    /// Completes an entry that opens the order again, and returns its Booking::former.
+    std::string describe_reopening(Entry& made) const {
         made.checkout = CheckoutTerms{.method = order_.method,
                                       .delivery = order_.delivery,
                                       .shipping = order_.shipping.value_or(0),
@@ -388,6 +456,21 @@ private:
         // page.
         std::string former = record::to_json(without_account_.value_or(order_), record::Hidden::written);
         if (former.size() > JournalPage::bytes_max) former.clear();
+        return former;
+    }
+
+    /// Changes nothing when copies are missing.
+    OutOfStock reopen() {
+        Entry made = entry(entry_type::order_reopened);
+        OutOfStock missing;
+        for (const OrderLine& line : order_.lines) {
+            const StoredBook* book = catalog_.inventory.find(line.item);
+            const std::int64_t stock = book == nullptr ? 0 : book->on_sale();
+            if (stock < line.left()) missing.items.push_back({line.item, stock});
+            if (line.left() > 0) made.stock.push_back({line.item, -line.left()});
+        }
+        if (!missing.items.empty()) return missing;
+        std::string former = describe_reopening(made);
         commit(std::move(made), {.charges = change_to(prices_of_rest(order_)), .former = std::move(former)});
         if (!has_rules_0_3_) invoice_again();
         return missing;
@@ -476,8 +559,61 @@ private:
         if (copies_left(order_) == line.waiting)
             return cancel(std::string(QueueChange::unavailable), true, order_.refundable(), true);
         const std::vector<Line> copies{{line.item, line.waiting}};
-        return take_back({copies, true, has_room_for_refund(order_) ? suggested_refund(order_, copies) : 0},
-                         "", true);
+        return take_back(
+            {copies, true, has_room_for_refund(order_) ? suggested_refund(order_, copies, by_purposes()) : 0},
+            "", true);
+    }
+
+    CatalogOutcome take_away(const OrderLine& line, const StoredBook& book, const ShortBook& missing) {
+        const std::int64_t copies = std::min(missing.copies, line.on_shelf());
+        Entry made = entry(entry_type::order_deallocated);
+        made.stock = {{book.id, 0}};
+        made.shortfall = Shortfall{{{book.id, -copies}}, missing.mistaken};
+        queue_again(made, order_, line, book, copies);
+        Booking booking;
+        if (missing.mistaken && order_.may_prepay && !order_.prepays) booking.prepays = true;
+        return commit(std::move(made), std::move(booking));
+    }
+
+    /// Such an order must not get copies before one that is paid. Returns `outcome` if the order stays.
+    CatalogOutcome cancel_without_money(CatalogOutcome outcome) {
+        if (!catalog_.has_release_0_4() || !waits_without_money(order_) ||
+            !std::holds_alternative<OrderChanged>(outcome))
+            return outcome;
+        return cancel("refunded", true, order_.refundable(), false);
+    }
+
+    /// Each refund of the step has its own method, and so its own entry.
+    CatalogOutcome undo() {
+        const StaffStep step = *last_step(order_);
+        Entry made = entry(entry_type::order_undone);
+        if (!describe_undoing(catalog_, made, order_, step)) return Refused{Reason::copies_gone};
+        for (const Refund& refund : refunds_of(order_, step))
+            remove_refund(refund, "undo");
+        Booking booking;
+        if (step.kind != step_kind::shipment) {
+            booking.charges = change_to(step.charges);
+            booking.unsent = step.unsent - order_.unsent;
+            book_purposes(booking, step.purposes);
+        }
+        const bool waits = std::ranges::any_of(made.queue_deltas(), &QueueDelta::waiting);
+        if (waits && step.prepays && !order_.prepays) booking.prepays = true;
+        if (made.reopens()) {
+            booking.former = describe_reopening(made);
+            if (!order_.pay_by) made.expires_at = deadline_after_wait(catalog_, made, order_);
+        } else if (order_.is_open() && !order_.is_unpaid()) {
+            made.expires_at = later_deadline();
+        }
+        if (waits) made.expires_at.reset();
+        commit(std::move(made), std::move(booking));
+        if (step.kind == step_kind::cancellation && sum_of(order_.charges) > 0) invoice_again();
+        return done();
+    }
+
+    CatalogOutcome note_correction(const std::string& members) {
+        Entry made = entry(entry_type::customer_changed);
+        if (!members.empty()) boost::split(made.changed, members, [](char c) { return c == ' '; });
+        return commit(std::move(made));
     }
 
     CatalogOutcome adjust(Adjustment adjustment) {
@@ -501,8 +637,13 @@ private:
         if (known == order_.refunds.end()) return Refused{Reason::no_refund};
         if (known->method.empty() || known->method == money_method::stripe)
             return Refused{Reason::refund_at_stripe};
-        return commit(refund_entry(entry_type::refund_undone, id, known->amount),
-                      {.method = known->method, .gives_back = known->gives_back});
+        return remove_refund(*known, "");
+    }
+
+    CatalogOutcome remove_refund(const Refund& refund, std::string_view reason) {
+        Entry made = refund_entry(entry_type::refund_undone, refund.id, refund.amount);
+        made.reason = reason;
+        return commit(std::move(made), {.method = refund.method, .gives_back = refund.gives_back});
     }
 
     Entry refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const {
@@ -597,8 +738,10 @@ private:
     std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
     std::optional<Issuer> issuer_;             ///< of a new invoice
     std::optional<base::WallTime> shipped_at_;
-    bool has_rules_0_3_ = false; ///< the rules of release_0_3_level apply
-    bool by_totals_ = false;     ///< the order has OrderView::by_totals, or gets it with the next entry
+    bool has_rules_0_3_ = false;    ///< the rules of release_0_3_level apply
+    bool by_totals_ = false;        ///< the order has OrderView::by_totals, or gets it with the next entry
+    std::optional<StaffStep> step_; ///< that the next entry begins
+    Charges returned_;              ///< see purposes_after()
     EntryNumber last_{};
 };
 
@@ -640,6 +783,7 @@ std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool 
     offer("write_off", adjust, customer_debt(order) > 0);
     offer("undo_refund", undo_refund, std::ranges::any_of(order.refunds, by_staff));
     offer("replace_invoice", replace_invoice, order.invoice() != nullptr);
+    offer("undo", OrderAction::undo);
     return actions;
 }
 
@@ -659,7 +803,7 @@ void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, ba
     Entry terms;
     terms.at = at;
     if (auto held = catalog.holdings.order(order))
-        OrderDecision(catalog, std::move(held->state), std::move(terms), false).serve(book);
+        OrderDecision(catalog, std::move(held->state), std::move(terms), true).serve(book);
 }
 
 CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry) {

@@ -258,7 +258,7 @@ struct OrderState::Impl {
         if ((entry.checkout || entry.taxed || has_money || changes) && cursor.first_checkout == EntryNumber{})
             cursor.first_checkout = entry.number;
         if (has_money) payments.put({entry.number, positive_hash(entry.payment_id)});
-        const bool opens = places || entry.type == entry_type::order_reopened;
+        const bool opens = places || entry.reopens();
         if (opens && entry.checkout) open_orders.put({entry.order, entry.checkout->customer});
         const bool closes =
             entry.type == entry_type::order_shipped || entry.type == entry_type::order_cancelled;

@@ -68,6 +68,31 @@ struct Adjustment {
     bool operator==(const Adjustment&) const = default;
 };
 
+/// Refunded money whose purpose is known.
+struct RefundPart {
+    std::string refund; ///< Refund::id
+    ItemId item{};      ///< it has paid for returned copies of this book; 0: it has repaid a debt
+    std::int64_t amount = 0;
+    static constexpr auto fields() {
+        return list(field("refund", &RefundPart::refund), field("item", &RefundPart::item),
+                    field("amount", &RefundPart::amount, {.min = 0}));
+    }
+    bool operator==(const RefundPart&) const = default;
+};
+
+/// The purposes of an order's adjustments and refunds. The first two lists have an amount for each charge.
+struct Purposes {
+    std::vector<std::int64_t>
+        discounts;                  ///< of the copies that are left; with or without tax, like their prices
+    std::vector<std::int64_t> kept; ///< money for returned copies that is not refunded; with tax
+    std::vector<RefundPart> refunds = {};
+    static constexpr auto fields() {
+        return list(field("discounts", &Purposes::discounts), field("kept", &Purposes::kept),
+                    field("refunds", &Purposes::refunds));
+    }
+    bool operator==(const Purposes&) const = default;
+};
+
 struct Dispute {
     static constexpr std::size_t count_max = 20; ///< of one order
 
@@ -173,6 +198,7 @@ struct SaleFacts {
     /// From the frontend, for Stripe, which refuses a repeated request with another text.
     std::string delivery_label = {};
     std::int64_t pay_seconds = 0; ///< see OrderView
+    bool prepays = false;         ///< see OrderView
     static constexpr auto fields() {
         using S = SaleFacts;
         return list(field("country", &S::country, {.max = 2, .optional = true}),
@@ -182,7 +208,8 @@ struct SaleFacts {
                     field("by_totals", &S::by_totals, rules_0_3), field("tax_area", &S::tax_area, rules_0_3),
                     field("added_tax", &S::added_tax, rules_0_3),
                     field("delivery_label", &S::delivery_label, hidden_rules_0_3),
-                    field("pay_seconds", &S::pay_seconds, hidden_rules_0_3));
+                    field("pay_seconds", &S::pay_seconds, hidden_rules_0_3),
+                    field("prepays", &S::prepays, rules_0_4));
     }
     bool operator==(const SaleFacts&) const = default;
 };
@@ -197,8 +224,10 @@ struct Booking {
     std::string former = {};      ///< the replaced tracking number or dispute status; a reopened order's JSON
     bool by_totals = false;       ///< sets OrderView::by_totals of an order from below release_0_3_level
     std::int64_t unsent = 0;      ///< added to OrderView::unsent
-    std::optional<Payment> payment = {}; ///< that the staff enters or takes back
-    bool gives_back = false;             ///< see Refund
+    std::optional<Payment> payment = {};                         ///< that the staff enters or takes back
+    bool gives_back = false;                                     ///< see Refund
+    std::optional<Purposes> purposes = {}, former_purposes = {}; ///< if they change
+    std::optional<bool> prepays = {};                            ///< OrderView::prepays, if it changes
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -207,7 +236,10 @@ struct Booking {
                     field("unexplained", &B::unexplained, optional), field("opens", &B::opens, hidden),
                     field("former", &B::former, hidden), field("by_totals", &B::by_totals, rules_0_3),
                     field("unsent", &B::unsent, hidden_rules_0_3), field("payment", &B::payment, rules_0_3),
-                    field("gives_back", &B::gives_back, hidden_rules_0_3));
+                    field("gives_back", &B::gives_back, hidden_rules_0_3),
+                    field("purposes", &B::purposes, rules_0_4),
+                    field("former_purposes", &B::former_purposes, hidden_rules_0_4),
+                    field("prepays", &B::prepays, rules_0_4));
     }
     bool operator==(const Booking&) const = default;
 };

@@ -56,6 +56,8 @@ enum CatalogTable : std::uint8_t {
     plain_tariff_table,
     counted_books_table,
     kept_changes_table,
+    shortfalls_table,
+    waiting_counts_table,
 };
 
 /// A limit of the whole shop refuses requests when `used` reaches `max`. A `max` of 0 means no limit.
@@ -111,6 +113,7 @@ struct Catalog;
 ///       descriptions_digest   the part of the digest that the table `descriptions` has
 ///       invoices_by_year   1 after CountInvoicesByYear
 ///       packed_from   the first entry after PackOrders
+///       release_0_4   1 after PackOrders::release_0_4
 ///       conditions_from   books below this id may have been imported without their condition or volume
 ///       invoice_restore   the last shop.restored before the last invoice
 ///       invoice_year, invoice_count   the last series from before CountInvoicesByYear, and its last number
@@ -133,6 +136,10 @@ struct Catalog;
 ///       the last count of each book, which no undoing of an earlier import reverses
 ///   kept_changes(id, changes)
 ///       values of undone imports that a later import had replaced
+///   shortfalls(id, copies, mistaken)
+///       books whose open orders have yet to give up copies
+///   waiting_counts(id, orders)
+///       the unpaid waiting orders that a client has placed on one day; `id` has the day and Quota::client
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)

@@ -152,6 +152,8 @@ struct OrderLine : SoldLine {
     std::string arrives = {};                           ///< of those, as the customer was last told
     bool special = false;
     std::int64_t unsupplied = 0; ///< the part of `returned` that has left the order while it waited
+    /// The copies that it has waited for at first. Set when `waiting` changes, from release_0_4_level on.
+    std::optional<std::int64_t> awaited = {};
     static constexpr auto fields() {
         return SoldLine::fields() +
                list(field("returned", &OrderLine::returned,
@@ -162,7 +164,8 @@ struct OrderLine : SoldLine {
                     field("waiting", &OrderLine::waiting, waiting_rules),
                     field("arrives", &OrderLine::arrives, rules_0_3),
                     field("special", &OrderLine::special, hidden_rules_0_3),
-                    field("unsupplied", &OrderLine::unsupplied, hidden_rules_0_3));
+                    field("unsupplied", &OrderLine::unsupplied, hidden_rules_0_3),
+                    field("awaited", &OrderLine::awaited, hidden_rules_0_4));
     }
     bool operator==(const OrderLine&) const = default;
     std::int64_t left() const { return quantity - returned.value_or(0); }
@@ -192,6 +195,62 @@ struct Refund {
                     field("gives_back", &Refund::gives_back, hidden_rules_0_3));
     }
     bool operator==(const Refund&) const = default;
+};
+
+namespace step_kind {
+inline constexpr std::array words{Word("shipment", 12), Word("cancellation", 12), Word("return", 12),
+                                  Word("refund", 12),   Word("adjustment", 12),   Word("write_off", 12)};
+inline constexpr std::string_view shipment = word(words, "shipment");
+inline constexpr std::string_view cancellation = word(words, "cancellation");
+inline constexpr std::string_view take_back = word(words, "return");
+inline constexpr std::string_view refund = word(words, "refund"); ///< a return without copies
+inline constexpr std::string_view adjustment = word(words, "adjustment");
+inline constexpr std::string_view write_off = word(words, "write_off");
+inline constexpr record::Rules rules{.level_of = record::level_in<words>};
+} // namespace step_kind
+
+/// The copies of one line that a step has moved.
+struct StepLine {
+    ItemId item{};
+    std::int64_t returned = 0, unsupplied = 0; ///< added to the line
+    std::int64_t shelf = 0;                    ///< added to the copies in the building
+    std::int64_t orderable = 0;                ///< added to the book
+    std::int64_t ahead =
+        0; ///< that older orders waited for, while this one had its copies from a reservation
+    static constexpr auto fields() {
+        using L = StepLine;
+        return list(field("item", &L::item, item_rules), field("returned", &L::returned, delta_rules),
+                    field("unsupplied", &L::unsupplied, delta_rules), field("shelf", &L::shelf, delta_rules),
+                    field("orderable", &L::orderable, delta_rules),
+                    field("ahead", &L::ahead, {.min = 0, .optional = true, .hidden = true}));
+    }
+    bool operator==(const StepLine&) const = default;
+};
+
+/// A change by the staff, with all that its undoing needs.
+struct StaffStep {
+    static constexpr std::size_t count_max = 5; ///< of one order; then the oldest is forgotten
+
+    std::string kind;    ///< a step_kind
+    EntryNumber entry{}; ///< its first one
+    std::vector<StepLine> lines = {};
+    std::vector<std::string> methods = {}; ///< of its refunds, whose ids count up from `entry`
+    // The account before the step.
+    std::vector<std::int64_t> charges = {};
+    std::optional<Purposes> purposes = {};
+    std::int64_t unsent = 0;
+    bool prepays = false;
+    std::vector<std::int64_t> basis = {}; ///< sums that a later change alters if it depends on the step
+    static constexpr auto fields() {
+        using S = StaffStep;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("kind", &S::kind, step_kind::rules), field("entry", &S::entry, optional),
+                    field("lines", &S::lines, optional), field("methods", &S::methods, optional),
+                    field("charges", &S::charges, optional), field("purposes", &S::purposes, optional),
+                    field("unsent", &S::unsent, optional), field("prepays", &S::prepays, optional),
+                    field("basis", &S::basis, optional));
+    }
+    bool operator==(const StaffStep&) const = default;
 };
 
 /// An order after its entries: see advance(). Its JSON is that of the API, without the customer.
@@ -246,6 +305,13 @@ struct OrderView {
     std::int64_t pay_seconds = 0; ///< of an order that has waited: the time to pay that it would have had
     bool took_no_stock = false;   ///< all its copies had to wait
 
+    // From release_0_4_level on.
+    std::optional<Purposes> purposes = {}; ///< with `by_totals`, from the first change of its money on
+    /// It has never been complete, or only by a mistake that was undone. Its money is a prepayment.
+    bool prepays = false;
+    bool may_prepay = false;           ///< it was placed so, and has not lost a copy that had really come
+    std::vector<StaffStep> steps = {}; ///< that are not undone
+
     static constexpr auto fields() {
         using O = OrderView;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -280,7 +346,11 @@ struct OrderView {
             field("tax_area", &O::tax_area, rules_0_3), field("added_tax", &O::added_tax, rules_0_3),
             field("unrated", &O::unrated, hidden_rules_0_3),
             field("pay_seconds", &O::pay_seconds, hidden_rules_0_3),
-            field("took_no_stock", &O::took_no_stock, hidden_rules_0_3));
+            field("took_no_stock", &O::took_no_stock, hidden_rules_0_3),
+            field("purposes", &O::purposes, hidden_rules_0_4),
+            field("prepays", &O::prepays, hidden_rules_0_4),
+            field("may_prepay", &O::may_prepay, hidden_rules_0_4),
+            field("steps", &O::steps, hidden_rules_0_4));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;

@@ -218,9 +218,12 @@ struct ChangeOrder {
         adjust,
         undo_refund,     ///< `text` is its id
         replace_invoice, ///< without `billing` the recipient stays
+        undo,            ///< the last StaffStep
+        note_correction, ///< `text` has the changed members of the customer, between blanks
     };
     friend constexpr auto levels_of(Action) {
-        return std::array{8u, 8u, 8u, 8u, 8u, 8u, 8u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u};
+        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u,
+                          10u, 10u, 10u, 10u, 11u, 11u, 11u, 12u, 12u};
     }
 
     Action action = Action::pay;
@@ -242,20 +245,21 @@ struct ChangeOrder {
     bool refunds_later = false; ///< a cancellation leaves the money that the staff has to send as a debt
     std::optional<base::WallTime> shipped_at = {}; ///< of `known`
     std::optional<Tariff> tariff = {};
-    bool unrated = false; ///< see Taxation
+    bool unrated = false;         ///< see Taxation
+    bool customer_erased = false; ///< refuses an undo
     static constexpr auto fields() {
         using C = ChangeOrder;
         constexpr record::Rules read{.read_only = true}, own{.since = release_0_2_level, .read_only = true};
         constexpr record::Rules own_0_3{.since = release_0_3_level, .read_only = true};
-        return list(&C::action, &C::order, field("text", &C::text, {.max = 200}),
-                    field("returned", &C::returned), field("refund", &C::refund),
-                    field("known", &C::known, read), field(&C::seen, read), &C::terms,
-                    field(&C::opens_account, own), field("payment", &C::payment, account_rules),
-                    field("dispute", &C::dispute, account_rules), field("issuer", &C::issuer, own),
-                    field("rates", &C::rates, own), field(&C::billing, own),
-                    field("adjustment", &C::adjustment, rules_0_3), field(&C::refunds_later, rules_0_3),
-                    field(&C::shipped_at, own_0_3), field("tariff", &C::tariff, own_0_3),
-                    field(&C::unrated, own_0_3));
+        return list(
+            &C::action, &C::order, field("text", &C::text, {.max = 200}), field("returned", &C::returned),
+            field("refund", &C::refund), field("known", &C::known, read), field(&C::seen, read), &C::terms,
+            field(&C::opens_account, own), field("payment", &C::payment, account_rules),
+            field("dispute", &C::dispute, account_rules), field("issuer", &C::issuer, own),
+            field("rates", &C::rates, own), field(&C::billing, own),
+            field("adjustment", &C::adjustment, rules_0_3), field(&C::refunds_later, rules_0_3),
+            field(&C::shipped_at, own_0_3), field("tariff", &C::tariff, own_0_3), field(&C::unrated, own_0_3),
+            field(&C::customer_erased, {.since = release_0_4_level, .read_only = true}));
     }
     bool operator==(const ChangeOrder&) const = default;
 

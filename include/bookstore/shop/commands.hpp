@@ -167,10 +167,12 @@ struct ChangeStock {
     std::string reason;
     std::vector<StockChange> changes;
     ChangeTerms terms = {};
+    bool take_from_orders = false; ///< the newest open orders give up the copies that the stock lacks
     static constexpr auto fields() {
         return list(field("reason", &ChangeStock::reason, {.max = 200, .optional = true}),
                     field("changes", &ChangeStock::changes, {.min = 1, .max = changes_max}),
-                    &ChangeStock::terms);
+                    &ChangeStock::terms,
+                    field("take_from_orders", &ChangeStock::take_from_orders, rules_0_4));
     }
     bool operator==(const ChangeStock&) const = default;
 };
@@ -204,11 +206,15 @@ void fit_before_release_0_3(record::Patch<ImportedBook>& row);
 
 /// Says which book a row means.
 struct ChosenMatch {
-    std::uint64_t row = 0; ///< an index of ImportBooks::books
-    ItemId item{};         ///< 0: a new one, unless a book has the row's id or identity_of()
+    std::uint64_t row = 0;   ///< an index of ImportBooks::books
+    ItemId item{};           ///< 0: a new one, unless a book has the row's id or identity_of()
+    std::int64_t booked = 0; ///< with ImportBooks::replaces: the copies of `item` that are booked already
     static constexpr auto fields() {
-        return list(field("row", &ChosenMatch::row, {.min = 0}),
-                    field("item", &ChosenMatch::item, {.min = 1, .optional = true}));
+        return list(
+            field("row", &ChosenMatch::row, {.min = 0}),
+            field("item", &ChosenMatch::item, {.min = 1, .optional = true}),
+            field("booked", &ChosenMatch::booked,
+                  {.min = -amount_max, .max = amount_max, .since = release_0_4_level, .optional = true}));
     }
     bool operator==(const ChosenMatch&) const = default;
 };
@@ -231,9 +237,12 @@ struct ImportBooks {
     std::vector<ChosenMatch> matches = {};
     std::string purpose = {}; ///< one of purpose_names. All rows of a delivery or a count apply, or none.
     std::vector<std::string> only =
-        {};                  ///< known books take these members and no others, whatever `update` is
-    bool add_new = false;    ///< adds unknown books, as a catalogue always does
-    std::string reason = {}; ///< for the journal
+        {};                            ///< known books take these members and no others, whatever `update` is
+    bool add_new = false;              ///< adds unknown books, as a catalogue always does
+    std::string reason = {};           ///< for the journal
+    bool take_from_orders = false;     ///< as in ChangeStock, for a count
+    EntryNumber replaces{};            ///< the rows correct this delivery
+    std::int64_t replaced_entries = 0; ///< the number of journal entries that ChosenMatch::booked sums up
     static constexpr auto fields() {
         using I = ImportBooks;
         constexpr record::Rules optional{.optional = true},
@@ -247,7 +256,11 @@ struct ImportBooks {
             field("purpose", &I::purpose, rules_0_3),
             field("fields", &I::only, {.max = 20, .since = release_0_3_level, .optional = true}),
             field("add_new", &I::add_new, rules_0_3),
-            field("reason", &I::reason, {.max = 200, .since = release_0_3_level, .optional = true}));
+            field("reason", &I::reason, {.max = 200, .since = release_0_3_level, .optional = true}),
+            field("take_from_orders", &I::take_from_orders, rules_0_4),
+            field("replaces", &I::replaces, {.min = 0, .since = release_0_4_level, .optional = true}),
+            field("replaced_entries", &I::replaced_entries,
+                  {.min = 0, .since = release_0_4_level, .optional = true}));
     }
     bool operator==(const ImportBooks&) const = default;
     record::Problem problem() const;
@@ -362,7 +375,11 @@ struct PackOrders {
     static constexpr std::uint64_t feature_level = release_0_3_level;
 
     std::optional<Tariff> plain_tariff = {}; ///< of the leader's file; it counts until settings are saved
-    static constexpr auto fields() { return list(field("plain_tariff", &PackOrders::plain_tariff)); }
+    bool release_0_4 = false; ///< both groups have release_0_4_level, whose rules apply from now on
+    static constexpr auto fields() {
+        return list(field("plain_tariff", &PackOrders::plain_tariff),
+                    field(&PackOrders::release_0_4, rules_0_4));
+    }
 
     bool operator==(const PackOrders&) const = default;
 };

@@ -67,6 +67,9 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"refund.undone", 11}, Subject::order},
     {{"order.allocated", 11}, Subject::order},
     {{"order.rescheduled", 11}, Subject::order},
+    {{"order.deallocated", 12}, Subject::order},
+    {{"order.undone", 12}, Subject::order},
+    {{"customer.changed", 12}, Subject::order},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -109,6 +112,9 @@ inline constexpr std::string_view order_adjusted = word(words, "order.adjusted")
 inline constexpr std::string_view refund_undone = word(words, "refund.undone");
 inline constexpr std::string_view order_allocated = word(words, "order.allocated");
 inline constexpr std::string_view order_rescheduled = word(words, "order.rescheduled");
+inline constexpr std::string_view order_deallocated = word(words, "order.deallocated");
+inline constexpr std::string_view order_undone = word(words, "order.undone");
+inline constexpr std::string_view customer_changed = word(words, "customer.changed");
 } // namespace entry_type
 
 struct StockDelta {
@@ -129,14 +135,15 @@ struct Count {
 
 struct QueueDelta {
     ItemId item{};
-    std::int64_t waiting = 0, orderable = 0; ///< added to the order's line, and to the book
-    std::string arrives = {}, former = {};   ///< OrderLine::arrives after and before the change
+    std::int64_t waiting = 0, orderable = 0;  ///< added to the order's line, and to the book
+    std::string arrives = {}, former = {};    ///< OrderLine::arrives after and before the change
+    std::optional<std::int64_t> awaited = {}; ///< sets OrderLine::awaited
     static constexpr auto fields() {
         using Q = QueueDelta;
-        return list(field("item", &Q::item, item_rules), field("waiting", &Q::waiting, delta_rules),
-                    field("orderable", &Q::orderable, delta_rules),
-                    field("arrives", &Q::arrives, {.optional = true}),
-                    field("former", &Q::former, {.optional = true}));
+        return list(
+            field("item", &Q::item, item_rules), field("waiting", &Q::waiting, delta_rules),
+            field("orderable", &Q::orderable, delta_rules), field("arrives", &Q::arrives, {.optional = true}),
+            field("former", &Q::former, {.optional = true}), field("awaited", &Q::awaited, hidden_rules_0_4));
     }
     bool operator==(const QueueDelta&) const = default;
 };
@@ -147,12 +154,45 @@ struct QueueChange {
     static constexpr std::string_view unavailable = "unavailable";
 
     std::vector<QueueDelta> lines;
-    bool complete = false; ///< the order has all its copies now
+    bool complete = false;                                    ///< the order has all its copies now
+    std::optional<base::WallTime> pay_by = {}, ready_at = {}; ///< that an order loses when it waits again
     static constexpr auto fields() {
         return list(field("lines", &QueueChange::lines, lines_rules),
-                    field("complete", &QueueChange::complete, {.optional = true}));
+                    field("complete", &QueueChange::complete, {.optional = true}),
+                    field("pay_by", &QueueChange::pay_by, hidden_rules_0_4),
+                    field("ready_at", &QueueChange::ready_at, hidden_rules_0_4));
     }
     bool operator==(const QueueChange&) const = default;
+};
+
+/// The change to the copies that open orders have, but the shelf lacks. They are the part of a stock below 0.
+struct Shortfall {
+    std::vector<StockDelta> lines; ///< EntryDetails::stock has these books, too
+    bool mistaken = false;         ///< the copies were never there for those orders
+    static constexpr auto fields() {
+        return list(field("lines", &Shortfall::lines),
+                    field("mistaken", &Shortfall::mistaken, {.optional = true}));
+    }
+    bool operator==(const Shortfall&) const = default;
+};
+
+/// The step that order.undone takes back.
+struct Undone {
+    std::string step; ///< a step_kind
+    std::string type; ///< of its first entry
+    EntryNumber entry{};
+    std::vector<StepLine> lines = {};
+    std::string tracking = {};                 ///< that the order loses
+    std::optional<Adjustment> adjustment = {}; ///< the same
+    static constexpr auto fields() {
+        using U = Undone;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("step", &U::step, step_kind::rules), field("type", &U::type),
+                    field("entry", &U::entry), field("lines", &U::lines, optional),
+                    field("tracking", &U::tracking, optional), field("adjustment", &U::adjustment, optional));
+    }
+    bool operator==(const Undone&) const = default;
+    bool reopens() const { return step == step_kind::shipment || step == step_kind::cancellation; }
 };
 
 /// The change. It is enough for a catalog that lacks the entry to make the same change.
@@ -198,6 +238,9 @@ struct EntryDetails {
     std::optional<Taxation> taxed;        ///< of a plain purchase or reservation in a shop with tax rates
     std::optional<Count> count;           ///< of an entry that sets a stock
     std::optional<QueueChange> queue;
+    std::optional<Shortfall> shortfall;
+    std::optional<StaffStep> step; ///< that the entry begins or undoes
+    std::optional<Undone> undone;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -229,12 +272,19 @@ struct EntryDetails {
             field("import", &E::import, {.since = release_0_2_level, .optional = true}),
             field("page", &E::page, {.since = release_0_2_level, .optional = true}),
             field("adjustment", &E::adjustment, rules_0_3), field("taxed", &E::taxed, rules_0_3),
-            field("count", &E::count, hidden_rules_0_3), field("queue", &E::queue, rules_0_3));
+            field("count", &E::count, hidden_rules_0_3), field("queue", &E::queue, rules_0_3),
+            field("shortfall", &E::shortfall, rules_0_4), field("step", &E::step, hidden_rules_0_4),
+            field("undone", &E::undone, rules_0_4));
     }
     bool operator==(const EntryDetails&) const = default;
     std::span<const QueueDelta> queue_deltas() const {
         return queue ? std::span(queue->lines) : std::span<const QueueDelta>();
     }
+    std::span<const StockDelta> shortfall_deltas() const {
+        return shortfall ? std::span(shortfall->lines) : std::span<const StockDelta>();
+    }
+    /// `stock`, as if a stock could fall below 0.
+    std::vector<StockDelta> net_stock() const;
 };
 
 struct Entry : EntryDetails {
@@ -253,6 +303,8 @@ struct Entry : EntryDetails {
     bool operator==(const Entry&) const = default;
 
     Subject subject() const;
+    /// Whether a completed or cancelled order is open again.
+    bool reopens() const { return type == entry_type::order_reopened || (undone && undone->reopens()); }
     /// The books that it concerns, each once.
     std::vector<ItemId> items() const;
     /// The order that an entry of the type order.placed makes, while it has its key and lines.

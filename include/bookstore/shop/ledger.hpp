@@ -45,8 +45,9 @@ std::int64_t balance_of(const OrderView& order);
 /// The most that a return can refund.
 std::int64_t refund_max(const OrderView& order);
 /// The refund that leaves the shop no money for returned copies, once `returned` have come back, too. It
-/// includes the shop's debt, and the shipping of a withdrawn order that is back whole.
-std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned);
+/// includes the shop's debt, and the shipping of a withdrawn order that is back whole. `purposes`: the shop
+/// has release_0_4_level.
+std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned, bool purposes = false);
 /// The money_method of the money that `entry` moves. Orders that record none count as paid to the bank.
 std::string method_of(const OrderView& order, const Entry& entry);
 
@@ -64,6 +65,9 @@ std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool f
 /// The names of the changes that the rules allow now, such as "ship". `accounts`: the shop has
 /// release_0_2_level. `totals`: it has release_0_3_level.
 std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool totals = false);
+
+/// The step that the action "undo" concerns, or null.
+const StaffStep* last_step(const OrderView& order);
 
 /// The reasons why the order needs the staff now, such as "disputed". docs/design/checkout.md lists them.
 std::vector<std::string> flags_of(const OrderView& order);

@@ -28,6 +28,8 @@ inline constexpr record::Rules lines_rules{.min = 1, .max = base::limits::lines_
 /// Of the optional fields that release 0.3.0 has added.
 inline constexpr record::Rules rules_0_3{.since = release_0_3_level, .optional = true};
 inline constexpr record::Rules hidden_rules_0_3{.since = release_0_3_level, .optional = true, .hidden = true};
+inline constexpr record::Rules hidden_rules_0_4{.since = release_0_4_level, .optional = true, .hidden = true};
+inline constexpr record::Rules rules_0_4{.since = release_0_4_level, .optional = true};
 
 /// Orders `first` to `last`.
 struct OrderRange {

@@ -123,7 +123,9 @@ struct UpdateRefused {
     Refusal refusal() const {
         return {409, "update-refused",
                 "The stock, " + std::to_string(book.stock) + ", would fall below zero or grow beyond " +
-                    std::to_string(amount_max) + "; nothing was changed."};
+                    std::to_string(amount_max) +
+                    "; nothing was changed. A stock change with take_from_orders (--take-from-orders) takes "
+                    "missing copies from open orders."};
     }
 };
 /// The id of a new book is in use.
@@ -175,7 +177,8 @@ struct IsbnTaken {
         if (sku) return {409, "sku-taken", "Item " + std::to_string(number(item)) + " has this SKU already."};
         if (full)
             return {409, "isbn-taken",
-                    std::to_string(variants_max) + " books have this ISBN already, which is the limit."};
+                    std::to_string(variants_max) + " listed books, or " + std::to_string(isbn_books_max) +
+                        " in all, have this ISBN already, which is the limit."};
         return {409, "isbn-taken",
                 "Item " + std::to_string(number(item)) +
                     " has this ISBN and variant already. Change that book, or give this one another variant, "
@@ -201,7 +204,7 @@ struct UnknownIsbn {
         return {404, "unknown-item", "There is no book with the ISBN " + isbn + " and this variant."};
     }
 };
-/// Copies of a delivery that a waiting order gets.
+/// Copies that an open order gets or loses.
 struct PutAside {
     static constexpr std::size_t count_max = 1'000; ///< in one answer; the journal has all
 
@@ -217,10 +220,11 @@ struct PutAside {
 /// The books after ChangeStock, each once.
 struct StockChanged {
     std::vector<Book> books;
-    std::vector<PutAside> put_aside = {};
+    std::vector<PutAside> put_aside = {}, taken = {};
     static constexpr auto fields() {
         return list(field("books", &StockChanged::books),
-                    field("put_aside", &StockChanged::put_aside, rules_0_3));
+                    field("put_aside", &StockChanged::put_aside, rules_0_3),
+                    field("taken_from_orders", &StockChanged::taken, rules_0_4));
     }
     bool operator==(const StockChanged&) const = default;
 };
@@ -230,7 +234,10 @@ struct StockShort {
     static constexpr auto fields() { return list(field("short", &StockShort::items)); }
     bool operator==(const StockShort&) const = default;
     Refusal refusal() const {
-        return {409, "out-of-stock", "A stock would fall below zero; nothing was changed."};
+        return {
+            409, "out-of-stock",
+            "A stock would fall below zero; nothing was changed. With take_from_orders (--take-from-orders), "
+            "open orders give up their copies and wait again. Reservations keep theirs."};
     }
 };
 
@@ -254,6 +261,8 @@ inline constexpr std::string_view capitals = "capitals";           ///< a text i
 inline constexpr std::string_view awaited = "awaited";             ///< orders wait, so "never" was not taken
 inline constexpr std::string_view sold_copies = "sold_copies";     ///< a count may be older than a sale
 inline constexpr std::string_view unlisted = "unlisted";           ///< the book stays off sale
+inline constexpr std::string_view counted = "counted"; ///< a later count stands against a correction
+inline constexpr std::string_view gone = "gone";       ///< a correction cannot take copies that have left
 } // namespace surprise
 
 struct ImportResult {
@@ -285,12 +294,14 @@ struct Imported {
     EntryNumber import{}; ///< 0: nothing was changed so far
     std::vector<PutAside> put_aside = {};
     std::uint32_t checksum = 0; ///< in the preview of a delivery: this batch's part of ImportRecord::checksum
+    std::vector<PutAside> taken = {};
     static constexpr auto fields() {
         constexpr record::Rules added{.since = release_0_2_level, .optional = true};
         return list(field("results", &Imported::results), field("planned", &Imported::planned, added),
                     field("import", &Imported::import, added),
                     field("put_aside", &Imported::put_aside, rules_0_3),
-                    field("checksum", &Imported::checksum, rules_0_3));
+                    field("checksum", &Imported::checksum, rules_0_3),
+                    field("taken_from_orders", &Imported::taken, rules_0_4));
     }
     bool operator==(const Imported&) const = default;
 };
@@ -367,10 +378,17 @@ struct Refused {
         method_off,
         cost_above_price,
         waiting,
+        waiting_limit,
+        no_step,
+        step_superseded,
+        step_at_stripe,
+        copies_gone,
+        customer_erased,
     };
     friend constexpr auto levels_of(Reason) {
-        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u,
-                          10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u};
+        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,
+                          10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u,
+                          11u, 11u, 11u, 11u, 12u, 12u, 12u, 12u, 12u, 12u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }

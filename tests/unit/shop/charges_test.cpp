@@ -1,7 +1,7 @@
 /// \file
-/// The charges of an order follow from its totals. The model has the rule in real numbers: refunds cover the
-/// shop's debt, then returned copies up to their price, then the shipping if copies came back, then the rest
-/// in proportion.
+/// At level 11, the charges of an order follow from its totals. The model has the rule in real numbers:
+/// refunds cover the shop's debt, then returned copies up to their price, then the shipping if copies came
+/// back, then the rest in proportion.
 #include <cmath>
 #include <numeric>
 
@@ -66,7 +66,7 @@ Sale random_sale(base::Random& random, bool on_top) {
     return sale;
 }
 
-/// A catalog of the present level with the sale as order 1, which is paid, shipped and invoiced.
+/// A catalog of level 11 with the sale as order 1, which is paid, shipped and invoiced.
 struct Sold : test::CheckoutShop {
     explicit Sold(const Sale& sale) {
         state.apply(PackOrders{});
