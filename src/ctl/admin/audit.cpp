@@ -372,7 +372,9 @@ const Command audit_command{
         "waits for a moment in which nothing changes. With --config of a shop that uses Stripe, it also\n"
         "compares payments and refunds with Stripe's. It names open orders whose customer is lost.\n"
         "Charges must follow the refunds of their own lines, and add up to the order's invoices. Invoice\n"
-        "numbers have no gap and never recur, and no refund is paid again after a restore.\n"
+        "numbers have no gap and never recur, and no refund is paid again after a restore. A shortfall "
+        "takes\n"
+        "copies from the newest orders, and an undone step leaves its order as it was.\n"
         "\nExit status: 0 all agrees, 1 something disagrees, 3 not conclusive: the shop was too busy, or a\n"
         "replica or Stripe could not be read.\n",
     .options = audit_options,

@@ -130,6 +130,11 @@ public:
             if (members.contains("waiting") && stock[item] > 0)
                 add("item " + std::to_string(item) + ": orders wait although it has stock", false);
         }
+        for (const auto& [item, copies] : journal.shortfalls())
+            if (copies != 0)
+                add("item " + std::to_string(item) + ": open orders have " + std::to_string(copies) +
+                        " copies that the shelf lacks",
+                    false);
         compare_copies(std::move(orderable), journal.orderable(), "orderable ",
                        ", but the journal explains ");
         compare_copies(std::move(waiting), journal.awaited(), "waiting ", ", but the journal explains ");

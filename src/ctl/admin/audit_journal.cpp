@@ -40,6 +40,7 @@ void JournalAudit::add_entry(const shop::Entry& entry) {
     add_to_queues(entry);
     if (entry.import) add_imported(entry, *entry.import);
     std::vector<shop::StockDelta> taken = states_.add_entry(entry);
+    add_to_shortfalls(entry, entry.type == shop::entry_type::order_allocated ? entry.stock : taken);
     if (entry.type == shop::entry_type::order_placed) add_placed(entry, std::move(taken));
 }
 
@@ -51,6 +52,8 @@ void JournalAudit::add_to_queues(const shop::Entry& entry) {
             orderable_[number(book->id)] = book->orderable;
         if (entry.type == type::stock_opened) { // entries may be lost before it
             awaited_[number(book->id)] = book->waiting;
+            shortfalls_.erase(number(book->id));
+            holders_.clear();
             queues_.erase(queues_.lower_bound({book->id, {}}),
                           queues_.upper_bound({book->id, shop::OrderNumber{shop::order_number_max}}));
         }
@@ -59,7 +62,10 @@ void JournalAudit::add_to_queues(const shop::Entry& entry) {
     for (const auto& [item, delta] : entry.stock) {
         const auto head = queues_.lower_bound({item, {}});
         if (!sells || delta >= 0 || head == queues_.end() || head->first.first != item) continue;
-        if (entry.type != type::order_allocated || entry.order > head->first.second)
+        // The undoing of a return takes copies that were never there. That of a cancellation need not wait
+        // until the earlier orders are served, if it leaves their copies.
+        if (entry.undone && (!entry.reopens() || stock_[number(item)] >= head->second)) continue;
+        if ((entry.type != type::order_allocated && !entry.undone) || entry.order > head->first.second)
             mismatches.add("entry " + std::to_string(number(entry.number)) + " takes item " +
                            std::to_string(number(item)) + ", for which order " +
                            std::to_string(number(head->first.second)) + " waits");
@@ -72,10 +78,30 @@ void JournalAudit::add_to_queues(const shop::Entry& entry) {
     }
 }
 
+/// Promise 14, backwards. `taken`: the copies that a new or a waiting order gets.
+void JournalAudit::add_to_shortfalls(const shop::Entry& entry, const std::vector<shop::StockDelta>& taken) {
+    namespace type = shop::entry_type;
+    for (const auto& [item, delta] : entry.shortfall_deltas()) {
+        shortfalls_[number(item)] += delta;
+        const auto newer = holders_.upper_bound({item, entry.order});
+        if (entry.type == type::order_deallocated && newer != holders_.end() && newer->first == item)
+            mismatches.add("entry " + std::to_string(number(entry.number)) + " takes item " +
+                           std::to_string(number(item)) + " from an order before order " +
+                           std::to_string(number(newer->second)) + ", which has copies");
+    }
+    if (entry.type == type::order_shipped || entry.type == type::order_cancelled ||
+        entry.type == type::order_deallocated || !entry.returned.empty())
+        while (const auto held = held_.extract(entry.order))
+            holders_.erase({held.mapped(), entry.order});
+    for (const auto& [item, delta] : taken)
+        if (delta < 0 && (entry.checkout || entry.queue) && holders_.emplace(item, entry.order).second)
+            held_.emplace(entry.order, item);
+}
+
 void JournalAudit::add_imported(const shop::Entry& entry, const shop::ImportMark& mark) {
     const shop::StockDelta stock = entry.stock.empty()
                                        ? shop::StockDelta{entry.book ? entry.book->id : shop::ItemId{}}
-                                       : entry.stock.front();
+                                       : entry.net_stock().front();
     if (mark.undoes == shop::EntryNumber{}) return imported_.push_back({entry.number, mark.id, stock});
     const std::string text = "entry " + std::to_string(number(entry.number)) + " undoes entry " +
                              std::to_string(number(mark.undoes));

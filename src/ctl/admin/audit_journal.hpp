@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,8 +14,8 @@
 namespace bookstore::ctl {
 
 /// Entries and orders each come by number. Before add_order(), give it entries as long as wants_entries()
-/// says so and there are any. Its memory then depends only on the number of books and of imported rows, the
-/// size of a page and the orders that StateAudit keeps.
+/// says so and there are any. Its memory then depends only on the number of books, open orders and imported
+/// rows, the size of a page and the orders that StateAudit keeps.
 class JournalAudit {
 public:
     /// `order`: the next order; nothing: all orders were added. Notes the entries whose orders should have
@@ -28,6 +29,7 @@ public:
     const std::map<std::uint64_t, std::int64_t>& stock() const { return stock_; }
     const StateAudit::Copies& orderable() const { return orderable_; }
     const StateAudit::Copies& awaited() const { return awaited_; }
+    const StateAudit::Copies& shortfalls() const { return shortfalls_; }
     const StateAudit& states() const { return states_; }
     std::size_t waiting_entries() const { return placed_.size(); }
 
@@ -53,6 +55,7 @@ private:
     };
 
     void add_to_queues(const shop::Entry& entry);
+    void add_to_shortfalls(const shop::Entry& entry, const std::vector<shop::StockDelta>& taken);
     void add_imported(const shop::Entry& entry, const shop::ImportMark& mark);
     void add_placed(const shop::Entry& entry, std::vector<shop::StockDelta> taken);
     bool needs_entry() const;
@@ -62,9 +65,12 @@ private:
     /// Placed::restored of the last order that had an entry with deltas.
     std::optional<shop::EntryNumber> entered_since_;
     std::map<shop::OrderNumber, Placed> placed_;
-    StateAudit::Copies stock_, orderable_, awaited_;
+    StateAudit::Copies stock_, orderable_, awaited_, shortfalls_;
     std::map<std::pair<shop::ItemId, shop::OrderNumber>, std::int64_t> queues_; ///< waiting copies
     std::vector<ImportedEntry> imported_;                                       ///< by number
+    // Open orders that have got copies of a book, and have lost none since.
+    std::set<std::pair<shop::ItemId, shop::OrderNumber>> holders_;
+    std::multimap<shop::OrderNumber, shop::ItemId> held_;
     StateAudit states_;
 };
 

@@ -38,71 +38,17 @@ std::vector<shop::Line> lines_left(const shop::OrderView& order) {
     return lines;
 }
 
-/// Promise 10, for the state of an order whose charges follow from its totals.
-std::string_view broken_totals_rule(const shop::OrderView& order) {
-    const std::vector<std::int64_t> ordered = shop::ordered_prices(order), rest = shop::prices_of_rest(order);
-    const std::vector<std::int64_t> adjusted = shop::adjusted_amounts(order);
-    std::int64_t refunds = -order.unexplained, reductions = 0;
-    for (const shop::Refund& refund : order.refunds)
-        refunds += refund.amount;
-    bool keeps_money = false; // for returned copies
-    const bool has_copies = std::ranges::any_of(order.lines, &shop::OrderLine::left);
-    for (std::size_t i = 0; i < std::min(order.charges.size(), rest.size()); ++i) {
-        const std::int64_t charge = order.charges[i];
-        if (charge < 0 || charge > ordered[i]) return "a charge is below 0 or above its price";
-        if (order.is_cancelled() && charge != 0) return "charges remain";
-        const std::int64_t price = (has_copies ? rest[i] : 0) - adjusted[i];
-        reductions += std::max<std::int64_t>(price - charge, 0);
-        keeps_money = keeps_money || (charge > rest[i]);
+/// The change that an entry makes to the copies of each line that are in the building.
+std::vector<std::int64_t> shelf_deltas(const shop::OrderView& before, const shop::Entry& entry,
+                                       const shop::OrderView& after) {
+    std::vector<std::int64_t> deltas(before.lines.size());
+    for (std::size_t i = 0; i < deltas.size(); ++i) {
+        deltas[i] = (after.is_open() ? after.lines[i].on_shelf() : 0) -
+                    (before.is_open() ? before.lines[i].on_shelf() : 0);
+        for (const auto& [item, delta] : entry.net_stock())
+            deltas[i] += item == before.lines[i].item ? delta : 0;
     }
-    if (order.is_cancelled()) return {};
-    if (keeps_money && reductions > 0) return "the returned lines keep their charges and their tax";
-    return reductions <= std::max<std::int64_t>(refunds, 0) ? "" : "the charges fall by more than the refund";
-}
-
-/// As broken_rule(), for the charges: promise 10.
-std::string_view broken_account_rule(const shop::OrderView& order, const shop::Entry& entry,
-                                     const shop::Booking& booking) {
-    namespace type = shop::entry_type;
-    if (entry.type == type::order_reopened && !(order.is_cancelled() && order.is_unpaid()))
-        return "it was not cancelled for lack of payment";
-    if (entry.type == type::order_unpaid && entry.total > order.refundable())
-        return "more money is taken back than is left";
-    if (entry.type == type::order_returned && entry.refund > 0 && order.unexplained + booking.unexplained > 0)
-        return "it pays a refund again that a restore has lost";
-    if (order.by_totals || booking.by_totals) {
-        shop::OrderView after = order;
-        shop::advance(after, entry);
-        return broken_totals_rule(after);
-    }
-    const std::vector<std::int64_t> charges = shop::charges_of(order);
-    std::int64_t fall = 0, rest = 0, returned_prices = 0, returned_fall = 0;
-    for (std::size_t i = 0; i < charges.size(); ++i) {
-        const shop::OrderLine* line = i < order.lines.size() ? &order.lines[i] : nullptr;
-        const std::int64_t change = i < booking.charges.size() ? booking.charges[i] : 0;
-        const std::int64_t price = line != nullptr ? line->quantity * line->cost : order.shipping.value_or(0);
-        if (charges[i] + change < 0 || charges[i] + change > price)
-            return "a charge is below 0 or above its price";
-        fall -= change;
-        rest += charges[i] + change;
-        for (const shop::Line& back : entry.returned) {
-            if (line == nullptr || back.item != line->item) continue;
-            returned_prices += std::min(back.quantity * line->cost, charges[i]);
-            returned_fall -= change;
-        }
-    }
-    if (entry.type == type::order_cancelled) return rest == 0 ? "" : "charges remain";
-    if (entry.type == type::order_reopened || entry.type == type::order_unpaid) return {};
-    if (entry.adjustment) fall += entry.adjustment->amount;
-    if (entry.type != type::order_returned && entry.type != type::order_refunded)
-        return fall == 0 ? "" : "it changes the charges";
-    if (order.is_unpaid() && !entry.returned.empty() &&
-        std::ranges::is_permutation(entry.returned, lines_left(order)))
-        return rest == 0 ? "" : "charges remain";
-    const std::int64_t due = order.is_unpaid() ? returned_prices : entry.refund - booking.unexplained;
-    if (returned_fall < std::min(due, returned_prices))
-        return "the returned lines keep their charges and their tax";
-    return fall <= due ? "" : "the charges fall by more than the refund";
+    return deltas;
 }
 
 /// The rule that an entry of `order` breaks; empty: none.
@@ -115,6 +61,8 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
         if (std::reduce(prices.begin(), prices.end()) != order.total)
             return "lines and shipping do not add up to the total";
     }
+    if (entry.type == type::refund_undone && shop::method_of(order, entry) == shop::money_method::stripe)
+        return "it takes back a refund that Stripe has";
     if (entry.type == type::order_shipped && order.waits()) return "it waits for books";
     for (const shop::OrderLine& line : order.lines)
         for (const auto& [item, delta] : entry.stock) {
@@ -161,6 +109,16 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
     if (!puts_back_at_most(entry.stock, entry.returned)) return "more copies are put back than are returned";
     if (entry.refund > 0 && entry.refund > order.refundable()) return "more money is refunded than is left";
     return {};
+}
+
+std::string_view broken_queue_rule(const shop::Entry& entry, const shop::OrderView& after,
+                                   const std::vector<std::int64_t>& shelf) {
+    if (entry.type == shop::entry_type::order_deallocated && std::ranges::any_of(shelf, std::identity()))
+        return "it does not wait for the copies that it loses";
+    if (std::ranges::any_of(after.lines, [](const shop::OrderLine& line) { return line.on_shelf() < 0; }))
+        return "it waits for more copies than it has ordered";
+    return after.prepays && !after.is_cancelled() && !after.waits() ? "a complete order stays a prepayment"
+                                                                    : "";
 }
 
 /// `status "open", not "completed"`, for each member that differs.
@@ -222,7 +180,7 @@ void StateAudit::add_invoice(const shop::Entry& entry, const std::string& invoic
 
 bool StateAudit::settle(const Unexplained& order) {
     // An order can return to a former state, so the version counts, too.
-    const auto& [shown, explained] = order;
+    const auto& [shown, explained, steps] = order;
     if (explained.version < shown.version || !differing_members(shown, explained).empty()) return false;
     std::int64_t invoiced = 0;
     for (const shop::Invoice& invoice : shown.issued())
@@ -237,35 +195,63 @@ bool StateAudit::settle(const Unexplained& order) {
 
 void StateAudit::add_change(const shop::Entry& entry) {
     if (entry.type != shop::entry_type::order_placed)
-        for (const auto& [item, delta] : entry.stock)
+        for (const auto& [item, delta] : entry.net_stock())
             put_back_[number(item)] += delta;
     if (entry.order > last_order_) return early_[entry.order].push_back(entry);
     const auto waiting = unexplained_.find(entry.order);
     if (waiting != unexplained_.end()) {
-        apply(waiting->second.explained, entry);
+        apply(waiting->second, entry);
         if (settle(waiting->second)) unexplained_.erase(waiting);
     } else if (entry.type != shop::entry_type::order_disputed) { // a dispute may return to a former status
         faults_.add("order " + std::to_string(number(entry.order)) + " does not show " + entry_label(entry));
     }
 }
 
-void StateAudit::apply(shop::OrderView& order, const shop::Entry& entry) {
-    std::string_view rule = broken_rule(order, entry);
-    if (rule.empty() && entry.booking) rule = broken_account_rule(order, entry, *entry.booking);
+std::string_view StateAudit::broken_undo_rule(const Step& step, const Step& undoing,
+                                              const shop::OrderView& after) {
+    const shop::OrderView& former = step.before;
+    // Money may have moved since a shipment.
+    const bool was_shipment = former.is_open() && undoing.before.status == shop::order_status::completed;
+    if (after.status != former.status || after.adjustments != former.adjustments ||
+        lines_left(after) != lines_left(former) ||
+        shop::charges_of(after) != shop::charges_of(was_shipment ? undoing.before : former) ||
+        (!was_shipment && after.refundable() != former.refundable()))
+        return "the order is not as it was before the step";
+    for (std::size_t i = 0; i < step.shelf.size(); ++i)
+        if (undoing.shelf[i] != -step.shelf[i] && undoing.shelf[i] != 0) // a later count stands
+            return "it moves other copies than the step";
+    return {};
+}
+
+void StateAudit::apply(Unexplained& order, const shop::Entry& entry) {
+    namespace type = shop::entry_type;
+    Step step{order.explained};
+    shop::advance(order.explained, entry);
+    const shop::OrderView& after = order.explained;
+    step.shelf = shelf_deltas(step.before, entry, after);
+    std::string_view rule = broken_rule(step.before, entry);
+    if (rule.empty() && entry.undone) {
+        const auto undone = order.steps.extract(entry.undone->entry);
+        rule = undone.empty() ? "the order has no such step" : broken_undo_rule(undone.mapped(), step, after);
+    } else if (rule.empty() && entry.booking) {
+        rule = broken_account_rule(step.before, entry, *entry.booking, after);
+    }
+    if (rule.empty() && entry.booking) rule = broken_queue_rule(entry, after, step.shelf);
     if (!rule.empty())
-        faults_.add(entry_label(entry) + " does not fit order " + std::to_string(number(order.number)) +
+        faults_.add(entry_label(entry) + " does not fit order " + std::to_string(number(after.number)) +
                     ": " + std::string(rule));
-    shop::advance(order, entry);
+    if (entry.type == type::order_shipped || entry.type == type::order_cancelled ||
+        entry.type == type::order_returned || entry.adjustment)
+        order.steps.emplace(entry.number, std::move(step));
 }
 
 void StateAudit::add_order(const shop::OrderView& shown) {
     last_order_ = shown.number;
-    shop::OrderView explained = shop::OrderView::of(row_of_order(shown));
+    Unexplained order{shown, shop::OrderView::of(row_of_order(shown))};
     if (const auto entries = early_.extract(shown.number); !entries.empty())
         for (const shop::Entry& entry : entries.mapped())
-            apply(explained, entry);
-    if (Unexplained order{shown, std::move(explained)}; !settle(order))
-        unexplained_.emplace(shown.number, std::move(order));
+            apply(order, entry);
+    if (!settle(order)) unexplained_.emplace(shown.number, std::move(order));
 }
 
 FirstTexts StateAudit::faults() const {

@@ -22,6 +22,10 @@ struct FirstTexts {
     void add(std::string text);
 };
 
+/// The rule of charges that `entry` breaks when it turns `order` into `after`; empty: none.
+std::string_view broken_account_rule(const shop::OrderView& order, const shop::Entry& entry,
+                                     const shop::Booking& booking, const shop::OrderView& after);
+
 /// Entries and orders each come by number. An order comes after its order.placed, and before or after its
 /// other entries. It is kept only until its entries explain the state that the replica has shown.
 class StateAudit {
@@ -40,8 +44,13 @@ public:
     std::size_t waiting_orders() const { return unexplained_.size() + early_.size(); }
 
 private:
+    struct Step {
+        shop::OrderView before;
+        std::vector<std::int64_t> shelf = {}; ///< its change to the copies in the building, for each line
+    };
     struct Unexplained {
         shop::OrderView shown, explained;
+        std::map<shop::EntryNumber, Step> steps = {}; ///< that an entry may undo
     };
 
     std::vector<shop::StockDelta> close_reservation(const shop::Entry& entry);
@@ -49,7 +58,9 @@ private:
     /// True when the entries so far give the shown state. Then it also checks the invoices.
     bool settle(const Unexplained& order);
     void add_change(const shop::Entry& entry);
-    void apply(shop::OrderView& order, const shop::Entry& entry);
+    static std::string_view broken_undo_rule(const Step& step, const Step& undoing,
+                                             const shop::OrderView& after);
+    void apply(Unexplained& order, const shop::Entry& entry);
 
     shop::EntryNumber restored_{};
     shop::OrderNumber last_order_{};

@@ -149,11 +149,28 @@ shop::Entry invoice_entry(std::string invoice, std::int64_t total) {
     return entry;
 }
 
+using Cases = std::vector<std::pair<History, std::string>>; ///< with the end of the only fault, if any
+
+/// Each history follows the checkout, under the rule of charges of that feature level.
+void check_cases(int level, const Cases& cases) {
+    for (auto [history, fault] : cases) {
+        shop::Booking& first = history.front().booking.value();
+        first.by_totals = level >= 11;
+        if (level >= 12 && !first.purposes && !history.front().queue &&
+            history.front().type != step::order_shipped)
+            first.purposes = {{0, 0}, {0, 0}};
+        history.insert(history.begin(), checkout_entry());
+        const Faults found = audit_of(history, shown_after(history), 1).states().faults().kept;
+        CAPTURE(level, fault, found);
+        CHECK((fault.empty() ? found.empty() : found.size() == 1 && found[0].ends_with(fault)));
+    }
+}
+
 TEST_CASE("an account that does not balance is named", "[ctl][audit]") {
     const shop::Entry paid = booked(change_entry(step::order_paid)),
                       invoice = invoice_entry("2027-0001", 250);
     const shop::Entry back = booked(return_entry(1, 1, 100), {-100, 0});
-    const std::vector<std::pair<History, std::string>> cases{
+    const Cases cases{
         {{paid, booked(change_entry(step::order_unpaid)), paid}, ""},
         {{paid, invoice, back, invoice_entry("2027-0002", -100)}, ""},
         {{paid, invoice, back, invoice_entry("2028-0001", -100)}, ""},
@@ -162,17 +179,111 @@ TEST_CASE("an account that does not balance is named", "[ctl][audit]") {
         {{paid, invoice, back}, "charges of 150, but invoices and credit notes of 250"},
         {{paid, booked(return_entry(1, 1, 100), {-80, -20})}, "keep their charges and their tax"},
         {{booked(return_entry(1, 1, 0))}, "keep their charges and their tax"},
+        {{paid, booked(return_entry(1, 1, 100))}, "keep their charges and their tax"},
+        {{paid, booked(return_entry(1, 1, 100), {-99, 0})}, "keep their charges and their tax"},
         {{paid, booked(return_entry(1, 1, 10), {-100, 0})}, "fall by more than the refund"},
         {{booked(change_entry(step::order_cancelled), {-200, 0})}, "charges remain"},
         {{booked(change_entry(step::order_shipped), {-1, 0})}, "it changes the charges"},
         {{booked(change_entry(step::order_shipped), {1, -1})}, "above its price"},
         {{booked(change_entry(step::order_unpaid))}, "more money is taken back than is left"}};
-    for (auto [history, fault] : cases) {
-        history.insert(history.begin(), checkout_entry());
-        const Faults found = audit_of(history, shown_after(history), 1).states().faults().kept;
-        CAPTURE(fault, found);
-        CHECK((fault.empty() ? found.empty() : found.size() == 1 && found[0].ends_with(fault)));
-    }
+    check_cases(GENERATE(10, 11, 12), cases);
+}
+
+/// With the discount of the novels that are left, and the money that is kept for returned ones.
+shop::Entry with_purposes(shop::Entry entry, std::int64_t discount, std::int64_t kept = 0) {
+    entry.booking.value().purposes = {{discount, 0}, {kept, 0}};
+    return entry;
+}
+
+shop::Entry adjusting_entry(shop::Adjustment adjustment, std::vector<std::int64_t> charges) {
+    shop::Entry entry = booked(change_entry(step::order_adjusted), std::move(charges));
+    entry.adjustment = std::move(adjustment);
+    return entry;
+}
+
+TEST_CASE("a discount, a refund or a write-off that loses its purpose is named", "[ctl][audit]") {
+    const shop::Entry paid = booked(change_entry(step::order_paid));
+    const shop::Adjustment discount{.item = novel, .amount = -20};
+    const shop::Entry lowered = with_purposes(adjusting_entry(discount, {-20, 0}), 20);
+    const shop::Entry back = booked(return_entry(1, 1, 100), {-100, 0});
+    const shop::Entry forgiven = adjusting_entry({.write_off = true, .amount = -250}, {-200, -50});
+    check_cases(
+        12,
+        {{{lowered, with_purposes(booked(return_entry(1, 1, 0), {-90, 0}), 10)}, ""},
+         {{lowered, booked(return_entry(1, 1, 0), {-100, 0})}, "not that of the copies that are left"},
+         {{paid, with_purposes(booked(return_entry(1, 1, 0)), 0, 100)}, ""},
+         {{paid, with_purposes(booked(return_entry(1, 1, 100)), 0, 100)}, "keep their charges and their tax"},
+         {{paid, back, lowered}, ""},
+         {{paid, back, with_purposes(adjusting_entry(discount, {}), 20, 20)}, "a refund loses its purpose"},
+         {{paid, booked(change_entry(step::order_disputed), {-200, -50})}, "it changes the charges"},
+         {{forgiven, booked(paid, {200, 50})}, ""},
+         {{forgiven, paid}, "fall by more than the refund"}});
+}
+
+/// Undoes entry 2.
+shop::Entry undoing_entry(std::string_view kind, std::int64_t delta, std::vector<std::int64_t> charges) {
+    shop::Entry entry = booked(change_entry(step::order_undone, delta), std::move(charges));
+    entry.undone = {std::string(kind), "", shop::EntryNumber{2}};
+    return entry;
+}
+
+shop::Entry losing_entry(std::int64_t lost, std::int64_t waiting) {
+    shop::Entry entry = booked(change_entry(step::order_deallocated));
+    entry.stock = {{novel, 0}};
+    entry.shortfall = shop::Shortfall{{{novel, -lost}}};
+    entry.queue = shop::QueueChange{{{novel, waiting}}};
+    return entry;
+}
+
+TEST_CASE("an undoing or a shortfall that makes or loses copies or money is named", "[ctl][audit]") {
+    using shop::step_kind::cancellation, shop::step_kind::shipment;
+    const shop::Entry cancelled = booked(change_entry(step::order_cancelled, 2), {-200, -50});
+    const shop::Entry shipped = booked(change_entry(step::order_shipped));
+    const shop::Entry unshipped = undoing_entry(shipment, 0, {});
+    shop::Entry prepaid = booked(change_entry(step::order_paid));
+    prepaid.booking.value().prepays = true;
+    shop::Entry unrefunded = booked(change_entry(step::refund_undone, 0, 10));
+    unrefunded.booking.value().method = "stripe";
+    check_cases(
+        12, {{{cancelled, undoing_entry(cancellation, -2, {200, 50})}, ""},
+             {{cancelled, undoing_entry(cancellation, 0, {200, 50})}, "it moves other copies than the step"},
+             {{cancelled, undoing_entry(cancellation, -2, {200, 0})}, "not as it was before the step"},
+             {{shipped, booked(change_entry(step::order_paid)), unshipped}, ""},
+             {{shipped, undoing_entry(shipment, 2, {})}, "it moves other copies than the step"},
+             {{shipped, unshipped, unshipped}, "the order has no such step"},
+             {{unrefunded}, "a refund that Stripe has"},
+             {{losing_entry(1, 1)}, ""},
+             {{losing_entry(2, 1)}, "does not wait for the copies that it loses"},
+             {{shipped, losing_entry(1, 1)}, "does not wait for the copies that it loses"},
+             {{losing_entry(3, 3)}, "more copies than it has ordered"},
+             {{prepaid}, "a complete order stays a prepayment"}});
+}
+
+TEST_CASE("a shortfall takes its copies from the newest open order", "[ctl][audit]") {
+    const auto of_order = [](std::uint64_t order, shop::Entry entry) {
+        entry.order = shop::OrderNumber{order};
+        return entry;
+    };
+    shop::Entry damage = of_order(0, change_entry(step::stock_changed));
+    damage.shortfall = shop::Shortfall{{{novel, 1}}};
+    const auto after_damage = [&](History history) {
+        history.insert(history.begin(), {of_order(0, change_entry(step::stock_changed, 4)), checkout_entry(),
+                                         of_order(2, checkout_entry()), damage});
+        return audit_of(history, {}, 0);
+    };
+    CHECK(after_damage({of_order(2, losing_entry(1, 1))}).mismatches.kept.empty());
+    CHECK(after_damage({of_order(2, change_entry(step::order_shipped)), losing_entry(1, 1)})
+              .mismatches.kept.empty());
+    CHECK(after_damage({losing_entry(1, 1)}).mismatches.kept ==
+          Faults{"entry 5 takes item 3 from an order before order 2, which has copies"});
+
+    ShopFacts facts{{ReplicaFacts{}}, {ReplicaFacts{}}, ""};
+    facts.catalogs[0].journal_head = shop::EntryNumber{4};
+    facts.catalogs[0].contents.emplace().entries[3] = R"({"stock":0})";
+    facts.orders[0].contents.emplace().journal = after_damage({});
+    const auto found = find_disagreements(facts);
+    REQUIRE(found.size() == 1);
+    CHECK(found[0].text == "item 3: open orders have 1 copies that the shelf lacks");
 }
 
 TEST_CASE("an order of reserved copies has those of its reservation, once", "[ctl][audit]") {
