@@ -213,13 +213,13 @@ class Browser:
         return self.driver.execute_script(script, *arguments)
 
     def violations(self, axe):
-        """What the script `axe` finds in light and in dark colours. Only TEST_ALL repeats the rules that ignore colours."""
-        script = """return axe.run({resultTypes: ['violations'], ...arguments[0]})
+        """What the script `axe` finds up to WCAG 2.2, in light and in dark colours. Only TEST_ALL repeats the rules that ignore colours."""
+        script = """return axe.run({resultTypes: ['violations'], rules: {'target-size': {enabled: true}}, ...arguments[0]})
             .then(found => found.violations.map(rule => [rule.id, rule.nodes.map(node => node.html)]))"""
         if not self.run('return "axe" in window'):
             self.driver.execute_cdp_cmd('Runtime.evaluate', {'expression': axe})
         found = []
-        for scheme, options in (('dark', {} if TEST_ALL else {'runOnly': ['color-contrast', 'link-in-text-block']}), ('light', {})):
+        for scheme, options in (('dark', {} if TEST_ALL else {'runOnly': ['color-contrast', 'link-in-text-block'], 'rules': {}}), ('light', {})):
             self.emulate(scheme)
             found += [(scheme, *violation) for violation in self.run(script, options)]
         return found

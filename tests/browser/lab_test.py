@@ -1,5 +1,6 @@
 """The lab's page: people break a cluster, see what happens, and can look at it again."""
 import json
+import signal
 import tempfile
 import unittest
 from pathlib import Path
@@ -37,6 +38,11 @@ const pixel = new Uint32Array(new Uint8Array([...colour.match(/\\w\\w/g).map(par
 const {width, height} = canvas, copy = new OffscreenCanvas(width, height).getContext('2d', {willReadFrequently: true});
 copy.drawImage(canvas, 0, 0);
 return !canvas.hidden && new Uint32Array(copy.getImageData(0, 0, width, height).data.buffer).includes(pixel);
+"""
+# From now on, each answer of the demo has higher terms.
+RAISE_TERMS = """const {fetch} = window;
+let term = 100;
+window.fetch = async (...request) => new Response((await (await fetch(...request)).text()).replace(/"term":\\d+/g, `"term":${++term}`));
 """
 
 
@@ -155,6 +161,22 @@ class Lab(unittest.TestCase):
             browser.click('.controls .button', 'Stop')
             self.assertEqual('customers to frontend-0: purchase', browser.driver.execute_async_script(STEP_BACK, 'purchase'))
             self.assertEqual([], browser.errors())
+
+    def test_a_starved_demo_says_so_and_has_not_ended(self):
+        with Demo('--customers=1', layout='1+1+1', env=environment()) as demo, LabBrowser(demo) as browser:
+            demo.wait_sales(1)
+            browser.open()
+            browser.click('aside .main', 'Take a lesson')
+            browser.find('.lessons')
+            demo.process.send_signal(signal.SIGSTOP)
+            browser.find('.overload', 'answers late. Close other programs')
+            self.assertEqual([], browser.all('.ended'))
+            demo.process.send_signal(signal.SIGCONT)
+            wait_until(lambda: not browser.all('.overload'), what='the end of the warning')
+            browser.run(RAISE_TERMS)
+            browser.find('.overload', 'elections without a fault')
+            demo.process.kill()
+            browser.find('.ended')
 
     def test_accessibility(self):
         axe = axe_script()

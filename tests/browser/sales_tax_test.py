@@ -30,17 +30,19 @@ class SalesTax(unittest.TestCase):
         browser = self.browser
         browser.open('/office?settings=tax')
         browser.click('[name=prices] option', 'Without tax')
+        browser.save('Nothing was saved')       # it asks for the rate everywhere else
+        browser.enter('taxes.1.rate', '0')
         browser.click('button', 'Add a rate')
-        browser.enter('taxes.1.rate', '6.25')
-        browser.click('.card:last-of-type summary')
-        browser.enter('taxes.1.regions', 'us-ma')
-        browser.click('[name="taxes.1.shipping"]')
+        browser.enter('taxes.2.rate', '6.25')
+        browser.click('.card:has([name="taxes.2.rate"]) summary')
+        browser.enter('taxes.2.regions', 'us-ma')
+        browser.click('[name="taxes.2.shipping"]')
         browser.save()
         browser.look('sales-tax')
         browser.enter('taxes.0.rate', '0.0')    # this save sends the other rate again
         browser.save()
         self.assertEqual({'class': 'books', 'rate': '6.25', 'countries': ['US-MA'], 'shipping': False},
-                         self.ask('GET', '/v1/settings')['taxes'][1])
+                         self.ask('GET', '/v1/settings')['taxes'][2])
         browser.click('.tabs a', 'Payments')
         browser.click('[name=cash]')
         browser.save()

@@ -36,10 +36,12 @@ export function state_code(offered: CheckoutChoices | undefined, country: string
     return states_of(offered, country).find(({code, names}) => [code, country + code, ...names].map(plain).includes(plain(typed)))?.code;
 }
 
+export const ends_with_postal_code = (country: string) => ['AU', 'CA', 'GB', 'IE', 'IN', 'NZ', 'PR', 'US', 'ZA'].includes(country);
+
 /** The recipient of a customer's invoice, line by line. */
 export function billing_lines({name, address, tax_number}: NonNullable<NonNullable<Order['customer']>['billing']>) {
     const {line1, line2, postal_code, city, state, country = ''} = address ?? {};
-    const town = state ? [`${city},`, state, postal_code] : [postal_code, city];
+    const town = state ? [`${city},`, state, postal_code] : ends_with_postal_code(country) ? [city, postal_code] : [postal_code, city];
     return [name, line1, line2, town.filter(Boolean).join(' '), country_name(country), tax_number].filter((line): line is string => Boolean(line));
 }
 

@@ -15,11 +15,10 @@ export const locale = known(lang);
 /** For how long the shop knows a purchase or a change by its key. */
 export const retention_ms = Number(dataset['retentionHours']) * 3_600_000;
 
-const currency = dataset['currency']!;
+export const currency = dataset['currency']!;
 /** By ISO 4217; browsers have other numbers for HUF, IQD and more. During an upgrade, the HTML may come from a frontend that
  *  does not write them. */
 export const decimals = Number(dataset['decimals'] ?? new Intl.NumberFormat(locale, {style: 'currency', currency}).resolvedOptions().maximumFractionDigits);
-const dates = new Intl.DateTimeFormat(locale, {dateStyle: 'long', timeStyle: 'short'});
 
 /** An order keeps the currency that it was placed in. The default is the shop's. */
 export interface Currency { currency?: string; decimals?: number }
@@ -32,4 +31,14 @@ export function prices_in({currency: code = currency, decimals: digits = decimal
 export const price = prices_in({});
 /** `rate` is in percent, as "5.5". */
 export const rate_text = (rate: string) => (Number(rate) / 100).toLocaleString(locale, {style: 'percent', maximumFractionDigits: 3});
-export const date = (iso: string) => dates.format(new Date(iso));
+
+/** On the shop's clock, as in its mails. Names the zone if the reader's clock differs. */
+export function date(iso: string) {
+    const text = (zone: Intl.DateTimeFormatOptions) => new Date(iso).toLocaleString(locale, {year: 'numeric', month: 'long', day: 'numeric', hour: 'numeric', minute: '2-digit', ...zone});
+    const {timeZone} = dataset, own = text({});
+    try {
+        return text({timeZone}) === own ? own : text({timeZone, timeZoneName: 'short'});
+    } catch { // the browser does not know the zone
+        return text({timeZoneName: 'short'});
+    }
+}

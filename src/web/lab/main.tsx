@@ -11,7 +11,7 @@ import {Beliefs, Events, Faults, Follow, Members, type Choosing} from './panels'
 import {Player} from './player';
 import {Recording, exists, readCluster, type Message, type Moment} from './recording';
 import {Sequence} from './sequence';
-import {count, sentenceOf} from './situation';
+import {count, electsWithoutFault, sentenceOf} from './situation';
 import {Stage} from './stage';
 import {Track} from './track';
 
@@ -45,12 +45,21 @@ function Caption({player, hidden, toggle}: {player: Player; hidden: Set<string>;
     </div>;
 }
 
+function Overload({recording}: {recording: Recording}) {
+    const contact = recording.contact.use();
+    const symptom = contact === 'slow' ? 'The demo program answers late.'
+        : contact === 'good' && electsWithoutFault(recording) && 'Heartbeats come late, so servers hold elections without a fault.';
+    return symptom ? <p class="overload" role="status">
+        <strong>This computer seems too busy.</strong> {symptom} Close other programs, stop the customers, or start the demo with <code>--layout=3+1+1</code>.
+    </p> : null;
+}
+
 const tabs = ['Break', 'Members', 'Follow', 'Lessons'] as const;
 const nobody: Choosing = {chosen: []};
 
 function Lab({player}: {player: Player}) {
     const {recording} = player, {cluster} = recording;
-    const moment = player.moment.use(), flow = player.flow.use(), reachable = recording.reachable.use(), resting = recording.latest.use()?.resting;
+    const moment = player.moment.use(), flow = player.flow.use(), contact = recording.contact.use(), resting = recording.latest.use()?.resting;
     const [tab, setTab] = useState<typeof tabs[number]>('Break');
     const [clicked, setChoosing] = useState(nobody);
     const [hidden, setHidden] = useState(new Set(['lease', 'heartbeat']));
@@ -75,7 +84,7 @@ function Lab({player}: {player: Player}) {
         return () => removeEventListener('keydown', onKey);
     }, [shown]);
 
-    if (!moment) return <p class="opening">{reachable ? 'The cluster starts.' : 'The demo program does not answer.'}</p>;
+    if (!moment) return <p class="opening">{contact === 'good' ? 'The cluster starts.' : 'The demo program does not answer.'}</p>;
     const choosing = {...clicked, chosen: clicked.chosen.filter(number => moment.processes[number] && exists(moment.processes[number]))};
     const toggle = (kind: string) => setHidden(new Set(hidden.has(kind) ? [...hidden].filter(one => one !== kind) : [...hidden, kind]));
     const choose = (process: number) => {
@@ -110,9 +119,12 @@ function Lab({player}: {player: Player}) {
         </main>
         <aside>
             {cluster.replay ? <>{beliefs}<Follow player={player} moment={moment} /><Events player={player} /></> : <>
+                <Overload recording={recording} />
                 <div class="tabs" role="group" aria-label="What to do in the lab">
                     {tabs.map(name => <button type="button" key={name} aria-pressed={name === tab} onClick={() => open(name)}>{name}</button>)}
                 </div>
+                {tab === 'Break' && !process && !choosing.several
+                    && <button type="button" class="button main" onClick={() => open('Lessons')}>New here? Take a lesson</button>}
                 {tab === 'Break' && <><Faults player={player} moment={moment} choosing={choosing} setChoosing={setChoosing} /><Events player={player} /></>}
                 {tab === 'Members' && <><Members player={player} moment={moment} chosen={process} /><Events player={player} /></>}
                 {tab === 'Follow' && <Follow player={player} moment={moment} />}
@@ -120,7 +132,7 @@ function Lab({player}: {player: Player}) {
             </>}
         </aside>
         <Track player={player} shown={shown} />
-        {!reachable && <p class="ended" role="alert">The demo has ended.</p>}
+        {contact === 'lost' && <p class="ended" role="alert">The demo has ended.</p>}
     </div>;
 }
 

@@ -133,7 +133,7 @@ export class Recording {
     confirmed: number[] = [];
     events: Happening[] = [];
     latest = signal<Moment | undefined>(undefined);
-    reachable = signal(true); ///< the demo program answers
+    contact = signal<'good' | 'slow' | 'lost'>('good'); ///< with the demo program
     readonly customers: number;
     private lines: string[] = [];
     private parsed = new Map<number, Moment>(); ///< a few: all of them would take a lot of memory
@@ -207,17 +207,21 @@ export class Recording {
 
     /** Reads new moments for ever. */
     async follow(added: () => void) {
-        for (;;) {
+        for (let failures = 0; ;) {
             let size = 0;
+            const late = setTimeout(() => { this.contact.value = 'slow'; }, 5000);
             try {
-                const response = await fetch(`timeline?after=${this.times_ms.at(-1) ?? -1}`, {signal: AbortSignal.timeout(5000)});
-                const text = await response.text();
+                const response = await fetch(`timeline?after=${this.times_ms.at(-1) ?? -1}`, {signal: AbortSignal.timeout(60_000)});
+                const text = await response.text(), contact = response.ok ? 'good' : 'slow';
                 size = text.length;
-                if (this.reachable.value !== response.ok) this.reachable.value = response.ok;
+                failures = 0;
+                if (this.contact.value !== contact) this.contact.value = contact;
                 if (response.ok) this.add(text.split('\n').filter(Boolean));
-            } catch {
-                this.reachable.value = false;
+            } catch (failure) {
+                // A busy program is late, or drops a connection. One that has ended refuses them all.
+                if (failure instanceof TypeError && ++failures >= 3) this.contact.value = 'lost';
             }
+            clearTimeout(late);
             added();
             if (size < 200_000) await pause(100);
         }

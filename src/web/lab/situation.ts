@@ -1,5 +1,5 @@
 /** The meaning of a moment: who leads, who has a majority, and one sentence about all of it. */
-import {exists, groups, roleOf, withRole, type Detour, type Group, type Moment, type Process} from './recording';
+import {exists, groups, roleOf, withRole, type Detour, type Group, type Moment, type Process, type Recording} from './recording';
 
 const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
 const tenths = new Intl.NumberFormat('en', {minimumFractionDigits: 1, maximumFractionDigits: 1});
@@ -76,6 +76,16 @@ function faults(processes: Process[]): string {
     if (broken.length === 0) return '';
     if (broken.length > 3 || kinds.size > 1) return `${broken.length} processes ${kinds.size > 1 ? 'have faults' : `are ${faultOf(broken[0]!)}`}`;
     return `${listed(broken.map(process => process.name))} ${broken.length > 1 ? 'are' : 'is'} ${faultOf(broken[0]!)}`;
+}
+
+/** Whether the groups have just held several elections that no fault, repair or change of members explains. */
+export function electsWithoutFault(recording: Recording): boolean {
+    const span_ms = 20_000, settling_ms = 5000, now = recording.latest.value;
+    const command = recording.events.filter(({level}) => ['action', 'repair', 'members'].includes(level)).at(-1);
+    const before = recording.moment(recording.index(Math.max(recording.last_ms - span_ms, (command?.at_us ?? 0) / 1000 + settling_ms)));
+    if (!now || !before || now.processes.filter(exists).some(faultOf) || needsHealing(now.processes)) return false;
+    const term = ({processes}: Moment, group: Group) => Math.max(1, ...processes.map(process => process[group]?.term ?? 0));
+    return groups.reduce((elections, group) => elections + term(now, group) - term(before, group), 0) >= 2;
 }
 
 export interface Sentence {tone: 'good' | 'warn' | 'bad'; text: string}

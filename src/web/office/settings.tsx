@@ -28,7 +28,7 @@ const sections: {name: keyof typeof words.sections; Fields?: ComponentType<Secti
 
 function as_text(form: Form, member: Member) {
     const rows = (cells: (string | undefined)[][]) => cells.map(row => row.filter(Boolean).join(' · ')).join('; ');
-    if (member === 'paused') return form.paused ? t.yes : t.no;
+    if (member === 'paused' || member === 'withdrawal') return form[member] ? t.yes : t.no;
     if (member === 'payments') return form.payments.map(name => words.methods[name as 'later']).join(', ');
     if (member === 'staff_payments') return form.staff_payments.map(name => t.money_methods[name as 'cash']).join(', ');
     if (member === 'prices') return words.prices[form.prices as 'with-tax'];

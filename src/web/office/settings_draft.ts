@@ -1,25 +1,24 @@
 /** The owner's unsaved settings. A save sends only the changed members, so it keeps another owner's changes to the rest. */
-import type {Delivery, FieldError, Problem, Settings, Tax} from '../common/api';
+import type {Delivery, FieldError, Problem, Settings} from '../common/api';
 import {place_name, tidy} from '../common/customer';
 import {Refusal} from '../common/request';
 import {locale} from '../common/settings';
 import {signal, stored} from '../common/signal';
 import {parse_price, price_text} from './numbers';
 import {make, new_key, persist, staff_request} from './session';
+import {TaxRow, tax_of, tax_row, with_open_questions} from './settings_tax';
 import {reload_shop} from './shop';
 import {t} from './texts';
 
 /** All other members are typed as text: a string, a number, or a list with one line for each string. */
-const not_typed = ['version', 'services', 'paused', 'payments', 'staff_payments', 'picks', 'deliveries', 'taxes'] as const;
+const not_typed = ['version', 'services', 'paused', 'withdrawal', 'payments', 'staff_payments', 'picks', 'deliveries', 'taxes'] as const;
 
 export type TextMember = Exclude<keyof Settings, typeof not_typed[number]>;
 export type DeliveryText = 'label' | 'days' | 'tracking_url' | 'price' | 'per_further_copy' | 'free_from';
 /** A new row has no `name` until it is saved. */
 export type DeliveryRow = Record<DeliveryText, string> & {name: string; is_shipped: boolean; countries: string[]};
-/** `regions` and `postal_codes` are lists with commas. */
-export interface TaxRow { class: string; rate: string; countries: string[]; regions?: string; postal_codes?: string; note?: string; untaxed_shipping?: boolean }
 /** The settings as they are typed. */
-export type Form = Record<TextMember, string> & {paused: boolean; payments: string[]; staff_payments: string[]; picks: number[]; deliveries: DeliveryRow[]; taxes: TaxRow[]};
+export type Form = Record<TextMember, string> & {paused: boolean; withdrawal: boolean; payments: string[]; staff_payments: string[]; picks: number[]; deliveries: DeliveryRow[]; taxes: TaxRow[]};
 export type Member = keyof Form;
 /** Sentences by the path of their field, such as deliveries.0.price. */
 type Mistakes = Record<string, string>;
@@ -45,28 +44,11 @@ export function delivery_row({name, price, countries = [], label = '', days = ''
     };
 }
 
-function tax_row({countries = [], postal_codes = [], shipping, note = '', ...tax}: Tax): TaxRow {
-    const regions = countries.filter(code => code.includes('-'));
-    return {
-        ...tax, countries: countries.filter(code => !regions.includes(code)), regions: regions.join(', '), postal_codes: postal_codes.join(', '), note,
-        untaxed_shipping: shipping === false,
-    };
-}
-
-/** Leaves out the members that have their default, because a shop in an upgrade refuses them. */
-function tax_of({regions = '', postal_codes = '', note = '', untaxed_shipping, ...row}: TaxRow): Tax {
-    const listed = (text: string) => text.toUpperCase().split(/[,;]/).map(tidy).filter(Boolean), codes = listed(postal_codes);
-    return {
-        class: tidy(row.class), rate: row.rate.replace(',', '.').replace('%', '').trim(), countries: [...row.countries, ...listed(regions)],
-        ...codes.length > 0 && {postal_codes: codes}, ...untaxed_shipping && {shipping: false}, ...tidy(note) && {note: tidy(note)},
-    };
-}
-
 export function form_of(settings: Settings): Form {
     const typed = Object.fromEntries(Object.entries(settings).filter(([member]) => !is_in(not_typed, member)).map(([member, value]) => [member, [value].flat().join('\n')]));
-    const {paused, payments, staff_payments = [], picks = [], redirects = [], deliveries, taxes} = settings;
+    const {paused, withdrawal = true, payments, staff_payments = [], picks = [], redirects = [], deliveries, taxes} = settings;
     return {
-        ...typed as Record<TextMember, string>, paused, payments, staff_payments, picks, deliveries: deliveries.map(delivery_row),
+        ...typed as Record<TextMember, string>, paused, withdrawal, payments, staff_payments, picks, deliveries: deliveries.map(delivery_row),
         taxes: taxes.map(tax_row), redirects: redirects.map(({from, to}) => `${from.replaceAll(' ', '%20')} ${to}`).join('\n'),
     };
 }
@@ -110,6 +92,15 @@ function deliveries_of(rows: DeliveryRow[], mistakes: Mistakes) {
     return deliveries;
 }
 
+function taxes_of({taxes, prices}: Form, mistakes: Mistakes) {
+    return with_open_questions(taxes, prices === 'without-tax').map((row, index) => {
+        const tax = tax_of(row);
+        if (!tax.rate) mistakes[`taxes.${index}.rate`] = t.settings.errors.rate;
+        if (row.place === 'state' && tax.countries.length === 0) mistakes[`taxes.${index}.countries`] = t.settings.errors.required;
+        return tax;
+    });
+}
+
 const lines_of = (text: string) => text.split('\n').map(line => line.trim()).filter(Boolean);
 const line_mistake = (line: string, sentence: string) => `${t.quoted_cell(line)} – ${sentence}`;
 
@@ -132,7 +123,7 @@ function redirects_of(text: string, mistakes: Mistakes) {
 function value_of(member: Member, form: Form, base: Settings, mistakes: Mistakes) {
     if (member === 'deliveries') return deliveries_of(form.deliveries, mistakes);
     if (member === 'redirects') return redirects_of(form.redirects, mistakes);
-    if (member === 'taxes') return form.taxes.map(tax_of);
+    if (member === 'taxes') return taxes_of(form, mistakes);
     if (is_in(not_typed, member)) return form[member];
     if (Array.isArray(base[member])) return form[member].split('\n').map(tidy).filter(Boolean);
     if (typeof base[member] !== 'number') return form[member].trim();
@@ -184,11 +175,17 @@ export function discard() {
     void load_settings();
 }
 
+/** The merge patch for those of `members` that are edited. */
+export function patch_of({base, edits}: Draft, members: Member[]) {
+    const form = {...form_of(base), ...edits}, mistakes: Mistakes = {};
+    if ('prices' in edits) taxes_of(form, mistakes); // tax on top raises new questions
+    return {body: Object.fromEntries(members.filter(member => member in edits).map(member => [member, value_of(member, form, base, mistakes)])), mistakes};
+}
+
 async function send({base, edits}: Draft): Promise<Saving> {
-    const members = Object.keys(edits) as Member[], mistakes: Mistakes = {};
-    const body = Object.fromEntries(members.map(member => [member, value_of(member, {...form_of(base), ...edits}, base, mistakes)]));
+    const members = Object.keys(edits) as Member[], {body, mistakes} = patch_of({base, edits}, members);
     if (Object.keys(mistakes).length > 0) return {mistakes};
-    const outcome = await make<Settings>({method: 'PATCH', path: 'v1/settings', body, version: base.version}, new_key(), 'version');
+    const outcome = await make<Settings>({method: 'PATCH', path: 'v1/settings', body, version: base.version, may_lack_level: true}, new_key(), 'version');
     if (!outcome.problem) {
         draft.value = {base: outcome.answer, edits: {}};
         reload_shop();

@@ -1,12 +1,14 @@
 /** The sections of the settings, and their fields. */
-import {useId, useMemo, useState} from 'preact/hooks';
+import {useEffect, useId, useMemo, useState} from 'preact/hooks';
 import type {ServiceCheck, Settings} from '../common/api';
 import {all_countries} from '../common/customer';
 import {Notice} from '../common/parts';
 import {translations} from '../common/language';
 import {Card, Field, Switch} from './parts';
 import {staff_request} from './session';
-import {DeliveryRow, DeliveryText, Form, TaxRow, TextMember, area_name, delivery_row, edit} from './settings_draft';
+import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, draft, edit} from './settings_draft';
+import {Samples} from './settings_samples';
+import {TaxRow, first_rows, with_open_questions} from './settings_tax';
 import {has_adjustments, useShop} from './shop';
 import {t} from './texts';
 
@@ -89,6 +91,10 @@ function language_name(tag: string) {
 
 export function Details(section: Section) {
     const to = section.form.email.trim();
+    // Servers run on UTC, so only the owner's browser knows the zone of a new shop.
+    const own_zone = new Intl.DateTimeFormat().resolvedOptions().timeZone, lacks_zone = section.form.time_zone === 'UTC' && /^(?!Etc)\w+\//.test(own_zone);
+    const take_zone = () => edit('time_zone', own_zone);
+    useEffect(() => { if (lacks_zone && draft.value?.base.version === 0 && section.form.payments.length === 0) take_zone(); }, []);
     return (
         <>
             <Card title={words.contact}>
@@ -103,12 +109,14 @@ export function Details(section: Section) {
                     <Choice member="locale" values={[...usual_locales, ...other_languages, ...navigator.languages]} label={language_name} {...section} />
                     <Choice member="time_zone" values={['UTC', ...Intl.supportedValuesOf('timeZone')]} label={zone => zone.replaceAll('_', ' ')} {...section} />
                 </div>
+                {lacks_zone && <p><button type="button" class="button compact" onClick={take_zone}>{words.use_zone(own_zone.replaceAll('_', ' '))}</button></p>}
                 <div class="row"><Text member="terms_url" inputMode="url" {...section} /><Text member="privacy_url" inputMode="url" {...section} /></div>
+                <Switch name="withdrawal" label={words.fields.withdrawal} hint={words.hints.withdrawal} checked={section.form.withdrawal} change={on => edit('withdrawal', on)} />
             </Card>
         </>
     );
 }
-Details.members = ['name', 'seller', 'hours', 'email', 'phone', 'locale', 'time_zone', 'terms_url', 'privacy_url'];
+Details.members = ['name', 'seller', 'hours', 'email', 'phone', 'locale', 'time_zone', 'terms_url', 'privacy_url', 'withdrawal'];
 
 function DeliveryCard({index, ...section}: Section & {index: number}) {
     const {form: {deliveries}, mistakes} = section, row = deliveries[index]!, path = `deliveries.${index}`;
@@ -148,6 +156,7 @@ export function Deliveries(section: Section) {
                 <button type="button" class="button" onClick={() => edit('deliveries', [...deliveries, {...empty, is_shipped: true, price: ''}])}>{words.add_shipping}</button>
                 <button type="button" class="button" onClick={() => edit('deliveries', [...deliveries, {...empty, label: words.collection}])}>{words.add_collection}</button>
             </div>
+            <Samples form={section.form} />
         </>
     );
 }
@@ -159,30 +168,38 @@ function useUpgraded() {
     return !shop?.checkout || has_adjustments(shop);
 }
 
-function TaxCard({index, form: {taxes}, mistakes}: Section & {index: number}) {
-    const tax = taxes[index]!, path = `taxes.${index}`, is_upgraded = useUpgraded();
-    const [is_open, setOpen] = useState(false), has_details = Boolean(tax.regions || tax.postal_codes || tax.note || tax.untaxed_shipping);
-    const change = (members: Partial<TaxRow>) => edit('taxes', changed_at(taxes, index, members));
+/** `taxes` also has the rows of open questions. They join the form when one of them is answered. */
+function TaxCard({index, taxes, form, mistakes}: Section & {index: number; taxes: TaxRow[]}) {
+    const tax = taxes[index]!, {place} = tax, path = `taxes.${index}`, is_upgraded = useUpgraded();
+    const is_for_all = place === 'shop' && !taxes.some(other => other.class === tax.class && other.countries.includes('*'));
+    const named = place && words.tax_places[is_for_all ? 'all' : place], place_mistake = mistakes[`${path}.countries`] ?? mistakes[path];
+    const [is_open, setOpen] = useState(false), has_details = Boolean(tax.postal_codes || tax.note || (place !== 'state' && (tax.regions || tax.untaxed_shipping)));
+    const change = (members: Partial<TaxRow>) => edit('taxes', changed_at(index < form.taxes.length ? form.taxes : taxes, index, members));
     const text = (member: 'class' | 'rate' | 'regions' | 'postal_codes' | 'note') => (
         <Field name={`${path}.${member}`} label={words.fields[member]} hint={hints[member]} value={tax[member] ?? ''} problem={mistakes[`${path}.${member}`]}
             change={typed => change({[member]: typed})} />
     );
+    const shipping = <Switch name={`${path}.shipping`} label={words.untaxed_shipping} hint="" checked={Boolean(tax.untaxed_shipping)} change={on => change({untaxed_shipping: on})} />;
     return (
         <Card>
             <div class="card-title">
-                <h2>{words.tax_rate}</h2>
-                <button type="button" class="button compact quiet" onClick={() => edit('taxes', taxes.filter(other => other !== tax))}>{words.remove}</button>
+                <h2>{named?.title ?? words.tax_rate}</h2>
+                {index < form.taxes.length && <button type="button" class="button compact quiet" onClick={() => edit('taxes', form.taxes.filter(other => other !== tax))}>{words.remove}</button>}
             </div>
-            <div class="row">{text('class')}{text('rate')}</div>
-            <Countries name={`${path}.countries`} chosen={tax.countries} hint={tax.regions ? undefined : words.tax_countries} mistake={mistakes[`${path}.countries`] ?? mistakes[path]}
-                change={countries => change({countries})} />
+            {named && <p class="soft">{named.hint}</p>}
+            <div class="row">
+                {place === 'state' && <Field name={`${path}.regions`} label={words.fields.regions} hint={words.hints.states} value={tax.regions ?? ''} problem={place_mistake} change={regions => change({regions})} />}
+                {text('rate')}{text('class')}
+            </div>
+            {place === 'state' ? shipping : place ? <Mistake text={place_mistake} />
+                : <Countries name={`${path}.countries`} chosen={tax.countries} hint={tax.regions ? undefined : words.tax_countries} mistake={place_mistake} change={countries => change({countries})} />}
             {is_upgraded && (
                 <details class="further" open={is_open || has_details} onToggle={event => setOpen(event.currentTarget.open)}>
-                    <summary>{words.tax_details}</summary>
+                    <summary>{place ? words.more_options : words.tax_details}</summary>
                     <div class="stack">
-                        <div class="row">{text('regions')}{text('postal_codes')}</div>
+                        {(!place || place === 'state') && <div class="row">{!place && text('regions')}{text('postal_codes')}</div>}
                         {text('note')}
-                        <Switch name={`${path}.shipping`} label={words.untaxed_shipping} hint="" checked={Boolean(tax.untaxed_shipping)} change={on => change({untaxed_shipping: on})} />
+                        {place !== 'state' && shipping}
                     </div>
                 </details>
             )}
@@ -192,6 +209,7 @@ function TaxCard({index, form: {taxes}, mistakes}: Section & {index: number}) {
 
 export function Taxes(section: Section) {
     const {form: {taxes, prices}, mistakes} = section, is_upgraded = useUpgraded();
+    const adds_tax = prices === 'without-tax', rows = adds_tax && taxes.length === 0 ? first_rows() : with_open_questions(taxes, adds_tax);
     return (
         <>
             <Card>
@@ -200,18 +218,19 @@ export function Taxes(section: Section) {
                     <Choice member="invoices" values={['on-request', 'always']} label={value => value === 'always' ? words.invoice_always : words.invoice_on_request} {...section} />
                     {is_upgraded && <Choice member="prices" values={Object.keys(words.prices)} label={value => words.prices[value as 'with-tax']} {...section} />}
                 </div>
-                <p class="soft">{prices === 'without-tax' ? words.about_added_tax : words.about_tax}</p>
+                <p class="soft">{adds_tax ? words.about_added_tax : words.about_tax}</p>
             </Card>
-            {taxes.map((_, index) => <TaxCard key={index} index={index} {...section} />)}
+            {rows.map((_, index) => <TaxCard key={index} index={index} taxes={rows} {...section} />)}
             <Mistake text={mistakes['taxes']} />
-            <p><button type="button" class="button" onClick={() => edit('taxes', [...taxes, {class: taxes[0]?.class ?? 'books', rate: '', countries: []}])}>{words.add_rate}</button></p>
+            <p><button type="button" class="button" onClick={() => edit('taxes', [...rows, {class: taxes[0]?.class ?? 'books', rate: '', countries: []}])}>{words.add_rate}</button></p>
+            <Samples form={section.form} />
         </>
     );
 }
 Taxes.members = ['taxes', 'prices', 'tax_number', 'invoices'];
 
 export function Payments(section: Section) {
-    const {form: {payments, staff_payments}, mistakes, services} = section, is_upgraded = useUpgraded();
+    const {form: {payments, staff_payments, bank_details, deliveries}, mistakes, services} = section, is_upgraded = useUpgraded();
     const method = (name: 'later' | 'stripe', hint: string) => (
         <Switch name={name} label={words.methods[name]} hint={hint} checked={payments.includes(name)}
             change={on => edit('payments', on ? [...payments, name] : payments.filter(other => other !== name))} />
@@ -221,6 +240,8 @@ export function Payments(section: Section) {
             <Card>
                 {method('later', words.about_later)}
                 <Text member="bank_details" lines={3} {...section} />
+                {payments.includes('later') && !bank_details.trim() && deliveries.some(row => row.is_shipped)
+                    && <Notice kind="warn">{payments.includes('stripe') ? words.later_only_collected : words.later_lacks_bank}</Notice>}
                 <Text member="unpaid_days" inputMode="numeric" {...section} />
             </Card>
             <Card>

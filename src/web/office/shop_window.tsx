@@ -10,7 +10,7 @@ import {link} from '../common/route';
 import {signal, stored} from '../common/signal';
 import {byte_count} from './fields';
 import {ImageButtons} from './images';
-import {BookFinder} from './order_lines';
+import {BookFinder} from './scanning';
 import {BookName, Card, Explained, Field} from './parts';
 import {make, new_key, persist, staff_request} from './session';
 import {edit, name_from} from './settings_draft';

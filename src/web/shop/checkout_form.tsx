@@ -8,7 +8,7 @@ import {full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {locale, price} from '../common/settings';
-import {about, address_fields, billing_fields, choices, countries_of, days_text, delivery_name, fields_of, has_checkout, is_optional, load_choices, mistake_in, offers_of, part_of, with_choices} from './choices';
+import {about, address_fields, billing_fields, choices, countries_of, days_text, delivery_name, fields_of, has_checkout, is_optional, label_of, load_choices, mistake_in, offers_of, offers_withdrawal, part_of, payments_for, with_choices} from './choices';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
 import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, useCannotSell, waits} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
@@ -50,8 +50,8 @@ function TextField({field, filled, checked, options = []}: Part & {field: keyof 
         'aria-required': !optional, 'aria-invalid': mistake !== '', 'aria-describedby': mistake ? `${field}-mistake` : undefined,
     };
     return (
-        <p class={`entry ${part === 'postal_code' || part === 'city' ? part : field}`}>
-            <label for={field}>{t.fields[field] ?? t.fields[part]}{optional && <span class="soft"> ({t.optional})</span>}</label>
+        <p class={`entry ${['postal_code', 'city', 'state'].includes(part) ? part : field}`}>
+            <label for={field}>{label_of(field, filled)}{optional && <span class="soft"> ({t.optional})</span>}</label>
             {options.length > 0
                 ? <select {...shared} onChange={event => change(field, event.currentTarget.value)}>
                     <option value="">{t.choose}</option>
@@ -141,7 +141,7 @@ function Methods({filled, offered}: Part) {
     const later = filled.country === '' ? (by_transfer ? t.collection_or_transfer : t.on_collection) : by_transfer ? t.by_transfer : t.pay_later;
     return (
         <div class="card options">
-            {offered.payments.map(method => method === 'stripe'
+            {payments_for(offered, filled.country).map(method => method === 'stripe'
                 ? <Option key={method} field="payment" value={method} filled={filled} title={t.pay_online} aside={offered.test_mode && <span class="pill warn">{t.test}</span>}>{t.about_online}</Option>
                 : <Option key={method} field="payment" value={method} filled={filled} title={later}>{t.about_later}</Option>)}
         </div>
@@ -262,7 +262,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                 {filled.payment === 'stripe' && <TestMark />}
                 <LegalLinks />
                 <BindingButton disabled={!(is_current || lacks_state) || paused || cannot_sell} press={submit}>
-                    {pending ? t.ordering : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
+                    {pending ? t.ordering : !offers_withdrawal() ? [t.place_order, total].filter(Boolean).join(' · ') : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
                 </BindingButton>
             </div>
         </div>

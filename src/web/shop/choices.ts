@@ -1,6 +1,6 @@
 /** The choices that a checkout offers, and the customer's form for it. */
 import type {CheckoutChoices} from '../common/api';
-import {is_email, is_too_long, postal_example, state_code, states_of, tidy} from '../common/customer';
+import {ends_with_postal_code, is_email, is_too_long, postal_example, state_code, states_of, tidy} from '../common/customer';
 import {repeat, request} from '../common/request';
 import {locale} from '../common/settings';
 import {signal} from '../common/signal';
@@ -14,6 +14,7 @@ export const has_checkout = document.documentElement.dataset['checkout'] === 'tr
 export const is_closed = document.documentElement.dataset['checkout'] === 'closed';
 /** Plain purchases get their tax on top of the prices. A checkout has `prices` in its choices. */
 export const adds_tax = signal(Boolean(document.documentElement.dataset['addsTax']));
+export const offers_withdrawal = () => !document.documentElement.dataset['noWithdrawal'];
 export const choices = signal<CheckoutChoices | null>(null);
 
 interface About { paused?: boolean; email?: string; time_zone?: string }
@@ -43,6 +44,11 @@ export function delivery_name(name: string) {
 /** `days` is the owner's text, such as "2–4" or "one week". */
 export const days_text = (days: string) => /^[\d\s–-]+$/.test(days) ? days === '1' ? t.one_day : t.days(days) : days;
 
+/** A parcel can be paid later only by transfer. A shop with no other way to pay arranges that with its customer. */
+export function payments_for({payments, bank_details = []}: CheckoutChoices, country: string) {
+    return country && bank_details.length === 0 && payments.includes('stripe') ? ['stripe'] : payments;
+}
+
 /** The form with choices that the shop offers. Its country is empty if the delivery needs no address. */
 export function with_choices(form: Form, offered: CheckoutChoices): Form {
     const pick = (allowed: string[], ...wanted: (string | undefined)[]) => wanted.find(one => one && allowed.includes(one)) ?? allowed[0] ?? '';
@@ -50,7 +56,7 @@ export function with_choices(form: Form, offered: CheckoutChoices): Form {
     const home = new Intl.Locale(locale).maximize().region, country = pick(countries_of(offered, delivery), form.country, home);
     const state = states_of(offered, country).length > 0 ? state_code(offered, country, form.state) ?? '' : form.state;
     const billing = offered.staff_payments && form.billing ? {billing_country: form.billing_country || country || home} : {billing: ''};
-    return {...form, ...billing, delivery, country, state, payment: pick(offered.payments, form.payment)};
+    return {...form, ...billing, delivery, country, state, payment: pick(payments_for(offered, country), form.payment)};
 }
 
 /** Addresses in these countries name a state or a province. */
@@ -59,7 +65,9 @@ const with_states = ['AR', 'AU', 'BR', 'CA', 'CN', 'IN', 'JP', 'MX', 'MY', 'US']
 const without_postal_codes = ['AE', 'AO', 'BO', 'BS', 'BW', 'FJ', 'GH', 'HK', 'IE', 'JM', 'MO', 'PA', 'QA', 'UG', 'ZW'];
 
 export function address_fields({country}: Pick<Form, 'country'>): (keyof Form)[] {
-    return country === '' ? [] : ['line1', 'line2', 'postal_code', 'city', ...with_states.includes(country) ? ['state' as const] : []];
+    const town: (keyof Form)[] = with_states.includes(country) ? ['city', 'state'] : ['city'];
+    if (country === '') return [];
+    return ends_with_postal_code(country) ? ['line1', 'line2', ...town, 'postal_code'] : ['line1', 'line2', 'postal_code', ...town];
 }
 
 export function billing_fields({billing, billing_country: country = ''}: Form) {
@@ -69,6 +77,9 @@ export function billing_fields({billing, billing_country: country = ''}: Form) {
 /** The member of a customer, of an invoice's recipient or of an address that a field stands for. */
 export const part_of = (field: string) => field.replace('billing_', '');
 const country_for = (field: keyof Form, form: Form) => part_of(field) === field ? form.country : form.billing_country ?? '';
+
+export const label_of = (field: keyof Form, form: Form) =>
+    (country_for(field, form) === 'US' ? (t.us_fields as Record<string, string>)[part_of(field)] : undefined) ?? t.fields[field] ?? t.fields[part_of(field)];
 
 /** The fields for text that the form shows, in their order. */
 export const fields_of = (form: Form): (keyof Form)[] => ['name', 'email', 'phone', ...address_fields(form), ...billing_fields(form), 'note'];

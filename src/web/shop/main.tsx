@@ -9,7 +9,8 @@ import {useEffect, useLayoutEffect} from 'preact/hooks';
 import {RenderedPage, clear_view, useSearch} from './browsing';
 import {progress, resume} from './checkout';
 import {CheckoutPage} from './checkout_form';
-import {has_checkout, load_choices} from './choices';
+import {has_checkout, load_choices, offers_withdrawal} from './choices';
+import {describe_logo} from './logo';
 import {LinkedOrderPage} from './order';
 import {check_payment, order_link, ordering, payment_link, resume_checkout} from './ordering';
 import {Notice} from '../common/parts';
@@ -32,7 +33,7 @@ function script_page(query: URLSearchParams) {
     if (query.has('cart') || query.has('checkout')) return <CartPage />;
     if (query.has('orders')) return <OrdersPage />;
     if (query.has('order')) return <OrderPage key={query.get('order')!} number={Number(query.get('order'))} />;
-    return query.has('withdraw') ? <WithdrawPage /> : null;
+    return !query.has('withdraw') ? null : offers_withdrawal() ? <WithdrawPage /> : <OrdersPage />;
 }
 
 function Unanswered() {
@@ -107,6 +108,7 @@ function watch_menu(menu: HTMLDetailsElement) {
 }
 
 document.querySelectorAll<HTMLDetailsElement>('.menu').forEach(watch_menu);
+document.querySelectorAll<HTMLImageElement>('.top .name img').forEach(describe_logo);
 adopt_bare_names();
 resume();
 void load_choices();

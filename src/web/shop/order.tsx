@@ -9,7 +9,7 @@ import {Heading, Notice} from '../common/parts';
 import {repeat, request, request_keyed} from '../common/request';
 import {date, name, prices_in} from '../common/settings';
 import {signal} from '../common/signal';
-import {choices, days_text, delivery_name} from './choices';
+import {choices, days_text, delivery_name, offers_withdrawal} from './choices';
 import {ordering} from './ordering';
 import {Bill, BindingButton, TestMark, Trouble, waits} from './parts';
 import {t} from './texts';
@@ -96,18 +96,19 @@ const withdrawn = signal<Record<number, string | undefined>>({});
 /** Takes two steps: a button, and a confirmation. The shop records a withdrawal once, so the request can be repeated. */
 function Withdrawal({order}: {order: Order}) {
     const [step, setStep] = useState<'closed' | 'asked' | 'sent' | 'waiting' | 'refused'>('closed');
-    const at = withdrawn.use()[order.order] ?? order.withdrawn_at, texts = t.withdrawal, is_sent = step === 'sent' || step === 'waiting';
+    const at = withdrawn.use()[order.order] ?? order.withdrawn_at, texts = offers_withdrawal() ? t.withdrawal : t.cancellation, is_sent = step === 'sent' || step === 'waiting';
     const withdraw = () => {
         setStep('sent');
         repeat(() => request_keyed<Order>(`v1/orders/${order.order}/withdrawal`, order.key!, {method: 'POST', body: {}}), ({temporary}) => !temporary, () => setStep('waiting'))
             .then(answer => { withdrawn.value = {[order.order]: answer.withdrawn_at}; }, () => setStep('refused'));
     };
     if (at) return <Fact title={texts.title}><p role="status">{texts.received(date(at))}</p></Fact>;
-    if (order.status === 'cancelled') return null;
+    // Without a right of withdrawal, a customer may still stop waiting for a book.
+    if (order.status === 'cancelled' || !(offers_withdrawal() || waits(order.lines))) return null;
     return (
         <section class="fact withdrawal">
             <p><button type="button" class="button" aria-expanded={step !== 'closed'} disabled={is_sent} onClick={() => setStep(step === 'closed' ? 'asked' : 'closed')}>{texts.begin}</button></p>
-            {step !== 'closed' && <><p>{(waits(order.lines) ? texts.cancels : texts.question)(order.order)}</p><p><BindingButton disabled={is_sent} press={withdraw}>{texts.confirm}</BindingButton></p></>}
+            {step !== 'closed' && <><p>{(waits(order.lines) ? texts.cancels : t.withdrawal.question)(order.order)}</p><p><BindingButton disabled={is_sent} press={withdraw}>{texts.confirm}</BindingButton></p></>}
             <Trouble shown={step === 'waiting'} />
             {step === 'refused' && <Notice kind="warn">{texts.refused}</Notice>}
         </section>

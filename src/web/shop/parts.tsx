@@ -1,4 +1,5 @@
 /** Parts that several pages use. */
+import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Quote} from '../common/api';
 import {Cover} from '../common/cover';
@@ -26,13 +27,16 @@ export function StillBuying({attempts}: {attempts: number}) {
         : <Notice kind="info">{t.still_buying}</Notice>;
 }
 
-/** − 2 + */
+/** − 2 +. Pressing + at the last copy says why there is no more. */
 export function Stepper({title, quantity, most, change}: {title: string; quantity: number; most: number; change: (quantity: number) => void}) {
+    const [is_refused, setRefused] = useState(false), is_last = quantity >= most;
     return (
         <div class="stepper" role="group" aria-label={`${t.copies}: ${title}`}>
             <button type="button" aria-label={quantity === 1 ? t.remove : t.fewer} onClick={() => change(quantity - 1)}>−</button>
             <output class="number">{quantity}</output>
-            <button type="button" aria-label={t.another} disabled={quantity >= most} onClick={() => change(quantity + 1)}>+</button>
+            <button type="button" aria-label={t.another} aria-disabled={is_last} onBlur={() => setRefused(false)}
+                onClick={() => { setRefused(is_last); if (!is_last) change(quantity + 1); }}>+</button>
+            <span class="stock low" aria-live="polite">{is_refused && is_last && (most > 0 ? t.few_left(most) : t.sold_out)}</span>
         </div>
     );
 }

@@ -281,15 +281,16 @@ TEST_CASE("a sample quote shows the effect of settings, and saves nothing", "[ap
     Shop shop;
     const auto sample = [&](const std::string& query) {
         return shop.staff.post("/v1/settings/sample-quote?" + query, R"({"prices": "without-tax",
-            "deliveries": [{"name": "pickup", "price": 100}, {"name": "post", "price": 450, "countries": ["US"]}],
+            "deliveries": [{"name": "locker", "price": 300}, {"name": "pickup", "price": 100},
+                           {"name": "post", "price": 450, "countries": ["US"]}],
             "taxes": [{"class": "books", "rate": "6.25"}, {"class": "books", "rate": "0", "countries": ["*"]},
                       {"class": "books", "rate": "6.25", "countries": ["US-MA"], "shipping": false},
                       {"class": "gifts", "rate": "10"}]})");
     };
-    sample("cost=1800").expect(200, R"({"total": 1913})");
+    sample("cost=1800").expect(200, R"({"total": 2019})");
     sample("country=US&state=MA").expect(200, R"({"total": 2363})");
     sample("country=US&state=NH").expect(200, R"({"total": 2250})");
-    sample("cost=1000&class=gifts").expect(200, R"({"total": 1100})");
+    sample("cost=1000&class=gifts").expect(200, R"({"total": 1210})");
     sample("country=DE").expect(404);
     sample("country=US").expect(400);
     sample("cost=1000000001").expect(400);

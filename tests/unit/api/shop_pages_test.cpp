@@ -150,6 +150,12 @@ TEST_CASE("a redirect is used or refused", "[api][pages]") {
         CHECK(save(from, "/").expect(400).text("/errors/0/code") == "own-address");
     for (const char* to : {"/a", "/A/", "/a?x=1", "/a#top", "/old/b", "https://books.example/a"})
         CHECK(save("/a", to).expect(400).text("/errors/0/code") == "loop");
+    std::string chain = R"({"from": "/1", "to": "/"})";
+    for (int hops = 2; hops <= 11; ++hops) {
+        chain +=
+            filled(R"(, {"from": $, "to": $})", "/" + std::to_string(hops), "/" + std::to_string(hops - 1));
+        shop.staff.patch("/v1/settings", R"({"redirects": [)" + chain + "]}").expect(hops <= 10 ? 200 : 400);
+    }
 }
 
 TEST_CASE("a browser's search at a former shop's address leads to the search page", "[api][pages]") {

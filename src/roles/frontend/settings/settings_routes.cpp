@@ -170,21 +170,22 @@ struct SampleSale {
     }
 };
 
-/// Prices one book as if the patch in the body were saved. A parcel takes the first delivery to its country.
+/// Prices one book as if the patch in the body were saved, with the cheapest delivery or collection.
 Handling quote_sample(const RouteContext& context, http::Request& request, SampleSale sale) {
     CO_TRY(view, co_await context.settings.read(request.deadline));
     shop::SaveSettings unsaved;
     if (auto refusal = patch_into(unsaved, view->settings, request, context.config))
         co_return std::move(*refusal);
     const shop::Settings& settings = unsaved.settings;
-    std::string delivery;
+    const shop::Delivery* best = nullptr;
     for (const shop::Delivery& line : settings.deliveries)
-        if (delivery.empty() && !line.countries.empty() &&
-            settings.find_delivery(line.name, sale.to.country) != nullptr)
-            delivery = line.name;
-    if (delivery.empty() && !sale.to.country.empty())
+        if (line.countries.empty() == sale.to.country.empty() &&
+            settings.find_delivery(line.name, sale.to.country) == &line &&
+            (best == nullptr || line.price < best->price))
+            best = &line;
+    if (best == nullptr && !sale.to.country.empty())
         co_return http::problem(404, "No delivery serves this country.");
-    const auto tariff = shop::tariff_for(settings, delivery, sale.to);
+    const auto tariff = shop::tariff_for(settings, best == nullptr ? std::string() : best->name, sale.to);
     if (!tariff.value) co_return http::problem(400, tariff.problem);
     const shop::Quote quote = shop::make_quote({sale.book}, {sale.tax_class}, *tariff.value);
     co_return quote;
