@@ -10,7 +10,8 @@ from support.shop import TEST_ALL
 SCREENS = (1366, 768), (390, 844), (320, 568)
 SIZES = '''const logo = document.querySelector('.top img');
 return Promise.all([document.fonts.ready, logo.decode()]).then(() => [document.documentElement.scrollWidth,
-    document.querySelector('.top').offsetHeight, document.querySelector('.wordmark .top img, .name span').offsetWidth])'''
+    document.querySelector('.top').offsetHeight,
+    document.querySelector('.wordmark .top img, .name span').offsetWidth])'''
 # As a browser's translation does it.
 TRANSLATE = '''const walk = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), texts = [];
 while (walk.nextNode()) if (walk.currentNode.data.trim()) texts.push(walk.currentNode);
