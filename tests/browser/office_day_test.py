@@ -186,7 +186,12 @@ class Day(unittest.TestCase):
         office.scan(isbn(1))
         office.find(SELL)
         later = self.order({'item': item}, name='Quick Reader')
+        held = Held()
+        self.addCleanup(held.release)
+        self.proxy.faults['POST'].append(held)
         office.click(SELL, 'Cash')
+        self.assertTrue(held.arrived.wait(TIMEOUT_S))
+        office.refresh()
         office.find('.notice.bad', 'not that many copies')
         office.find('.scanned li', 'Kidnapped')
 

@@ -121,6 +121,7 @@ class Work(unittest.TestCase):
         self.assertEqual(list(NAMES.values()), [row['name'] for row in labels[:len(NAMES)]])
         self.assertEqual({('02108', '+1 617 555 0100')}, {(row['postal_code'], row['phone']) for row in labels})
 
+        office.find('button:enabled', 'Ship 50 parcels')
         withdrawn, moved = parcels[20], parcels[30]
         self.ask('POST', f'/v1/orders/{withdrawn}/withdrawal', {})
         self.ask('PATCH', f'/v1/orders/{moved}/customer', {'address': {'line1': '9 Elm St'}})
@@ -222,11 +223,13 @@ class Work(unittest.TestCase):
         office.find(f'.scanned [href="?order={holder}"]')
         self.assertNotIn('Add 1', office.find('.scanned li', 'Customers wait for 1 copy.').text)
         self.assertEqual([], office.all(SELL))
+        office.click('.summary .main', 'Cash')
         self.look('counter-short')
         for title in 'Awaited', 'Promised':
             office.click(f'[aria-label="Remove: {title}"]')
         office.click('button', 'Add 1 copy to the stock')
         office.find('.summary', '$19.13\n$18.00 + Tax (6.25%) $1.13')
+        office.find('.summary', 'Not sold yet.')
         self.look('counter')
         office.click(SELL, 'Cash')
         office.find('.notice', 'Sold for $19.13')

@@ -127,7 +127,7 @@ function Stock({book}: {book: Book}) {
                 <button type="button" class="button" aria-disabled={locked} onClick={() => change_stock(book.id, -1)}>{`− ${t.take_out}`}</button>
             </div>
             {report.action === 'stock' && (report.done ? <Notice kind="info">{t.saved}</Notice> : report.asks
-                ? <TakeQuestion books={[]} take={() => change_stock(book.id, -1, true)} close={() => set_report(book.id, {})} /> : <Explained problem={report.problem} />)}
+                ? <TakeQuestion books={[book]} why={t.problems['out-of-stock']} take={() => change_stock(book.id, -1, true)} close={() => set_report(book.id, {})} /> : <Explained problem={report.problem} />)}
         </Card>
     );
 }

@@ -1,5 +1,5 @@
 /** A sale at the counter: an order for collection without a customer, which is paid and handed over at once. */
-import {useEffect} from 'preact/hooks';
+import {useEffect, useState} from 'preact/hooks';
 import type {Book, CheckoutChoices, Problem} from '../common/api';
 import {added_tax} from '../common/order';
 import {Notice} from '../common/parts';
@@ -45,9 +45,13 @@ async function finish(sale: Sale, sent_before: boolean) {
     const result = await send(sale, sent_before);
     is_sending = false;
     if (pending.value?.keys[1].key === sale.keys[1].key) pending.value = null;
+    const {sent, key} = list.state.value;
+    if (sent && key?.key === sale.keys[1].key) { // else the sale is another tab's
+        if (!result.order) list.lines = [...list.lines, ...sent.lines];
+        list.change({sent: undefined, key: undefined});
+    }
     latest.value = {...sale, ...result};
     ++ended.value;
-    return result;
 }
 
 /** Continues a sale that had no answer before a reload, or in another tab, which may be closed by now. */
@@ -83,13 +87,14 @@ function Counter({offered: {staff_payments, prices}, delivery}: {offered: Checko
     const can_sell = pending.use() === null && is_valid && answer.current;
     const methods = (['cash', 'card'] as Method[]).filter(method => staff_payments?.includes(method) ?? true);
     const {bill} = t.orders, added = quote && added_tax(quote, bill.added_tax), included = !added && quote?.total === total ? quote.tax : [];
-    const sell = async (method: Method) => {
+    const [was_early, setEarly] = useState(false);
+    useEffect(() => setEarly(false), [scanned.length === 0]);
+    const sell = (method: Method) => {
         focus_scanner(); // commits a number of copies that is still being typed
-        if (!can_sell || pending.value || list.lines !== scanned) return;
-        const open_key = latest.value?.open_key;
-        list.clear(); // further scans belong to the next customer
-        const {order} = await finish({checkout: {lines, delivery}, total, method, keys: [open_key ?? new_key(), new_key(), new_key()]}, open_key !== undefined);
-        if (!order) list.lines = [...list.lines, ...scanned];
+        if (!can_sell || pending.value || list.lines !== scanned) return setEarly(true);
+        const open_key = latest.value?.open_key, keys: Sale['keys'] = [open_key ?? new_key(), new_key(), new_key()];
+        list.change({lines: [], sent: {lines: scanned, note: ''}, key: keys[1]}); // further scans belong to the next customer
+        void finish({checkout: {lines, delivery}, total, method, keys}, open_key !== undefined);
     };
     const details = (line: Line, book: Book) => (
         <>
@@ -112,6 +117,7 @@ function Counter({offered: {staff_payments, prices}, delivery}: {offered: Checko
                     {added && <p class="soft small">{price(total - added.amount)} + {added.label} {price(added.amount)}</p>}
                     {included.map(({rate, amount}) => amount > 0 && <p key={rate} class="soft small">{bill.tax(rate_text(rate))}: {price(amount)}</p>)}
                     {(has_question || is_short) && <p class="small invalid">{words.open_lines}</p>}
+                    {was_early && can_sell && <p class="small invalid">{words.too_early}</p>}
                     {quote && quote.shipping > 0 && <p class="soft small">{t.orders.collection}: {price(quote.shipping)}</p>}
                 </div>
                 {(methods.length > 0 ? methods : ['bank' as const]).map(method => (

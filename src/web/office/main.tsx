@@ -92,6 +92,13 @@ function Page({query, role}: {query: URLSearchParams; role?: string}) {
 
 const Icon = ({path}: {path: string}) => <svg viewBox="0 0 24 24" aria-hidden="true"><path d={path} /></svg>;
 
+/** The next person must not find a customer's data in an unfinished order. */
+function leave() {
+    scan_lists.order.clear();
+    scan_lists.counter.clear();
+    sign_out();
+}
+
 function Menu({query, is_owner, secret}: {query: URLSearchParams; is_owner: boolean; secret: string}) {
     const [is_open, setOpen] = useState(false), current = entry_of(query);
     useEffect(() => setOpen(false), [query]);
@@ -108,7 +115,7 @@ function Menu({query, is_owner, secret}: {query: URLSearchParams; is_owner: bool
                 {links.slice(bar_entries)}
                 <div class="leave small">
                     <a href="./">{t.to_shop}</a>
-                    {secret && <button type="button" onClick={() => { if (!is_personal(secret) || confirm(t.staff.ask_sign_out)) sign_out(); }}>{t.sign_out}</button>}
+                    {secret && <button type="button" onClick={() => { if (!is_personal(secret) || confirm(t.staff.ask_sign_out)) leave(); }}>{t.sign_out}</button>}
                 </div>
             </div>
         </nav>

@@ -1,9 +1,8 @@
 /** Numbers that the staff types or scans. The fields are plain text: a number field of a browser drops the comma of 12,50. */
-import {decimals as shop_decimals, locale, price} from '../common/settings';
+import {currency, decimals as shop_decimals, locale, price} from '../common/settings';
 
 const cost_max = 10_000_000_000;
 const decimal_sign = (0.5).toLocaleString(locale).includes(',') ? ',' : '.';
-const currency = document.documentElement.dataset['currency']!;
 /** Such as USD, US$ and $. */
 const currency_signs = [currency, price(0), (0).toLocaleString(locale, {style: 'currency', currency, currencyDisplay: 'narrowSymbol'})].map(text => text.replace(/\d[\d.,]*|\s/g, '').toUpperCase());
 

@@ -1,6 +1,7 @@
 /** Work on all selected orders, with the requests for single ones. */
 import type {Order, Problem} from '../common/api';
 import {state_code} from '../common/customer';
+import {is_collected} from '../common/order';
 import {Options, Refusal} from '../common/request';
 import {signal} from '../common/signal';
 import {ended} from './actions';
@@ -72,10 +73,15 @@ export async function mark(step: Step, numbers: number[]) {
     ++ended.value;
 }
 
-export function download_addresses(parcels: Order[], {checkout}: Shop) {
+/** Reads the orders again first, because a label costs money. */
+export async function download_addresses(shop: Shop) {
+    const found = await persist(() => read_selected({})).catch(() => undefined);
+    ++ended.value; // the page shows what is left out, or the refusal
+    if (!found) return;
+    const parcels = found.orders.filter(order => !obstacle_of(order) && !is_collected(order, shop));
     const row = ({order, customer, delivery, lines}: Order) => {
         const {line1, line2, city, state = '', postal_code, country = ''} = customer?.address ?? {};
-        return [order, csv_name(customer?.name ?? ''), line1, line2, city, state_code(checkout, country, state) ?? state, postal_code, country,
+        return [order, csv_name(customer?.name ?? ''), line1, line2, city, state_code(shop.checkout, country, state) ?? state, postal_code, country,
             customer?.email, customer?.phone, delivery, sum(lines.map(copies_left))];
     };
     save_csv(t.packing.file, [['order', 'name', 'line1', 'line2', 'city', 'state', 'postal_code', 'country', 'email', 'phone', 'delivery', 'copies'], ...parcels.map(row)]);

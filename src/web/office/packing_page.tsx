@@ -63,7 +63,7 @@ function LeftOut({order, shop}: {order: Order; shop: Shop}) {
 
 /** `asked` has the orders that were shown when the question opened. */
 function Steps({groups, shop, locked}: {groups: [Step, Order[]][]; shop: Shop; locked: boolean}) {
-    const [asked, ask] = useState<[Step, Order[]]>(), parcels = groups.find(([step]) => step === 'ship')?.[1];
+    const [asked, ask] = useState<[Step, Order[]]>(), has_parcels = groups.some(([step]) => step === 'ship');
     if (asked) {
         const [step, orders] = asked, unpaid = step === 'ship' ? orders.filter(({balance = 0}) => balance > 0) : [];
         return (
@@ -79,7 +79,7 @@ function Steps({groups, shop, locked}: {groups: [Step, Order[]][]; shop: Shop; l
         <>
             <div class="buttons">
                 <a class="button" href={link({packing: '', print: 'slips'})}>{words.papers}</a>
-                {parcels && <button type="button" class="button" disabled={locked} onClick={() => download_addresses(parcels, shop)}>{words.download}</button>}
+                {has_parcels && <button type="button" class="button" disabled={locked} onClick={() => void download_addresses(shop)}>{words.download}</button>}
             </div>
             <div class="buttons">
                 {groups.map(([step, orders]) => <button key={step} type="button" class="button main" disabled={locked} onClick={() => ask([step, orders])}>{words[step].button(orders.length)}</button>)}

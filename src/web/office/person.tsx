@@ -1,6 +1,7 @@
 /** The fields for a name and addresses: of a customer, or of an invoice's recipient. */
 import {useState} from 'preact/hooks';
-import {country_name, is_country, is_email, is_too_long, postal_example, state_code, states_of, tidy} from '../common/customer';
+import {country_name, ends_with_postal_code, is_country, is_email, is_too_long, postal_example, state_code, states_of, tidy} from '../common/customer';
+import {currency} from '../common/settings';
 import {Field} from './parts';
 import {useShop} from './shop';
 import {t} from './texts';
@@ -10,9 +11,7 @@ export type Part = 'name' | 'email' | 'phone' | 'note' | 'tax_number' | typeof a
 type Typed = Partial<Record<Part, string>>;
 
 const texts = t.orders.forms;
-/** In these countries the postal code follows town and state. */
-const code_last = ['US', 'CA', 'AU', 'NZ', 'GB', 'IE'];
-const usual_country = document.documentElement.dataset['currency'] === 'USD' ? 'US' : '';
+const usual_country = currency === 'USD' ? 'US' : '';
 
 /** `needs`: what cannot be left out. Any text needs a name, and a part of an address needs the rest.
  *  `initial` shows in the fields that the staff has not changed. `kept` stores the typed texts outside the form. */
@@ -48,7 +47,7 @@ export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'nam
     const patch = () => members(parts.filter(part => part in typed), null);
     const land = is_country(value('country')) ? value('country') : initial.country ?? usual_country;
     const labels = {...texts.parts, ...land === 'US' && texts.parts_us};
-    const shown = code_last.includes(land) ? parts.flatMap((part): Part[] => part === 'postal_code' ? [] : part === 'state' ? [part, 'postal_code'] : [part]) : parts;
+    const shown = ends_with_postal_code(land) ? parts.flatMap((part): Part[] => part === 'postal_code' ? [] : part === 'state' ? [part, 'postal_code'] : [part]) : parts;
     const fields = (checked: boolean, locked: boolean) => (
         <div class="row person">
             {shown.map(part => <Field key={part} name={part} label={labels[part]} value={text(part)} change={next => setTyped({...typed, [part]: next})}

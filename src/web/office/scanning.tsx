@@ -11,7 +11,7 @@ import {price} from '../common/settings';
 import {is_special_copy} from './codes';
 import {parse_copies, parse_isbn, split_scan} from './numbers';
 import {BookName, Explained, focus_scanner} from './parts';
-import {Line, ScanList, book_of, is_mistyped, scan_lists} from './scans';
+import {Line, ScanList, StockList, book_of, is_mistyped, scan_lists} from './scans';
 import {t} from './texts';
 
 /** A scanner types faster. */
@@ -61,9 +61,9 @@ function Scanner({list}: {list: ScanList}) {
 function Copies({list, line}: {list: ScanList; line: Line}) {
     const [typed, setTyped] = useState<string>();
     const least = list.kind === 'count' ? 0 : 1, before = useRef(line.copies);
-    useEffect(() => { // the total follows a typed number, also while its field keeps the focus
+    useEffect(() => { // a sale's total follows a typed number, also while its field keeps the focus
         const copies = parse_copies(typed ?? '');
-        if (copies === undefined || copies < least) return;
+        if (copies === undefined || copies < least || list instanceof StockList) return;
         const timer = setTimeout(() => list.edit(line.id, {copies, mistyped: undefined}), typing_pause_ms);
         return () => clearTimeout(timer);
     }, [typed]);

@@ -38,6 +38,7 @@ export const copies_in = (lines: Line[]) => lines.reduce((sum, line) => sum + li
 export const is_mistyped = (line: Line) => line.mistyped !== undefined;
 /** The lines of the next booking. The others stay in the list. */
 export const ready_lines = (lines: Line[]) => lines.filter(book_of).slice(-changes_max);
+export const counts_of = (lines: Line[]) => ready_lines(lines).map(line => `${book_of(line)!.id}:${line.copies}`).join();
 
 /** Joins the lines of one book, and those of one code, at the place of the first. */
 function joined(lines: Line[]) {
@@ -71,8 +72,9 @@ const is_state = (value: unknown): value is State => value instanceof Object && 
 
 export class ScanList {
     readonly state;
-    /** The result of the latest booking. `short`: these books have fewer copies than open orders hold. */
-    readonly report = signal<{booked?: Line[]; problem?: Problem; short?: Book[]}>({});
+    /** The result of the latest booking. `short`: these books have fewer copies than open orders hold.
+     *  The question about them covers only the booking with the counts_of() in `counted`. */
+    readonly report = signal<{booked?: Line[]; problem?: Problem; short?: Book[]; counted?: string}>({});
     private is_looking_up = false;
 
     /** `page` is the query of the list's page. */
@@ -90,14 +92,11 @@ export class ScanList {
     scan(text: string) {
         const code = parse_isbn(text) ?? text;
         this.lines = [{id: random_key(), code, scanned: text, copies: 1, books: this.lines.find(line => line.code === code)?.books}, ...this.lines];
-        if (this.report.value.booked || this.report.value.short) this.report.value = {};
+        if (this.report.value.booked) this.report.value = {};
         void this.look_up();
     }
 
-    edit(id: string, change: Partial<Line>) {
-        this.lines = this.lines.map(line => line.id === id ? {...line, ...change} : line);
-        if (this.report.value.short) this.report.value = {};
-    }
+    edit(id: string, change: Partial<Line>) { this.lines = this.lines.map(line => line.id === id ? {...line, ...change} : line); }
 
     /** The line loses its code, so that the next scan of this ISBN asks for the variant again. */
     choose(id: string, book: Book) { this.edit(id, {code: '', books: [book]}); }
@@ -114,7 +113,8 @@ export class ScanList {
     /** Reads the known books again, for their stock and prices. */
     async renew() {
         const books = await persist(() => books_by_id(this.lines.flatMap(line => book_of(line)?.id ?? []))).catch(() => []);
-        if (books.length > 0) this.lines = this.lines.map(line => ({...line, books: line.books?.map(book => books.find(({id}) => id === book.id) ?? book)}));
+        if (books.length > 0) this.lines = this.lines.map(line => ({...line, books: line.books?.map(book => books.find(({id, version}) => id === book.id && version >= book.version) ?? book)}));
+        return books;
     }
 
     private async look_up() {
@@ -169,7 +169,7 @@ export class StockList extends ScanList {
             this.change({...returned, sent: undefined, key: outcome.problem && outcome.open_key});
         }
         const {problem} = outcome, short = sent.lines.map(line => book_of(line)!).filter(({id}) => problem?.short?.some(({item}) => item === id));
-        this.report.value = !problem ? {booked: sent.lines} : orders_could_help(change, problem) ? {short} : {problem};
+        this.report.value = !problem ? {booked: sent.lines} : orders_could_help(change, problem) ? {short, counted: counts_of(sent.lines)} : {problem};
     }
 }
 

@@ -17,11 +17,13 @@ function checksum({customer, lines, balance = 0}: Order) {
 }
 
 const seen_of = ({order}: Order) => seen.value.find(([number]) => number === order)?.[1];
-export const has_changed = (order: Order) => seen_of(order) !== checksum(order);
+/** A payment that has come meanwhile does not count. */
+export const has_changed = (order: Order) => ![order, {...order, balance: 1}].some(one => checksum(one) === seen_of(order));
 
 /** Records that the staff knows these orders as they are now. */
 export function accept(orders: Order[]) {
-    seen.value = [...new Map([...seen.value, ...orders.map(order => [order.order, checksum(order)] as const)])].slice(-seen_max);
+    const others = seen.value.filter(([number]) => !orders.some(({order}) => order === number));
+    seen.value = [...others, ...orders.map((order): [number, number] => [order.order, checksum(order)])].slice(-seen_max);
 }
 
 /** The same, but an earlier record of an order stays. */

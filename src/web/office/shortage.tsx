@@ -8,7 +8,7 @@ import {count_text} from './numbers';
 import {OrderLinks, Trouble} from './order_parts';
 import {read_tab} from './orders';
 import {Explained, focus_scanner} from './parts';
-import {ScanList, book_of} from './scans';
+import {ScanList} from './scans';
 import {t} from './texts';
 
 const words = t.counter;
@@ -28,8 +28,8 @@ function Correction({list, book, label, change}: Props & {label: string; change:
     const correct = async () => {
         focus_scanner();
         setReading(true);
-        await list.renew();
-        if (list.lines.map(book_of).some(now => now?.id === book.id && now.version === book.version)) act(subject, {name: 'correct', ...change});
+        const books = await list.renew();
+        if (books.some(now => now.id === book.id && now.version === book.version)) act(subject, {name: 'correct', ...change});
         setReading(false);
     };
     return <><button type="button" class="button" disabled={is_reading || Boolean(sent)} onClick={() => void correct()}>{label}</button><Explained problem={result?.problem} /></>;

@@ -5,7 +5,7 @@ import {link} from '../common/route';
 import {count_text} from './numbers';
 import {Field, PageHead, focus_scanner} from './parts';
 import {ClearButton, ScannedBooks} from './scanning';
-import {Line, StockList, book_of, copies_in, is_mistyped, ready_lines} from './scans';
+import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines} from './scans';
 import {t} from './texts';
 import {PutAside, TakeQuestion} from './waiting';
 
@@ -34,7 +34,7 @@ function Summary({list}: {list: StockList}) {
 
 export function StockPage({list}: {list: StockList}) {
     const {lines, sent} = list.state.use();
-    const {booked, short} = list.report.use();
+    const {booked, short, counted} = list.report.use();
     const texts = t[list.kind];
     useEffect(() => list.resume_booking(), [sent !== undefined]);
     return (
@@ -45,7 +45,9 @@ export function StockPage({list}: {list: StockList}) {
                     <ScannedBooks list={list}>
                         {sent && <Notice kind="info">{t.booking(copies_text(sent.lines))}</Notice>}
                         {booked && <Notice kind="info">{texts.done} {copies_text(booked)} {t.of_books(booked.length)}.</Notice>}
-                        {short && <TakeQuestion books={short} take={() => list.book(true)} close={() => { list.report.value = {}; }} />}
+                        {short && lines.length > 0 && (counted === counts_of(lines)
+                            ? <TakeQuestion books={short} why={t.waiting.counted_few} take={() => list.book(true)} close={() => { list.report.value = {}; }} />
+                            : <Notice kind="warn"><p>{t.waiting.counted_few}</p>{short.map(book => <p key={book.id}><bdi>{book.title}</bdi></p>)}</Notice>)}
                         <PutAside />
                     </ScannedBooks>
                     {lines.length === 0 && <p class="card empty">{t.nothing_scanned}</p>}

@@ -26,12 +26,14 @@ export const stock_change = (body: object, takes = false): Change =>
 
 export const orders_could_help = ({body = {}}: Change, {type}: Problem) => type.endsWith(':out-of-stock') && !('take_from_orders' in body);
 
-export function TakeQuestion({books, take, close}: {books: Book[]; take: () => void; close: () => void}) {
+export function TakeQuestion({books, why, take, close}: {books: Book[]; why?: string; take: () => void; close: () => void}) {
     return (
         <Notice kind="warn">
             <Confirm dangerous title={words.ask_take} button={words.confirm_take} locked={false} submit={take} close={close}>
                 {books.map(book => <BookName key={book.id} book={book} />)}
-                <p>{t.problems['out-of-stock']} {words.about_take}</p>
+                <p>{why}</p>
+                <p>{words.about_take}</p>
+                {books.some(book => book.arrives === 'never') && <p><strong>{words.take_never}</strong> {words.about_give_up}</p>}
             </Confirm>
         </Notice>
     );
