@@ -15,7 +15,6 @@ struct CheckoutSettings {
     bool sell_without_payment = false; ///< to everybody, although the shop has had a checkout
     std::string url;                   ///< without a slash at its end
     base::Duration hold = base::seconds(1'800);
-    base::Duration short_unpaid_time{}; ///< no key: for simulations, in place of the file's unpaid_days
     /// From the checkout until its personal data is erased, unless the order is open. 0: never.
     base::Duration keep_customers = std::chrono::days(730);
     /// Erased data has left every file after this time, and the data of a checkout without an order is
