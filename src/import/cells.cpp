@@ -224,8 +224,7 @@ bool has_any_part(std::string_view key, std::string_view parts) {
         split(parts, " "), [&](std::string_view part) { return key.find(part) != std::string_view::npos; });
 }
 
-std::string excerpt(std::string_view text) {
-    constexpr std::size_t shown_bytes_max = 60;
+std::string excerpt(std::string_view text, std::size_t shown_bytes_max) {
     std::string result;
     while (!text.empty() && result.size() < shown_bytes_max) {
         const std::string_view before = text;

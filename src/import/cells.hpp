@@ -33,7 +33,7 @@ bool is_among(std::string_view word, std::string_view words);
 /// Whether `key` contains one of the blank-separated `parts`.
 bool has_any_part(std::string_view key, std::string_view parts);
 /// The beginning of `text`, for a message: valid UTF-8 without control characters.
-std::string excerpt(std::string_view text);
+std::string excerpt(std::string_view text, std::size_t shown_bytes_max = 60);
 /// The excerpt() in quotes.
 std::string shown(std::string_view text);
 

@@ -383,6 +383,7 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
         return is_open && !has_any_part(key, "old prev alter cent prixht exvat") ? values : never;
     const bool is_other_number =
         key.empty() || is_among(key, "no nr ln po ek ust item row") || !usual_field(other.name).empty() ||
+        !resembled_field(key).empty() ||
         has_any_part(key, "price preis prix cost trade wholesale net total amount value wert summe gesamt "
                           "disc rabatt remise "
                           "vat tax mwst tva marg order bestell command invoice line pos box carton size "
@@ -516,7 +517,8 @@ RawBook Columns::empty_book(const TextRecord& row) const {
     RawBook book;
     book.line = row.line;
     for (const Column& column : remarks) // a gap among the ticks or days under "Received" says something, too
-        if (const std::string text = excerpt(text_at(row, column.index)); !text.empty() || column.weight > 0)
+        if (const std::string text = excerpt(text_at(row, column.index), Remark::bytes_max);
+            !text.empty() || column.weight > 0)
             book.remarks.push_back({column.field, excerpt(column.name), text.empty() ? "-" : text});
     book.keeps_cost = keeps_cost;
     book.is_own = system == System::own;

@@ -169,8 +169,8 @@ Saying saying_of(const Remark& remark) {
                             [&](auto word) { return key.starts_with(word); }) ||
         is_among(key, role == "status" ? "bo op os 0" : "bo op os oos oop nyp"))
         return Saying::doubtful;
-    if (role.empty() || (digits >= 4 && text.find(' ') == std::string::npos) ||
-        !parse_date_cell(text).date.empty())
+    if ((role.empty() && !has_any_part(key_of(column), "status availability")) ||
+        (digits >= 4 && text.find(' ') == std::string::npos) || !parse_date_cell(text).date.empty())
         return Saying::nothing; // a day or a reference
     return is_among(key, "shipped supplied delivered dispatched despatched sent received invoiced complete "
                          "completed ok active instock available geliefert lieferbar versandt livre expedie")
@@ -182,7 +182,8 @@ Saying saying_of(const Remark& remark) {
 void judge_row(const RawBook& book, const CatalogFileOptions& options, bool is_confirmed, RowRemark& into) {
     std::set<Saying> said;
     for (const Remark& remark : book.remarks)
-        if (*said.insert(saying_of(remark)).first > Saying::came && into.text.size() < 200)
+        if ((*said.insert(saying_of(remark)).first > Saying::came || remark.role == "remark") &&
+            into.text.size() < Remark::bytes_max)
             into.text = join({into.text, join({remark.column, remark.text}, ": ")}, "; ");
     const bool is_delivery = options.purpose == Purpose::delivery;
     if (book.keeps_cost && !lists_quantities(options.purpose)) into.outcome = "asked";

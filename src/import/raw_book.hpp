@@ -37,6 +37,7 @@ struct NotUtf8 : std::runtime_error {
 };
 
 struct Remark {
+    static constexpr std::size_t bytes_max = 200;
     Field role; ///< "status", "remark", "total", "heading" or "title"; empty for an unknown column
     std::string column, text;
 };

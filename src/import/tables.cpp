@@ -130,10 +130,12 @@ void compare_rivals(Columns& columns, const std::vector<Cell>& names, const Text
         };
         const std::string_view first = text_at(row, rival.taken), second = text_at(row, rival.other);
         const std::int64_t taken = value_of(first).value_or(-1), other = value_of(second).value_or(-1);
+        const std::string digits = split_quantity(second).number;
         const bool is_near = columns.find("cost") == nullptr && other / 2 <= taken && taken / 2 <= other;
         const bool fits =
             other >= 0 && !second.ends_with('%') &&
-            (is_stock ? other < 1'000 : is_near || decimal_sign_of(split_quantity(second).number) != 0);
+            (is_stock ? other < 1'000
+                      : is_near || (digits.size() > 3 && digits.find_first_of(".,") == digits.size() - 3));
         const bool counts = rival.asks == numbers ? fits
                             : rival.asks == fewer ? other >= 0 && other < taken
                                                   : !second.empty() && (rival.asks != copies || other != 0);
@@ -381,12 +383,14 @@ private:
                                  is_among(column->field, "title sku") &&
                                  (options_.defaults.contains("stock") ||
                                   (columns_.find("isbn") == nullptr && columns_.find("barcode") == nullptr));
-        const bool is_code =
-            parse_isbn_cell(text, false).isbn || std::ranges::none_of(text, is_ascii_letter) ||
-            (text.find(' ') == std::string_view::npos && std::ranges::any_of(text, is_digit));
-        return after_totals_ || (options_.purpose != Purpose::catalogue && !may_be_book && !is_code)
-                   ? excerpt(text)
-                   : "";
+        // A code, or a whole row with another separator.
+        const bool is_code = has_any_part(text, "978 979") || std::ranges::none_of(text, is_ascii_letter) ||
+                             (std::ranges::any_of(text, is_digit) &&
+                              (text.find(' ') == std::string_view::npos ||
+                               (is_digit(text.back()) && has_any_part(text, ", ; \t"))));
+        const bool is_text =
+            after_totals_ || (options_.purpose != Purpose::catalogue && !may_be_book && !is_code);
+        return is_text ? excerpt(text, Remark::bytes_max) : "";
     }
 
     /// The header is the first row, or pair of rows, with the most known names.

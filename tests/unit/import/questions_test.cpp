@@ -83,7 +83,8 @@ TEST_CASE("a remark or a heading in a delivery is a question with three answers"
     const char* file = GENERATE(
         "ISBN,Qty,Notes\n#,2,\n\n@,3,Backorder filled", "ISBN,Qty,Notes\n#,2,\n\n@,3,On order for a class",
         "ISBN,Qty,Status\n#,2,\n\n@,3,Backorder", "ISBN,Qty,Notes\n#,2,\n\n@,3,Not sent",
-        "EAN;Menge;Anmerkung\n#;2;\n\n@;3;kommt später", "ISBN,Qty,Extra\n#,2,\n\n@,3,Out of stock",
+        "EAN;Menge;Anmerkung\n#;2;\n\n@;3;kommt später",
+        "ISBN,Qty,Delivery status\n#,2,Sent\n\n@,3,Next week", "ISBN,Qty,Extra\n#,2,\n\n@,3,Out of stock",
         "ISBN,Qty,Received\n#,2,yes\n\n@,3,", "ISBN,Qty,Status,Notes\n#,2,,\n\n@,3,Shipped,Backordered",
         "ISBN,Qty\n#,2\nBackorders now supplied:,\n@,3", "ISBN,Qty\n#,2\nComing next week\n@,3",
         "EAN;Menge\n#;2\nNachlieferung:;\n@;3",
@@ -97,6 +98,11 @@ TEST_CASE("a remark or a heading in a delivery is a question with three answers"
     CHECK(numbers(delivery, file, {{"4", "1"}, {"all", "skip"}}) == "2 1");
     const RowRemark remark = finished(delivery, file).remarks().back();
     CHECK((remark.line == 4 && remark.number == "3" && remark.outcome == "asked" && !remark.text.empty()));
+}
+
+TEST_CASE("a damaged row is no footer", "[import]") {
+    for (const std::string row : {"@;Jane Eyre;3", "\"Z 1,Jane Eyre,3\"", "@ is missing,,", "@,,"})
+        CHECK(numbers(delivery, "ISBN,Title,Qty\n#,Emma,2\n" + row) == "2 ?");
 }
 
 TEST_CASE("an answer counts before rows add up", "[import]") {
@@ -176,6 +182,8 @@ TEST_CASE("a binding tells apart only books that would be one", "[import]") {
 TEST_CASE("remarks beyond the limit are counted", "[import][limits]") {
     const CatalogFile read =
         finished(count, "id,Counted,Notes\n" + times(RowRemark::count_max + 2, "1,1,dusty\n"));
+    CHECK(finished(count, "id,Qty,Notes\n1,1," + times(300, "x")).remarks().at(0).text ==
+          "Notes: " + times(200, "x") + "...");
     CHECK(read.remarks().size() == RowRemark::count_max);
     CHECK_THAT(read.notes().back(), Catch::Contains("and 1 more: further remarks"));
 }
