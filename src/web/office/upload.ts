@@ -187,7 +187,8 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
             return group.map(row => as_shown(row === holder ? row : {reason: 'repeated', ...row}, answers));
         });
         const {imports} = checksums.length === 0 ? {imports: []} : await persist(() => staff_request<{imports: Import[]}>('v1/imports'));
-        const same_delivery = imports.find(one => checksums.includes(one.checksum ?? -1) && !one.undone);
+        const corrected = ({id}: Import) => imports.reduce((sum, one) => (one.replaces ?? one.id) === id && !one.undone ? (sum + (one.checksum ?? 0)) % 2 ** 32 : sum, 0);
+        const same_delivery = imports.find(one => !one.undone && !one.replaces && [one.checksum ?? -1, corrected(one)].some(sum => checksums.includes(sum)));
         show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), ...moved, same_delivery}});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});

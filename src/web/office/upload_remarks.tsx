@@ -23,7 +23,7 @@ export function LeaveOut({line}: {line: number}) {
 function RemarkRow({remark: {line, book, number, text, outcome}}: {remark: Remark}) {
     const {purpose, rows} = upload.value!.answers, is_answered = rows?.[line] !== undefined;
     const button = (label: string, answer?: string) => <button type="button" class="button compact" onClick={() => answer_row(line, answer)}>{label}</button>;
-    const enter = ({value, validity}: HTMLInputElement) => { if (value && validity.valid) answer_row(line, String(Number(value))); };
+    const enter = (input: HTMLInputElement) => { if (input.value && input.reportValidity()) answer_row(line, input.value); };
     return (
         <tr>
             <td>
@@ -38,7 +38,7 @@ function RemarkRow({remark: {line, book, number, text, outcome}}: {remark: Remar
                         {outcome !== 'read' && /\d/.test(number) && button(words.take(number), 'take')}
                         {(outcome === 'read' || outcome === 'asked') && button(words.skip, 'skip')}
                         {lists_quantities(purpose) && (
-                            <input class="field" type="number" min={0} placeholder={words.other} aria-label={`${words.other}: ${t.row} ${line}`} onChange={event => enter(event.currentTarget)} />
+                            <input class="field" inputMode="numeric" pattern="[0-9]+" placeholder={words.other} aria-label={`${words.other}: ${t.row} ${line}`} onChange={event => enter(event.currentTarget)} />
                         )}
                     </div>
                 )}
