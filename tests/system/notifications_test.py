@@ -4,6 +4,7 @@ import http.server
 import json
 import re
 import secrets
+import sqlite3
 import subprocess
 import threading
 import unittest
@@ -131,6 +132,18 @@ class Mail(unittest.TestCase):
         self.wait_mails('right@mail.example')
         ctl(self.shop, 'mails', 'dismiss', '2')
         self.assertEqual('no mail has failed\n', ctl(self.shop, 'mails'))
+
+    def test_a_former_address_is_erased_after_its_notice(self) -> None:
+        self.open_shop()
+        self.server.start()
+        self.shop.start(*self.settings)
+        self.check_out('former@mail.example')
+        self.wait_mails('former@mail.example')
+        decided(self.shop, 'PATCH', '/v1/orders/1/customer', {'email': 'right@mail.example'})
+        wait_until(lambda: len(self.server.mails('former@mail.example')) > 1, what='the notice')
+        state = sqlite3.connect(f'file:{self.shop["order", 0].data}/order/state.db?mode=ro', uri=True)
+        self.addCleanup(state.close)
+        wait_until(lambda: set(re.findall(r'(\w+)@mail', ''.join(state.iterdump()))) == {'right'}, what='the erasure')
 
     @long_test
     def test_a_late_confirmation_causes_no_copy(self) -> None:

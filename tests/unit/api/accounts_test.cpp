@@ -111,7 +111,8 @@ TEST_CASE_METHOD(Counter, "the whole last day counts, and a late transfer opens 
     place(copies_of(2));
     CHECK_THAT(shows("{}").text("/pay_by"), Catch::StartsWith("2026-02-14T22:59:59"));
     post("invoices").expect(201);
-    post("cancellation", R"({"reason": "unpaid"})").expect(200, R"({"balance": 0, "actions": ["pay"]})");
+    post("cancellation", R"({"reason": "unpaid"})")
+        .expect(200, R"({"balance": 0, "actions": ["pay", "undo"]})");
     place(copies_of(2));
     shop.staff.post("/v1/orders/1/payment").expect(409, R"({"short": [{"item": 2, "stock": 0}]})");
     post("cancellation").expect(200);

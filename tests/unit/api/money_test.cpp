@@ -127,8 +127,7 @@ TEST_CASE_METHOD(Till, "a short payment is written off, and a price is lowered",
     const Client once = shop.staff.new_key();
     const std::string scratched = R"({"item": 1, "amount": -107, "reason": "scratched"})";
     for (int twice = 0; twice < 2; ++twice)
-        once.post(path + "/adjustments", scratched)
-            .expect(201, R"({"balance": -107, "flags": ["overpaid"]})");
+        once.post(path + "/adjustments", scratched).expect(201, R"({"balance": -57, "flags": ["overpaid"]})");
     shop.guest.key(key).get(path).expect(
         200, R"({"adjustments": [{"amount": -50}, {"amount": -107, "reason": null}]})");
     post("adjustments", R"({"item": 1, "amount": -964})").expect(409);
@@ -137,7 +136,7 @@ TEST_CASE_METHOD(Till, "a short payment is written off, and a price is lowered",
          {"{}", R"({"item": 1})", R"({"item": 1, "amount": 5})", R"({"item": 2, "amount": -5})",
           R"({"item": 1, "shipping": true, "amount": -5})", R"({"write_off": true, "amount": -5})"})
         post("adjustments", wrong).expect(400);
-    refund(107).expect(201, R"({"balance": 0, "reduced_total": 1303})");
+    refund(57).expect(201, R"({"balance": 0, "reduced_total": 1353})");
 }
 
 TEST_CASE_METHOD(Till, "an order has a limit of adjustments", "[api][money][limits]") {
@@ -228,9 +227,9 @@ TEST_CASE_METHOD(Till, "a part payment that went back pays for nothing", "[api][
     post("payment", R"({"amount": 2100})").expect(200);
     refund(2100).expect(201, R"({"balance": 2140})");
     post("adjustments", R"({"item": 1, "amount": -140})").expect(201, R"({"balance": 2000})");
-    post("returns", copies_of(1)).expect(201, R"({"balance": 930, "payment": "unpaid"})");
+    post("returns", copies_of(1)).expect(201, R"({"balance": 1000, "payment": "unpaid"})");
     post("payment").expect(200, R"({"balance": 0})");
-    refund(30).expect(201, R"({"balance": 0, "reduced_total": 900})");
+    refund(30).expect(201, R"({"balance": 0, "reduced_total": 970})");
 }
 
 TEST_CASE_METHOD(Till, "a payment after a lost dispute is no surplus", "[api][money]") {
@@ -242,17 +241,19 @@ TEST_CASE_METHOD(Till, "a payment after a lost dispute is no surplus", "[api][mo
     post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201, R"({"reduced_total": 1070})");
 }
 
-TEST_CASE_METHOD(Till, "a further payment, a refund and a lost dispute give the same charges in any order",
+TEST_CASE_METHOD(Till, "a refund lowers the charges unless it repays a debt, whenever a dispute is lost",
                  "[api][money]") {
     by_card(book_and_map);
     post("shipment").expect(200);
-    for (const char step : GENERATE(as<std::string>{}, "prd", "pdr", "rpd", "rdp", "dpr", "drp")) {
+    const std::string steps = GENERATE("prd", "pdr", "rpd", "rdp", "dpr", "drp");
+    CAPTURE(steps);
+    for (const char step : steps) {
         if (step == 'p') post("payment", R"({"amount": 500})").expect(200);
         if (step == 'r') REQUIRE(stripe.refund(session, 700, shop.now()));
         if (step == 'd') REQUIRE(stripe.dispute(session, "lost", shop.now()));
         shop.settle();
     }
-    shows(R"({"reduced_total": 1560})");
+    CHECK(shows("{}").number("/reduced_total") == (steps == "prd" ? 2060 : 1560));
 }
 
 TEST_CASE_METHOD(Till, "a dispute of money that was refunded brings no tax back a second time",

@@ -75,7 +75,7 @@ TEST_CASE_METHOD(SixOrders, "the list has each order as it is, and replicas leav
     for (Json& order : orders.as_array()) {
         CHECK(staff.get(filled("/v1/orders/$", ++number)).json() == order);
         for (const char* name : {"customer", "gross_by_rate", "decimals", "paid", "reduced_total",
-                                 "refundable", "actions", "address_lines", "delivery_label"})
+                                 "refundable", "actions", "address_lines", "delivery_label", "undoes"})
             order.as_object().erase(name);
     }
     CHECK(shop.peer.at("order-0").get("/v1/orders").json("/orders") == orders);

@@ -171,7 +171,7 @@ TEST_CASE_METHOD(Desk, "erasure by age waits until a debtor has paid", "[api][cu
     pass_nights(3);
     staff.get("/v1/orders/1").expect(200, R"({"customer": {"name": "Ann Reader"}})");
     change("1/payment");
-    shop.run_for(base::seconds(10));
+    pass_nights(3);
     staff.get("/v1/orders/1").expect(200, R"({"customer": null})");
 }
 

@@ -139,19 +139,21 @@ TEST_CASE("data is erased by its age, but not that of an open order", "[roles][c
     CHECK_FALSE(shop.read(corrected));
     CHECK(shop.read(open));
     shop.scheduler.run_for(seconds(20));
-    CHECK_FALSE(shop.read(open));
+    CHECK(shop.read(open)); // it was cancelled 10 s ago
     CHECK(shop.read(recent));
+    shop.scheduler.run_for(seconds(60));
+    CHECK_FALSE(shop.read(open));
     CHECK(shop.read(from_the_future));
 }
 
 TEST_CASE("erasure by age leaves an invoice its recipient for ten years", "[roles][customers]") {
     ShopWithCustomers shop;
     shop.next_customer.billing = first_customer.as_billing();
-    const base::WallTime long_ago = shop::later_by(shop.scheduler.wall_now(), 20 - 3'653 * 86'400);
+    const base::WallTime long_ago = shop::later_by(shop.scheduler.wall_now(), 80 - 3'653 * 86'400);
     const std::uint64_t without_invoice = shop.order(1, long_ago);
     shop.sale = shop::SaleFacts{.invoice = shop::Issuer()};
     const std::uint64_t id = shop.order(1, long_ago);
-    shop.scheduler.run_for(seconds(15));
+    shop.scheduler.run_for(seconds(75));
     CHECK_FALSE(shop.read(without_invoice));
     CHECK(shop.read(id) == shop::Customer::of(first_customer.as_billing()));
     shop.scheduler.run_for(seconds(15));
