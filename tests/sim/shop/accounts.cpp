@@ -189,7 +189,8 @@ void check_charges(const shop::Entry& entry, const Ledger::Order& order, const L
     const std::array changing{order_returned, order_refunded, order_adjusted, order_cancelled,
                               order_reopened, order_paid,     order_unpaid,   refund_undone};
     const bool may_change =
-        std::ranges::count(changing, entry.type) > 0 || state.prices != order.before(entry).prices;
+        std::ranges::count(changing, entry.type) > 0 ||
+        (entry.tax_change && (entry.booking->purposes || state.prices != order.before(entry).prices));
     require(entry.booking->charges.empty() || may_change ||
                 (!has_level_12 && is_dispute_of_level_11(entry, order, state)),
             entry, "changes the charges");

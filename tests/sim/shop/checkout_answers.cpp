@@ -340,7 +340,8 @@ private:
             money += state->money();
             charged += state->charged;
             receivable += state->balance();
-            if (state->payment == "unpaid" && state->status != "cancelled") debts.push_back(id);
+            if (state->payment == "unpaid" && state->status != "cancelled" && !state->waits())
+                debts.push_back(id);
         }
         std::map<std::string, std::int64_t> strays; // by status
         for (const auto& states : ledger_.strays | std::views::values)

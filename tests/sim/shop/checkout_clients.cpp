@@ -419,12 +419,17 @@ awaitable<void> CheckoutClient::change_order() {
     if (read.status != 200) co_return;
     context_.seen.order_numbers.insert(order);
     json::object shown = read.answer;
+    const auto item = shown.at("lines").at(0).at("item").to_number<std::uint64_t>();
+    const bool is_damaged =
+        shown.at("status") == "open" && !context_.scenario.lasting_fault && one_in(random, 4);
+    if (is_damaged) co_await lose_copies(item);
     for (bool again = true; again; again = shown.contains("lines") && one_in(random, 2)) {
         Exchange change = random_change(shown);
         change = co_await send(std::move(change));
         shown = co_await read_elsewhere(look);
         if (one_in(random, 6)) co_await send(std::move(change));
     }
+    if (is_damaged) co_await restock(item, 4);
     if (read.answer.contains("customer") && one_in(random, 2)) co_await edit_customer(read.answer);
 }
 

@@ -179,7 +179,7 @@ awaitable<void> Client::change_during_pause(HostId frontend) {
 
 awaitable<void> Client::restock(std::uint64_t item, std::int64_t copies) {
     SentChange change{.kind = SentChange::Kind::stock, .key = new_change_key()};
-    change.body["reason"] = "delivery for regular customers";
+    change.body["reason"] = "delivery";
     change.body["changes"].emplace_array().push_back(json::object{{"item", item}, {"delta", copies}});
     co_await send_change(change);
 }

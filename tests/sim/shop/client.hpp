@@ -87,6 +87,8 @@ public:
 
 protected:
     boost::asio::awaitable<void> restock(std::uint64_t item, std::int64_t copies);
+    /// Counts so few copies that orders may have to wait.
+    boost::asio::awaitable<void> lose_copies(std::uint64_t item);
     boost::asio::awaitable<void> read_books_back();
 
 private:

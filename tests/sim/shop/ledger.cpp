@@ -395,10 +395,13 @@ Ledger::ByItem Ledger::move_copies(const Entry& entry, const Order& order, const
     if (state.status == "completed")
         for (const shop::Line& back : entry.returned)
             expected[back.item] = back.quantity;
-    // A count after the step has seen the real shelf.
-    if (entry.undone)
-        for (const auto& [item, added] : before.steps.at(state.steps.size()).shelf)
-            expected[item] = counted_[item] > entry.undone->entry ? 0 : -added;
+    // A count after the step has corrected the shelf already, but not the number of sold copies.
+    for (const auto& [item, added] : entry.undone ? before.steps.at(state.steps.size()).shelf : ByItem()) {
+        if (counted_[item] > entry.undone->entry)
+            copies[item].change(entry).sold += added;
+        else
+            expected[item] = -added;
+    }
     for (const auto& [item, added] : shelf)
         require(added == expected[item], entry, "makes copies appear or vanish");
     return shelf;

@@ -111,8 +111,14 @@ private:
         co_await post("/v1/stock-changes", R"({"changes":[{"delta":4,"item":)" + item + "}]}");
         const SentChange made =
             co_await send("/v1/checkouts", checkout_of(R"({"quantity":4,"item":)" + item + "}", false));
-        if (made.answer.contains("order"))
-            co_await work_on(made.answer.at("order").to_number<std::uint64_t>(), item, 8);
+        if (!made.answer.contains("order")) co_return;
+        const auto order = made.answer.at("order").to_number<std::uint64_t>();
+        if (sim::one_in(context_.random, 3)) { // random steps seldom begin with a refund
+            const std::string path = "/v1/orders/" + to_string(order);
+            co_await post(path + "/payment", "{}");
+            co_await post(path + "/returns", R"({"refund":300,"lines":[{"item":)" + item + "}]}");
+        }
+        co_await work_on(order, item, 8);
     }
 
     awaitable<void> work_on(std::uint64_t order, std::string item, std::int64_t steps) {
@@ -229,9 +235,9 @@ void check_prepayments(const Entries& entries, const Ledger& ledger, const Obser
         if (entry.order == shop::OrderNumber{}) continue;
         const Ledger::OrderState& state = *ledger.orders.at(number(entry.order)).states.at(id);
         Account& account = accounts[entry.order];
-        if (entry.type == shop::entry_type::order_placed) // earlier levels book every order as complete
+        if (entry.type == shop::entry_type::order_placed) // a checkout of an earlier level counts as complete
             account = {.view = shop::OrderView::of(entry.placed()),
-                       .was_complete = seen.has_upgrade && id < ledger.level_12_from};
+                       .was_complete = seen.has_upgrade && number(entry.reservation) < ledger.level_12_from};
         for (const shop::Posting& posting : shop::postings(account.view, entry, false)) {
             if (posting.account.starts_with("income") || posting.account.starts_with("liabilities:tax"))
                 account.earned -= posting.amount;

@@ -164,6 +164,14 @@ SentChange Client::random_stock_change() {
     return change;
 }
 
+awaitable<void> Client::lose_copies(std::uint64_t item) {
+    SentChange change{.kind = SentChange::Kind::stock, .key = new_change_key()};
+    change.body = {{"reason", "damage"}, {"take_from_orders", true}};
+    change.body["changes"].emplace_array().push_back(
+        json::object{{"item", item}, {"counted", random_number(0, 1)}});
+    return correct(std::move(change));
+}
+
 /// Rows name their books by id, ISBN, or title and authors. Each has the key as its publisher, by which the
 /// checker finds its entry.
 SentChange Client::random_import(const std::string& key) {
