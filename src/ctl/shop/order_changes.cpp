@@ -183,6 +183,7 @@ awaitable<int> take_back(Context& context) {
         if (options.has("key"))
             throw UsageError("--key: allowed with an amount, because the suggestion changes with the return");
         const http::Response response = co_await ask_for_refund(context, query);
+        require_success(response);
         body["refund"] = parse<roles::json::SuggestedRefund>(response).refund;
     }
     const std::string option = "refund";
@@ -513,11 +514,11 @@ const Command undo_command{
     .synopsis = "NUMBER",
     .summary = "Takes back the staff's last step in an order.",
     .details =
-        "The step is a shipment, a cancellation, a return, an adjustment or a write-off. A customer who was\n"
-        "told of it gets a mail. The shop refuses if a later change depends on the step, if Stripe was "
-        "asked\n"
-        "to move money for it, or if the customer is erased. `paid --undo` takes back a payment.\n"
-        "Needs the admin credential when the shop has one.\n",
+        "The step is a shipment, a cancellation, a return, a refund, an adjustment or a write-off. A\n"
+        "customer who was told of it gets a mail. The shop refuses if a later change depends on the step,\n"
+        "if Stripe was asked to move money for it, or if the customer is erased.\n"
+        "Other orders that have got its copies wait again: see `orders --waiting`.\n"
+        "`paid --undo` takes back a payment. Needs the admin credential when the shop has one.\n",
     .options = undo_options,
     .arguments_min = 1,
     .run = &undo_last_step,

@@ -65,6 +65,15 @@ TEST_CASE_METHOD(OneOrder, "a customer may have a phone, a note and a domain in 
     staff.patch("/v1/orders/1/customer", R"({"billing": {"name": "N"}})").expect(400);
 }
 
+TEST_CASE("customers without an e-mail address share no limit", "[api][customers][limits]") {
+    Shop shop({.settings = pay_later + "mails-per-address-max = 1\n", .credentials = false});
+    for (const int status : {201, 429}) {
+        shop.guest.post("/v1/checkouts", cart()).expect(status);
+        shop.guest.post("/v1/checkouts", cart(R"({"delivery": "pickup", "customer": {"name": "A"}})"))
+            .expect(201);
+    }
+}
+
 struct NamedOrders {
     Shop shop{{.settings = pay_later + "invoices = always\n",
                .books = "id,title,topic,price,stock\n1,Tides,sea,1,1000"}};

@@ -344,6 +344,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
     shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)),
                                  body->customer.value_or(shop::Customer()), caller.now,
                                  trusted ? 0 : settings.mails_per_address_max};
+    if (customer.customer.email.empty()) customer.per_address_max = 0;
     Attempt attempt;
     if (refusal) {
         CO_TRY(earlier, co_await earlier_checkout(context, *body, key, request.deadline));
