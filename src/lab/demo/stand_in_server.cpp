@@ -102,7 +102,7 @@ std::vector<http::Route> StandInServer::routes() {
     using enum http::Verb;
     const auto api = [this](const http::Request& request) { return call_api(request); };
     const std::string filters = "?limit&starting_after&payment_intent&created[gte]";
-    return {
+    std::vector<http::Route> all{
         {post, "/v1/checkout/sessions", api},
         {get, "/v1/checkout/sessions" + filters + "&status", api},
         {get, "/v1/checkout/sessions/{id}?expand[0]", api},
@@ -117,6 +117,9 @@ std::vector<http::Route> StandInServer::routes() {
         {post, "/pay/{id}", [this](const http::Request& request) { return pay(request); }},
         {get, "/sessions", [this](const http::Request&) { return list_sessions(); }},
         {post, "/sessions/{id}/{action}", [this](const http::Request& request) { return act(request); }}};
+    for (http::Route& route : all)
+        route.in_api = route.pattern.starts_with("/v1/");
+    return all;
 }
 
 http::Response StandInServer::call_api(const http::Request& request) {
