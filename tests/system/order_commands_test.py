@@ -99,7 +99,7 @@ class OrderCommands(unittest.TestCase):
                 (['erase', number, '--keep-invoices'], ''),
                 (['export', 'invoices'], r',School,')):
             self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
-        self.assertIn('no such order', self.ctl('return', 999, '--refund=suggested', status=1))
+        self.assertIn('There is no order', self.ctl('return', 999, '--refund=suggested', status=1))
         refund, = json.loads(self.ctl('--output=json', 'order', number))['refunds']
         self.assertRegex(self.ctl('return', number, f'--undo-refund={refund["id"]}'), r'shop owes +10\.00\n')
 

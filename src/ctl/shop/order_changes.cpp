@@ -488,6 +488,7 @@ const Command return_command{
         "Stripe; return other money yourself. If the outcome cannot be established, the command prints\n"
         "its key: repeating the command with it is always safe.\n"
         "In an open order the copies leave the parcel, and in an unpaid one their price leaves the debt.\n"
+        "The shipping leaves that debt with the last copy.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = return_options,
     .arguments_min = 1,
@@ -518,6 +519,7 @@ const Command undo_command{
         "customer who was told of it gets a mail. The shop refuses if a later change depends on the step,\n"
         "if Stripe was asked to move money for it, or if the customer is erased.\n"
         "Other orders that have got its copies wait again: see `orders --waiting`.\n"
+        "If you have corrected the stock with `restock` since the step, count the book afterwards.\n"
         "`paid --undo` takes back a payment. Needs the admin credential when the shop has one.\n",
     .options = undo_options,
     .arguments_min = 1,
