@@ -233,6 +233,9 @@ void StateAudit::apply(Unexplained& order, const shop::Entry& entry) {
     if (rule.empty() && entry.undone) {
         const auto undone = order.steps.extract(entry.undone->entry);
         rule = undone.empty() ? "the order has no such step" : broken_undo_rule(undone.mapped(), step, after);
+        // A count between the step and its undoing has moved these copies.
+        for (std::size_t i = 0; i < step.shelf.size() && !undone.empty(); ++i)
+            put_back_[number(after.lines[i].item)] -= undone.mapped().shelf[i] + step.shelf[i];
     } else if (rule.empty() && entry.booking) {
         rule = broken_account_rule(step.before, entry, *entry.booking, after);
     }
