@@ -1,0 +1,246 @@
+#include "world/inspector.hpp"
+
+#include <cmath>
+
+#include <bookstore/record/json_reader.hpp>
+
+#include "ctl/admin/audit_journal.hpp"
+
+namespace bookstore::api::world {
+namespace {
+
+constexpr std::array tax_rates{7, 19};
+
+double tax_within(double gross, int rate) {
+    return gross - gross / (1 + rate / 100.0);
+}
+
+/// The shop also rounds when it divides the shipping, and a write-off or a part payment, among the rates.
+double slack_of_rate(const Customer& customer) {
+    return customer.slack + 3;
+}
+
+double slack_of_tax(const Customer& customer, int rate) {
+    return 0.5 + tax_within(slack_of_rate(customer), rate);
+}
+
+std::int64_t sum_at(int rate, const Json& rows, std::string_view member) {
+    std::int64_t sum = 0;
+    for (const Json& row : rows.as_array())
+        if (row.at("rate").as_string() == std::to_string(rate)) sum += number_in(row, member);
+    return sum;
+}
+
+template <typename Record>
+Record record_from(const Json& value) {
+    return record::parse_json<Record>(filled("$", value), record::Source::own).value.value();
+}
+
+} // namespace
+
+Json accepted(const Answer& answer) {
+    if (answer.status() >= 300) throw Disagreement(answer.request + " is refused: " + answer.response.body);
+    return answer.response.body.empty() ? Json() : parse(answer.response.body);
+}
+
+std::int64_t number_in(const Json& object, std::string_view member) {
+    const Json* found = object.as_object().if_contains(member);
+    return found == nullptr ? 0 : found->as_int64();
+}
+
+void Inspector::compare(const std::string& what, std::int64_t shown, double real, double slack) {
+    figures_[what] = shown;
+    if (std::abs(static_cast<double>(shown) - real) > slack + 1e-6)
+        throw Disagreement(what + filled(": $ in the shop, but really $", shown, std::llround(real)));
+}
+
+void Inspector::compare(const std::string& what, std::int64_t shown, std::int64_t real) {
+    compare(what, shown, static_cast<double>(real), 0);
+}
+
+std::int64_t Inspector::balance(const Customer& customer) const {
+    return number_in(orders_.at(customer.order), "balance");
+}
+
+std::string Inspector::today() const {
+    return base::to_iso8601(shop_.now()).substr(0, 10);
+}
+
+// Shelves and purses
+
+void Inspector::inspect_counter() {
+    figures_.clear();
+    for (std::size_t title = 0; title < title_count; ++title) {
+        const Json book = get(filled("/v1/books/$", title + 1));
+        std::int64_t missing = 0;
+        for (const Customer& customer : reality_.customers)
+            missing += customer.piles[title].missing;
+        const std::string name = filled("book $, ", title + 1);
+        compare(name + "on sale", number_in(book, "stock"), reality_.on_sale[title]);
+        compare(name + "reserved", number_in(book, "reserved"), reality_.titles[title].reserved);
+        compare(name + "awaited", number_in(book, "waiting"), missing);
+    }
+    for (const Customer& customer : reality_.customers)
+        inspect_order(customer, orders_[customer.order] = get(filled("/v1/orders/$", customer.order)));
+}
+
+void Inspector::inspect_order(const Customer& customer, const Json& order) {
+    const std::string name = filled("order $, ", customer.order);
+    if (order.at("status").as_string() != customer.status)
+        throw Disagreement(
+            name + filled("status: $ in the shop, but really $", order.at("status"), customer.status));
+    for (const Json& line : order.at("lines").as_array()) {
+        const auto item = static_cast<std::size_t>(number_in(line, "item"));
+        compare(name + filled("missing copies of book $", item), number_in(line, "waiting"),
+                customer.piles.at(item - 1).missing);
+    }
+    compare(name + "balance", balance(customer), customer.debt(), customer.copies() > 0 ? customer.slack : 0);
+    if (customer.waits() && order.as_object().contains("pay_by"))
+        throw Disagreement(name + "which waits, has a deadline");
+}
+
+// Papers, ledger and reports
+
+void Inspector::inspect_accounts() {
+    read_ledger();
+    for (const Customer& customer : reality_.customers) {
+        inspect_ledger(customer);
+        if (customer.has_invoice) inspect_papers(customer, orders_.at(customer.order));
+    }
+    for (const bool by_supply : {false, true})
+        inspect_report(by_supply);
+}
+
+void Inspector::inspect_papers(const Customer& customer, const Json& order) {
+    const std::string name = filled("papers of order $, ", customer.order);
+    std::int64_t total = 0, lines = 0;
+    std::map<int, std::int64_t> taxes;
+    for (const Json& paper : order.at("invoices").as_array()) {
+        if (papers_.try_emplace(filled("$", paper.at("number")), paper).first->second != paper)
+            throw Disagreement(name + filled("$ has changed", paper.at("number")));
+        total += number_in(paper, "total");
+        lines += number_in(paper, "shipping");
+        for (const Json& line : paper.at("lines").as_array())
+            lines += number_in(line, "amount");
+        for (const int rate : tax_rates)
+            taxes[rate] += sum_at(rate, paper.at("tax"), "amount");
+    }
+    compare(name + "total", total, balance(customer) + customer.spent() + customer.loss());
+    compare(name + "lines", lines, total);
+    for (const auto& [rate, tax] : taxes) {
+        compare(name + filled("tax at $ %", rate), tax,
+                tax_within(reality_.part_at(rate, customer, customer.bill()), rate),
+                slack_of_tax(customer, rate));
+        if (customer.was_complete)
+            compare(name + filled("tax at $ % against the ledger", rate), tax,
+                    -posted(customer, "liabilities:tax", rate));
+    }
+}
+
+void Inspector::read_ledger() {
+    const Json page = get(filled("/v1/ledger?after=$", last_posted_));
+    for (const Json& transaction : page.at("transactions").as_array()) {
+        if (transaction.at("day").as_string() != today())
+            throw Disagreement(filled("the ledger has another day than today in $", transaction));
+        for (const Json& posting : transaction.at("postings").as_array())
+            accounts_[number_in(transaction, "order")][std::string(posting.at("account").as_string())] +=
+                number_in(posting, "amount");
+        last_posted_ = number_in(transaction, "id");
+    }
+}
+
+/// The sum of an account and those below it. `rate` 0: all rates.
+std::int64_t Inspector::posted(const Customer& customer, std::string_view account, int rate) {
+    std::int64_t sum = 0;
+    for (const auto& [name, amount] : accounts_[customer.order])
+        if (name.starts_with(account) && (rate == 0 || name.ends_with(":" + std::to_string(rate))))
+            sum += amount;
+    return sum;
+}
+
+void Inspector::inspect_ledger(const Customer& customer) {
+    const std::string name = filled("ledger of order $, ", customer.order);
+    const bool is_sale = customer.was_complete;
+    compare(name + "all accounts", posted(customer, ""), 0);
+    compare(name + "bank", posted(customer, "assets:bank"), customer.by_bank);
+    compare(name + "Stripe", posted(customer, "assets:stripe"), customer.by_card);
+    compare(name + "expenses", posted(customer, "expenses"), customer.loss());
+    compare(name + "receivable", posted(customer, "assets:receivable"), is_sale ? balance(customer) : 0);
+    compare(name + "prepayments", -posted(customer, "liabilities:prepayments"),
+            is_sale ? 0 : customer.spent());
+    for (const int rate : tax_rates) {
+        const double gross = is_sale ? reality_.part_at(rate, customer, customer.bill()) : 0;
+        const std::int64_t tax = -posted(customer, "liabilities:tax", rate);
+        compare(name + filled("sales at $ %", rate), tax - posted(customer, "income", rate), gross,
+                slack_of_rate(customer));
+        compare(name + filled("tax at $ %", rate), tax, tax_within(gross, rate),
+                slack_of_tax(customer, rate));
+    }
+}
+
+void Inspector::inspect_report(bool by_supply) {
+    const std::string name = by_supply ? "report by supply, " : "report, ";
+    const Json report = get("/v1/reports/sales?by=tax&from=" + today() + "&to=" + today() +
+                            (by_supply ? "&basis=supply" : ""));
+    std::vector<const Json*> days{&report};
+    for (const auto& [target, closed] : closed_days_)
+        if (target.ends_with("supply") == by_supply) days.push_back(&closed);
+    std::int64_t takings = 0, spent = 0;
+    for (const Json* day : days)
+        takings += number_in(day->at("total"), "takings") - number_in(day->at("total"), "refunds");
+    for (const Customer& customer : reality_.customers)
+        spent += customer.spent();
+    if (!by_supply) compare(name + "takings less refunds", takings, spent);
+    for (const int rate : tax_rates) {
+        double taxable = 0, slack = 0;
+        for (const Customer& customer : reality_.customers) {
+            const double paid = std::min(customer.bill(), static_cast<double>(customer.spent()));
+            taxable +=
+                reality_.part_at(rate, customer, by_supply && customer.has_parcel() ? customer.bill() : paid);
+            slack += slack_of_tax(customer, rate);
+        }
+        std::int64_t tax = 0;
+        for (const Json* day : days)
+            tax += sum_at(rate, day->at("rows"), "tax");
+        compare(name + filled("tax at $ %", rate), tax, tax_within(taxable, rate), slack);
+    }
+}
+
+// History
+
+void Inspector::close_day() {
+    for (const char* basis : {"", "&basis=supply"}) {
+        const std::string target = "/v1/reports/sales?by=tax&from=" + today() + "&to=" + today() + basis;
+        closed_days_[target] = get(target);
+    }
+}
+
+void Inspector::inspect_history() {
+    for (const auto& [target, report] : closed_days_)
+        if (get(target) != report) throw Disagreement(target + " has changed");
+
+    const Client replica = shop_.peer.at("order-0");
+    const Json entries = replica.all("/v1/journal?limit=1000", "entries");
+    const Json page = accepted(replica.get("/v1/orders?after=0"));
+    ctl::JournalAudit audit;
+    for (const Json& entry : entries.as_array())
+        audit.add_entry(record_from<shop::Entry>(entry));
+    for (const Json& order : page.at("orders").as_array())
+        audit.add_order(record_from<shop::OrderView>(order));
+    for (const ctl::FirstTexts& found :
+         {audit.gaps, audit.mismatches, audit.unentered, audit.states().faults()})
+        if (found.count > 0) throw Disagreement("audit: " + found.kept.front());
+
+    ctl::StateAudit::Copies ordered, put_back = audit.states().put_back();
+    for (const Json& order : page.at("orders").as_array())
+        for (const Json& line : order.at("lines").as_array())
+            ordered[line.at("item").to_number<std::uint64_t>()] += number_in(line, "quantity");
+    const Json books = accepted(shop_.peer.at("catalog-0").get("/resync"));
+    for (const Json& book : books.as_array()) {
+        const auto item = book.at("id").to_number<std::uint64_t>();
+        compare(filled("audit: sold copies of book $", item), number_in(book, "sold"),
+                ordered[item] - put_back[item]);
+    }
+}
+
+} // namespace bookstore::api::world

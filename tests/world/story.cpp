@@ -1,0 +1,392 @@
+#include "world/story.hpp"
+
+#include <cmath>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::world {
+namespace {
+
+/// A jump of the clocks pauses the deadlines, so no order lapses. The simulator tests deadlines.
+const std::string checkout_settings =
+    "[shop]\ncurrency = EUR\n[checkout]\npayment = later, stripe\nurl = https://books.example\n"
+    "delivery = pickup 0\ntax = rate7 7\ntax = rate19 19\n";
+
+std::string catalogue_of(const Reality& reality) {
+    std::string books;
+    for (std::size_t item = 1; const Title& title : reality.titles) {
+        books +=
+            filled(
+                R"({"id": $, "title": "Book $", "topic": "t", "cost": $, "stock": $, "tax_class": "rate$"})",
+                item, item, title.price, title.shelf, title.rate) +
+            "\n";
+        ++item;
+    }
+    return books;
+}
+
+std::string one_line(std::size_t title, std::int64_t copies) {
+    return filled(R"([{"item": $, "quantity": $}])", title + 1, copies);
+}
+
+} // namespace
+
+Story::Story(const Stage& stage)
+    : stage_(stage),
+      reality_(stage.reality),
+      shop_({.settings = checkout_settings + stage.settings, .books = catalogue_of(reality_)}),
+      text_(catalogue_of(reality_)) {
+    send("PATCH", "/v1/settings",
+         filled(R"({"prices": $, "invoices": $, "deliveries": [{"name": "pickup", "price": 0}, )"
+                R"({"name": "post", "price": $, "countries": ["DE"]}]})",
+                reality_.tax_on_top ? "without-tax" : "with-tax",
+                stage.invoices_all ? "always" : "on-request", stage.shipping));
+    for (std::size_t item = 1; item <= title_count; ++item)
+        accepted(shop_.staff.patch(filled("/v1/books/$", item), R"({"orderable": 1000})"));
+    check();
+}
+
+Json Story::send(std::string_view method, const std::string& target, const std::string& body) {
+    text_ += std::string(method) + " " + target + " " + body + "\n";
+    return accepted(shop_.staff.repeating().new_key().send(method, target, body));
+}
+
+Json Story::post(const Customer& customer, const std::string& step, const std::string& body) {
+    return send("POST", filled("/v1/orders/$/", customer.order) + step, body);
+}
+
+bool Story::check() {
+    if (!shop_.outside.stripe.sessions().empty()) shop_.run_for(base::seconds(1));
+    for (Customer& customer : reality_.customers) {
+        if (customer.session.empty()) continue;
+        const auto statement = shop_.outside.stripe.find(customer.session).value();
+        customer.by_card = statement.amount - customer.charged_back;
+        for (const auto& credit : statement.refunds)
+            customer.by_card -= credit.amount;
+    }
+    reality_.sort_shelves();
+    inspector_.inspect_counter();
+    if (stage_.inspects_accounts) inspector_.inspect_accounts();
+    return true;
+}
+
+// Shelves
+
+bool Story::deliver(std::size_t title, std::int64_t copies) {
+    const Json booked =
+        send("POST", "/v1/book-batches",
+             filled(R"({"purpose": "delivery", "books": [{"id": $, "stock": $}]})", title + 1, copies));
+    last_delivery_ = number_in(booked, "import");
+    reality_.titles[title].shelf += copies;
+    return check();
+}
+
+bool Story::lose(std::size_t title, std::int64_t copies, bool by_count) {
+    Title& book = reality_.titles[title];
+    if (copies > book.shelf - book.reserved) return false;
+    book.shelf -= copies;
+    send("POST", "/v1/stock-changes",
+         filled(R"({"take_from_orders": true, "changes": [{"item": $, $: $}]})", title + 1,
+                by_count ? "counted" : "delta", by_count ? book.shelf : -copies));
+    return check();
+}
+
+bool Story::reserve(std::size_t title) {
+    if (reality_.on_sale[title] == 0) return false;
+    send("POST", "/v1/reservations", R"({"expires_in": 1800, "lines": )" + one_line(title, 1) + "}");
+    ++reality_.titles[title].reserved;
+    return check();
+}
+
+bool Story::go_out_of_print(std::size_t title) {
+    if (std::ranges::any_of(reality_.titles, &Title::is_out_of_print)) return false;
+    send("PATCH", filled("/v1/books/$", title + 1), R"({"arrives": "never"})");
+    reality_.titles[title].is_out_of_print = true;
+    return check();
+}
+
+bool Story::pass_month() {
+    text_ += "a month passes\n";
+    inspector_.close_day();
+    shop_.skip(std::chrono::days(31));
+    for (Title& title : reality_.titles)
+        title.reserved = 0;
+    return check();
+}
+
+// Orders
+
+bool Story::order(const Copies& wanted, bool by_post, bool by_card) {
+    Customer customer{
+        .has_paid_up = by_card, .has_invoice = stage_.invoices_all, .slack = reality_.tax_on_top ? 2.0 : 0.0};
+    boost::json::array lines;
+    double goods = 0;
+    for (std::size_t title = 0; title < title_count; ++title) {
+        const Title& book = reality_.titles[title];
+        if (wanted[title] == 0 || book.is_out_of_print) continue;
+        lines.push_back(
+            parse(filled(R"({"item": $, "quantity": $, "wait": true})", title + 1, wanted[title])));
+        customer.piles[title] = {.copies = wanted[title],
+                                 .tag = reality_.with_tax(title, static_cast<double>(book.price))};
+        goods += static_cast<double>(wanted[title] * book.price);
+    }
+    if (lines.empty()) return false;
+    for (Pile& pile : customer.piles)
+        if (by_post) pile.postage = static_cast<double>(stage_.shipping * pile.copies) * pile.tag / goods;
+    Json made = send("POST", "/v1/checkouts",
+                     cart(filled(R"({"lines": $, "delivery": $, "payment": $})", lines,
+                                 by_post ? "post" : "pickup", by_card ? "stripe" : "later")));
+    if (by_card) {
+        customer.session = shop_.outside.stripe.sessions().back().id;
+        shop_.outside.stripe.pay(customer.session, shop_.now());
+        shop_.run_until([&] {
+            made = accepted(shop_.staff.get(filled("/v1/checkouts/$", made.at("checkout"))));
+            return made.at("status") == "ordered";
+        });
+    }
+    customer.order = number_in(made, "order");
+    reality_.customers.push_back(customer);
+    return check();
+}
+
+bool Story::ship(std::size_t who) {
+    Customer& customer = reality_.customers.at(who);
+    if (!customer.is_open() || customer.waits()) return false;
+    post(customer, "shipment");
+    customer.status = "completed";
+    for (std::size_t title = 0; title < title_count; ++title)
+        reality_.titles[title].shelf -= customer.piles[title].copies;
+    return check();
+}
+
+bool Story::cancel(std::size_t who) {
+    Customer& customer = reality_.customers.at(who);
+    if (!customer.is_open()) return false;
+    const bool pays_at_once = who % 2 == 1;
+    post(customer, "cancellation", pays_at_once ? "{}" : R"({"refund": "later"})");
+    customer.cancel();
+    if (pays_at_once) customer.by_bank = 0;
+    return check();
+}
+
+bool Story::invoice(std::size_t who) {
+    Customer& customer = reality_.customers.at(who);
+    if (customer.status == "cancelled") return false;
+    post(customer, "invoices", filled(R"({"replace": $})", customer.has_invoice));
+    customer.has_invoice = true;
+    return check();
+}
+
+std::int64_t Story::suggested_refund(const Customer& customer, const std::string& lines) {
+    const Answer answer =
+        shop_.staff.get(filled("/v1/orders/$/suggested-refund?lines=", customer.order) + lines);
+    return number_in(accepted(answer), "refund");
+}
+
+/// The staff sends back the money that came by transfer. Stripe has to send the rest.
+void Story::refund(Customer& customer, const std::string& lines, std::int64_t amount) {
+    post(customer, "returns", R"({"lines": )" + lines + filled(R"(, "refund": $})", amount));
+    customer.by_bank -= std::min(customer.by_bank, amount);
+}
+
+bool Story::bring_back(std::size_t who, std::size_t title, std::int64_t copies, bool later,
+                       std::int64_t fee) {
+    Customer& customer = reality_.customers.at(who);
+    Pile& pile = customer.piles[title];
+    if (!customer.has_parcel() || copies > pile.copies || customer.charged_back > 0) return false;
+    const bool is_settled = customer.has_paid_up && inspector_.balance(customer) == 0 &&
+                            !customer.is_forgiven &&
+                            std::ranges::none_of(customer.piles, [](const Pile& any) { return any.fee > 0; });
+    if (fee > 0 && (!is_settled || copies == customer.copies())) return false;
+    pile.copies -= copies;
+    reality_.titles[title].shelf += copies;
+    // The staff follows the shop's suggestion, which gives earlier fees back, too.
+    for (Pile& any : customer.piles)
+        any.fee = 0;
+    std::int64_t amount = customer.spent();
+    if (customer.copies() > 0) {
+        amount = suggested_refund(customer, filled("$:$", title + 1, copies));
+        inspector_.compare(filled("order $, refund for $ of book $", customer.order, copies, title + 1),
+                           amount, std::max(-customer.debt(), 0.0), customer.slack);
+    }
+    amount -= fee;
+    pile.fee = static_cast<double>(fee);
+    refund(customer, one_line(title, copies), later ? 0 : amount);
+    if (later && amount > 0) refund(customer, "[]", amount);
+    return check();
+}
+
+bool Story::stop_waiting(std::size_t who, std::size_t title) {
+    Customer& customer = reality_.customers.at(who);
+    if (customer.piles[title].missing == 0 || customer.copies() == 1) return false;
+    refund(customer, one_line(title, 1), 0);
+    --customer.piles[title].copies;
+    return check();
+}
+
+// Money
+
+bool Story::transfer(std::size_t who, std::int64_t amount) {
+    Customer& customer = reality_.customers.at(who);
+    if (amount <= 0 || customer.charged_back > 0) return false;
+    post(customer, "payment", filled(R"({"amount": $})", amount));
+    customer.by_bank += amount;
+    if (amount >= inspector_.balance(customer)) customer.has_paid_up = true;
+    return check();
+}
+
+bool Story::pay_back(std::size_t who) {
+    Customer& customer = reality_.customers.at(who);
+    if (inspector_.balance(customer) >= 0) return false;
+    refund(customer, "[]", -inspector_.balance(customer));
+    return check();
+}
+
+bool Story::lower(std::size_t who, std::size_t title, std::int64_t amount) {
+    Customer& customer = reality_.customers.at(who);
+    Pile& pile = customer.piles[title];
+    if (pile.copies == 0 || customer.charged_back > 0) return false;
+    const double off =
+        reality_.with_tax(title, static_cast<double>(amount)) / static_cast<double>(pile.copies);
+    if (pile.tag - off < 100) return false; // a copy is always worth more than a fee
+    post(customer, "adjustments", filled(R"({"item": $, "amount": $})", title + 1, -amount));
+    pile.tag -= off;
+    ++customer.slack;
+    return check();
+}
+
+bool Story::lower_shipping(std::size_t who, std::int64_t amount) {
+    Customer& customer = reality_.customers.at(who);
+    double shown = 0;
+    for (std::size_t title = 0; title < title_count; ++title)
+        shown += customer.piles[title].postage / reality_.with_tax(title, 1);
+    if (customer.copies() == 0 || customer.charged_back > 0 || amount >= std::llround(shown)) return false;
+    post(customer, "adjustments", filled(R"({"shipping": true, "amount": $})", -amount));
+    for (Pile& pile : customer.piles)
+        pile.postage *= 1 - static_cast<double>(amount) / shown;
+    return check();
+}
+
+bool Story::write_off(std::size_t who) {
+    Customer& customer = reality_.customers.at(who);
+    if (!customer.has_parcel() || inspector_.balance(customer) <= 0) return false;
+    post(customer, "adjustments", R"({"write_off": true})");
+    customer.is_forgiven = true;
+    return check();
+}
+
+bool Story::dispute(std::size_t who, bool is_lost) {
+    Customer& customer = reality_.customers.at(who);
+    if (customer.by_card == 0 || customer.by_bank > 0 || inspector_.balance(customer) != 0) return false;
+    if (!customer.has_parcel() && !customer.waits()) return false;
+    text_ += filled("order $ has a dispute that is $\n", customer.order, is_lost ? "lost" : "won");
+    shop_.outside.stripe.dispute(customer.session, "needs_response", shop_.now(), customer.by_card);
+    check();
+    shop_.outside.stripe.dispute(customer.session, is_lost ? "lost" : "won", shop_.now());
+    if (is_lost) customer.charged_back = customer.by_card;
+    if (is_lost && customer.waits()) customer.cancel();
+    return check();
+}
+
+/// Refunds a waiting order whole, and else the shop's debt.
+bool Story::refund_in_dashboard(std::size_t who) {
+    Customer& customer = reality_.customers.at(who);
+    const std::int64_t amount = customer.waits() ? customer.by_card : -inspector_.balance(customer);
+    if (amount <= 0 || customer.by_bank > 0) return false;
+    text_ += filled("order $ gets $ back in Stripe's dashboard\n", customer.order, amount);
+    shop_.outside.stripe.refund(customer.session, amount, shop_.now());
+    if (customer.waits()) customer.cancel();
+    return check();
+}
+
+// Mistakes
+
+bool Story::take_back(const Event& wrong, const Event& undo) {
+    const Reality before = reality_;
+    const Inspector::Figures figures = inspector_.figures();
+    if (!wrong()) return false;
+    if (!undo()) return check();
+    reality_ = before;
+    check();
+    for (const auto& [what, former] : figures)
+        if (const std::int64_t now = inspector_.figures().at(what); now != former)
+            throw Disagreement(what + filled(": $ before the mistake, but $ after its undoing", former, now));
+    return true;
+}
+
+bool Story::mistake(std::size_t who, const Event& step) {
+    const Customer before = reality_.customers.at(who);
+    return take_back(step, [&] {
+        const bool is_final = reality_.customers[who].by_card != before.by_card;
+        if (!is_final)
+            post(before, "undo");
+        else if (shop_.staff.post(filled("/v1/orders/$/undo", before.order), "{}").status() != 409)
+            throw Disagreement("a step was undone although Stripe has paid its refund");
+        return !is_final;
+    });
+}
+
+bool Story::mistaken_transfer(std::size_t who, std::int64_t amount) {
+    return take_back([&] { return transfer(who, amount); },
+                     [&] {
+                         send("DELETE", filled("/v1/orders/$/payment", reality_.customers[who].order), "");
+                         return true;
+                     });
+}
+
+bool Story::mistaken_delivery(std::size_t title, std::int64_t copies) {
+    return take_back([&] { return deliver(title, copies); },
+                     [&] {
+                         send("POST", filled("/v1/imports/$/undo", last_delivery_), "{}");
+                         return true;
+                     });
+}
+
+bool Story::cancel_wrong_order(std::size_t who, const Event& meanwhile) {
+    const Customer before = reality_.customers.at(who);
+    if (before.by_card > 0 || !cancel(who)) return false;
+    meanwhile();
+    post(before, "undo");
+    reality_.forget_completions();
+    reality_.customers[who] = before;
+    return check();
+}
+
+bool Story::ship_wrong_order(std::size_t who, const Event& meanwhile) {
+    if (!ship(who)) return false;
+    meanwhile();
+    Customer& customer = reality_.customers[who];
+    post(customer, "undo");
+    customer.status = "open";
+    for (std::size_t title = 0; title < title_count; ++title)
+        reality_.titles[title].shelf += customer.piles[title].copies;
+    return check();
+}
+
+bool Story::count_after_wrong_shipment(std::size_t who) {
+    return mistake(who, [&] {
+        if (!ship(who)) return false;
+        for (std::size_t title = 0; title < title_count; ++title)
+            lose(title, -reality_.customers[who].piles[title].copies, true);
+        return true;
+    });
+}
+
+bool Story::misread_delivery(std::size_t title, std::int64_t read, std::int64_t real,
+                             const Event& meanwhile) {
+    deliver(title, read);
+    meanwhile();
+    Title& book = reality_.titles[title];
+    real = std::max(real, read - book.shelf + book.reserved); // a copy that has left has existed
+    send(
+        "POST", "/v1/book-batches",
+        filled(
+            R"({"purpose": "delivery", "replaces": $, "replaced_entries": 1, "books": [{"id": $, "stock": $}], )"
+            R"("matches": [{"row": 0, "item": $, "booked": $}]})",
+            last_delivery_, title + 1, real, title + 1, read));
+    book.shelf += real - read;
+    reality_.forget_completions();
+    return check();
+}
+
+} // namespace bookstore::api::world

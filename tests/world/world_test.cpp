@@ -1,0 +1,226 @@
+/// \file
+/// The shop against real shelves and purses. WORLD_SEED is the first random story, WORLD_STORIES their
+/// number.
+#include <catch2/catch.hpp>
+
+#include <bookstore/base/random.hpp>
+
+#include "world/story.hpp"
+
+namespace bookstore::api::world::world_test {
+
+/// The disagreement, and then the events that led to it. Empty: there is none.
+std::string disagreement_in(const Stage& stage, const std::function<void(Story&)>& plot) {
+    Story story(stage);
+    try {
+        plot(story);
+        story.end();
+    } catch (const Disagreement& found) {
+        return found.what() + ("\n" + story.text());
+    }
+    return "";
+}
+
+// Known stories
+
+constexpr std::size_t book = 0, map = 1, novel = 2;
+const Stage bookshop{.reality = {.titles = {{{1070, 7, 30}, {1190, 19, 5}, {2140, 7, 0}}}},
+                     .invoices_all = true};
+
+/// A shop at feature level 11 has the rules of release 0.3.0, in which the comparison must find `fault`.
+void check_mended(const std::string& fault, const std::function<void(Story&)>& plot) {
+    CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
+    Stage released = bookshop;
+    released.settings = "[consensus]\nfeature-level-max = 11\n";
+    released.inspects_accounts = false; // its ledger has no prepayments
+    CHECK_THAT(disagreement_in(released, plot), Catch::StartsWith(fault));
+}
+
+void order_three_novels(Story& story) {
+    for (int i = 0; i < 3; ++i)
+        REQUIRE(story.order({0, 0, 1}));
+}
+
+TEST_CASE("an undone delivery takes its copies from the orders that it has served", "[world]") {
+    check_mended("book 3, awaited: 0 in the shop, but really 3", [](Story& story) {
+        order_three_novels(story);
+        story.mistaken_delivery(novel, 12);
+        story.deliver(novel, 10);
+        CHECK(story.reality().on_sale[novel] == 7);
+    });
+}
+
+TEST_CASE("a delivery is corrected after some of its copies have left", "[world]") {
+    const auto plot = [](Story& story) {
+        order_three_novels(story);
+        story.misread_delivery(novel, 12, 10,
+                               [&] { return story.ship(0) && story.ship(1) && story.ship(2); });
+        CHECK(story.reality().titles[novel].shelf == 7);
+    };
+    CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
+}
+
+TEST_CASE("returned copies take their part of a discount along", "[world]") {
+    check_mended("order 1, balance: 18190 in the shop, but really 19260", [](Story& story) {
+        story.order({30, 0, 0});
+        story.lower(0, book, 3210);
+        story.ship(0);
+        story.bring_back(0, book, 10);
+    });
+}
+
+TEST_CASE("the refund of a returned copy does not pay for a later discount", "[world]") {
+    check_mended("order 1, balance: 0 in the shop, but really -300", [](Story& story) {
+        story.order({1, 1, 0});
+        story.pay(0);
+        story.ship(0);
+        story.bring_back(0, map, 1);
+        story.lower(0, book, 300);
+    });
+}
+
+TEST_CASE("a lost dispute is an expense, also after the refund of a second payment", "[world]") {
+    const auto plot = [](Story& story) {
+        story.order({1, 0, 0}, false, true);
+        story.ship(0);
+        story.transfer(0, 1070);
+        story.pay_back(0);
+        story.dispute(0, true);
+        CHECK(story.reality().customers[0].loss() == 1070);
+    };
+    CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
+}
+
+TEST_CASE("money that comes after a write-off pays for the books", "[world]") {
+    check_mended("order 1, balance: -1070 in the shop, but really 0", [](Story& story) {
+        story.order({1, 0, 0});
+        story.ship(0);
+        story.write_off(0);
+        story.transfer(0, 1070);
+    });
+}
+
+// Random stories
+
+class Author {
+public:
+    using Counts = std::map<std::string, int>; ///< of the events that have happened, by name
+
+    explicit Author(std::uint64_t seed) : random_(seed) {}
+
+    Stage stage() {
+        return {.reality = {.titles = {{title_at(7), title_at(19), title_at(7)}}, .tax_on_top = one_in(2)},
+                .shipping = between(201, 699),
+                .invoices_all = one_in(2)};
+    }
+
+    void write(Story& story, Counts& counts) {
+        constexpr int events_max = 30;
+        story.order({between(1, 4), between(1, 2), 0}, true, one_in(2));
+        for (int events = 0; events < events_max;) {
+            const std::vector<Choice> all = choices(story);
+            const Choice& chosen = all[random_.below(all.size())];
+            int& count = counts[chosen.name];
+            if (!one_in(chosen.rarity) || !chosen.event()) continue;
+            ++count;
+            ++events;
+        }
+    }
+
+private:
+    struct Choice {
+        std::string name;
+        std::uint64_t rarity = 1; ///< higher for events that can nearly always happen
+        Story::Event event;
+    };
+
+    bool one_in(std::uint64_t n) { return random_.below(n) == 0; }
+    std::int64_t between(std::int64_t low, std::int64_t high) {
+        return low + static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(high - low + 1)));
+    }
+    Title title_at(int rate) { return {between(499, 3999), rate, one_in(3) ? 0 : between(2, 9)}; }
+
+    std::vector<Choice> choices(Story& story) {
+        const std::size_t customers = story.reality().customers.size();
+        const std::size_t who = random_.below(customers), title = random_.below(title_count);
+        const std::int64_t few = between(1, 2), some = between(1, 6), cents = between(20, 700);
+        const Copies cart{between(0, 5), between(0, 2), between(0, 3)};
+        const bool heads = one_in(2), by_card = one_in(2);
+        // Binds an event of the story to its arguments.
+        const auto event = [&story](auto member, auto... values) -> Story::Event {
+            return [=, &story] { return (story.*member)(values...); };
+        };
+        const Story::Event order = [=, &story] { return customers < 4 && story.order(cart, heads, by_card); };
+        const Story::Event meanwhile = one_in(2) ? order : event(&Story::ship, customers - 1);
+        std::vector<Choice> all{{"shipment", 1, event(&Story::ship, who)},
+                                {"cancellation", 12, event(&Story::cancel, who)},
+                                {"return", 1, event(&Story::bring_back, who, title, few, false, 0)},
+                                {"return with a fee", 1, event(&Story::bring_back, who, title, 1, false, 77)},
+                                {"end of waiting", 2, event(&Story::stop_waiting, who, title)},
+                                {"refund", 1, event(&Story::pay_back, who)},
+                                {"discount", 3, event(&Story::lower, who, title, cents)},
+                                {"cheaper shipping", 4, event(&Story::lower_shipping, who, cents / 3)},
+                                {"write-off", 1, event(&Story::write_off, who)}};
+        const Story::Event second = event(&Story::mistake, who, all[random_.below(all.size())].event);
+        for (const Choice& step : std::vector(all)) {
+            const Story::Event steps = [=] {
+                const bool happens = step.event();
+                if (happens && heads) second();
+                return happens;
+            };
+            all.push_back({"mistaken " + step.name, std::min<std::uint64_t>(2 * step.rarity, 6),
+                           event(&Story::mistake, who, steps)});
+        }
+        all.insert(all.end(),
+                   {{"order", 3, order},
+                    {"delivery", 4, event(&Story::deliver, title, some)},
+                    {"damage", 8, event(&Story::lose, title, few, false)},
+                    {"count", 8, event(&Story::lose, title, some / 2, true)},
+                    {"reservation", 10, event(&Story::reserve, title)},
+                    {"out of print", 20, event(&Story::go_out_of_print, title)},
+                    {"month", 10, event(&Story::pass_month)},
+                    {"invoice", 10, event(&Story::invoice, who)},
+                    {"return in two steps", 2, event(&Story::bring_back, who, title, few, true, 0)},
+                    {"payment", 3, event(&Story::pay, who)},
+                    {"transfer", 5, event(&Story::transfer, who, cents * some * few)},
+                    {"won dispute", 6, event(&Story::dispute, who, false)},
+                    {"lost dispute", 5, event(&Story::dispute, who, true)},
+                    {"dashboard", 4, event(&Story::refund_in_dashboard, who)},
+                    {"mistaken transfer", 10, event(&Story::mistaken_transfer, who, cents * some * some)},
+                    {"mistaken delivery", 8, event(&Story::mistaken_delivery, title, some)},
+                    {"misread delivery", 10, event(&Story::misread_delivery, title, some, few, meanwhile)},
+                    {"wrong order shipped", 3,
+                     event(&Story::ship_wrong_order, who,
+                           heads ? event(&Story::pay, who) : event(&Story::lose, title, some, false))},
+                    {"count after a wrong shipment", 6, event(&Story::count_after_wrong_shipment, who)},
+                    {"wrong order cancelled", 4, event(&Story::cancel_wrong_order, who, meanwhile)}});
+        return all;
+    }
+
+    base::Random random_;
+};
+
+std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? otherwise : std::stoull(value);
+}
+
+TEST_CASE("the shop agrees with reality in random stories", "[world][random]") {
+    constexpr std::uint64_t usual_stories = 30;
+    const std::uint64_t first = from_environment("WORLD_SEED", 1);
+    const std::uint64_t stories =
+        from_environment("WORLD_STORIES", std::getenv("TEST_ALL") != nullptr ? 300 : usual_stories);
+    Author::Counts counts;
+    for (std::uint64_t seed = first; seed < first + stories; ++seed) {
+        Author author(seed);
+        const std::string found =
+            disagreement_in(author.stage(), [&](Story& story) { author.write(story, counts); });
+        if (!found.empty()) FAIL_CHECK("WORLD_SEED=" << seed << " WORLD_STORIES=1 world [random]\n" << found);
+    }
+    for (const auto& [name, count] : counts) {
+        INFO(name << ": " << count);
+        CHECK((count > 0 || stories < usual_stories));
+    }
+}
+
+} // namespace bookstore::api::world::world_test
