@@ -7,9 +7,10 @@
 # shellcheck source=scripts/lib/script.sh
 . "${SHOP_TOP:-$(dirname "$0")/..}/scripts/lib/script.sh"
 run=${SHOP_RUN:-$top/run}
-# Processes start in the folder from which run-local was called, and are recognised by the path of their data.
-run=$(realpath -m "$run") bin=$(realpath -m "$bin")
-export no_proxy='*' NO_PROXY='*' # a proxy for the web cannot reach a shop's own addresses
+# Processes are recognised by the path of their data.
+run=$(realpath -m "$run")
+# A proxy for the web cannot reach a shop's own addresses. The servers get the caller's setting, for their calls to the outside.
+export SHOP_NO_PROXY="${SHOP_NO_PROXY-${no_proxy:-${NO_PROXY:-}}}" no_proxy='*'
 # When a script gives up waiting for a process to start or to end, in seconds: far more than a busy machine takes.
 timeout=120
 export top run bin timeout
@@ -45,9 +46,11 @@ choose_process() {
     case ${1:-}/${2:-} in
     [a-z]*-[0-9]*/*) role=${1%-*} id=${1##*-} words=1 ;;
     [a-z]*/[0-9]*) role=$1 id=$2 words=2 ;;
+    [a-z]*/*) role=$1 id=0 words=1 ;;
     *) usage "name a process, such as catalog 1 or catalog-1" ;;
     esac
     need_cluster
+    [ "$1$words" != "${role}1" ] || [ -z "$(address "$role" 1)" ] || usage "name one of its replicas, such as $role 1"
     [ -n "$(address "$role" "$id")" ] ||
         fail "the cluster has no $role-$id, only$(replicas "$run/cluster.conf" | awk '{ printf " %s-%s", $1, $2 }')"
 }
@@ -55,7 +58,8 @@ choose_process() {
 # running: the pids of all processes with their data in the cluster's folder, even if that folder was removed.
 running() {
     grep -lszF -e "--data-dir=$run/" /proc/[0-9]*/cmdline | cut -d/ -f3 | while read -r pid; do
-        [ "$(cat "/proc/$pid/comm" 2>/dev/null)" != bookstored ] || echo "$pid"
+        data=$(sed -nz 's/^--data-dir=//p' "/proc/$pid/cmdline" 2>/dev/null | tr -d '\0')
+        [ "${data%/*/data} $(cat "/proc/$pid/comm" 2>/dev/null)" != "$run bookstored" ] || echo "$pid"
     done
 }
 
@@ -90,30 +94,38 @@ end_process() {
     wait_gone "$1" "$timeout" || fail "$1 (pid $pid) is still there $timeout s after kill $2"
 }
 
-# keep_options OPTION...: for every later start. The file has the current folder, the variables BOOKSTORED_*, and the options
-# as --name=value, each on a line.
-keep_options() {
-    (
-        umask 077
-        {
-            pwd
-            env -0 | grep -z '^BOOKSTORED_' | tr '\n\0' '\r\n'
-            while [ $# -gt 0 ]; do
-                case $1 in *=*) option=$1 ;; *) option=$1=${2:-}; [ $# -lt 2 ] || shift ;; esac
-                printf '%s\0' "$option" | tr '\n\0' '\r\n'
-                shift
-            done | grep -v '^--first-start=' || true # true only once
-        } >"$run/options"
-    )
+# option_lines OPTION...: the variables BOOKSTORED_* and the options as NAME=VALUE, each on a line, with whole paths.
+option_lines() {
+    {
+        env -0 | grep -z '^BOOKSTORED_' || true
+        while [ $# -gt 0 ]; do
+            case $1 in *=*) option=$1 ;; *) option=$1=${2:-}; [ $# -lt 2 ] || shift ;; esac
+            printf '%s\0' "$option"
+            shift
+        done
+    } | tr '\n\0' '\r\n' | while IFS= read -r line; do
+        case ${line%%=*} in
+        --first-start | BOOKSTORED_FIRST_START) continue ;; # true only once
+        *-file | *_FILE) case ${line#*=} in [!/]*) line=${line%%=*}=$PWD/${line#*=} ;; esac ;;
+        esac
+        printf '%s\n' "$line"
+    done
 }
+
+# keep_options OPTION...: adds them to those of every later start, or replaces those of the same name.
+keep_options() (
+    umask 077
+    touch "$run/options"
+    option_lines "$@" | awk -F= '!old { given[$1]; print } old && !($1 in given)' - old=1 "$run/options" >"$run/options.new"
+    mv "$run/options.new" "$run/options"
+)
 
 # with_options COMMAND...: becomes that command, with the kept options and variables that the caller does not give again.
 with_options() {
-    given=" $* "
+    given=" $* " no_proxy=$SHOP_NO_PROXY
     [ ! -f "$run/options" ] || while IFS= read -r kept; do
         kept=$(printf %s "$kept" | tr '\r' '\n')
         case $kept in
-        /*) cd "$kept" || true ;;
         BOOKSTORED_*) printenv "${kept%%=*}" >/dev/null || export "${kept?}" ;;
         *) case $given in *" ${kept%%=*}"[=\ ]*) ;; *) set -- "$@" "$kept" ;; esac ;;
         esac
@@ -138,6 +150,7 @@ start() {
     shift 2
     set -- "$bin/bookstored" --role="$role" --id="$id" --config="$run/cluster.conf" --data-dir="$run/$name/data" "$@"
     [ ! -f "$run/$name/netns" ] || set -- nsenter --net="$(cat "$run/$name/netns")" "$@"
+    date -u "+%FT%T.%3NZ info  $name: starting" >>"$run/$name/log" # the time for a refusal, which has none
     (with_options setsid "$@") >>"$run/$name/log" 2>&1 </dev/null &
     echo $! >"$run/$name/pid"
 }

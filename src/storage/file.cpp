@@ -220,7 +220,7 @@ DataDirectory::DataDirectory(std::filesystem::path path) : path_(std::move(path)
     try {
         create_directory_durably(path_);
     } catch (const std::exception& failure) {
-        refuse(path_, failure.what());
+        refuse(path_, std::string(failure.what()) + "; name another folder with --data-dir");
     }
     lock_ = ::open((path_ / lock_name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock_ < 0) refuse(path_, std::string("not writable: ") + std::strerror(errno));

@@ -63,7 +63,8 @@ class Scripts(LocalShopTest):
         self.assertIn('unknown option', self.script('restart-replica', 'frontend-0', '--colour', status=2))
         check()
         self.script('run-local', '--stop')
-        self.assertIn('--shop.currency=EUR', self.script('run-local', self.shop.config))
+        self.assertIn('--shop.currency', self.script('run-local', self.shop.config, '--log-level=warning'))
+        self.script('restart-replica', 'frontend-0')
         check()
 
     def test_a_shop_whose_folder_was_removed_is_noticed_and_stopped(self):

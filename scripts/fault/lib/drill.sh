@@ -17,6 +17,7 @@
 #   FAULT_BOUND=SECONDS   for becoming whole again                                            (60)
 #   FAULT_GAP_MAX=MS      fail when no purchase was answered for longer                       (no limit)
 #   FAULT_PAUSE=SECONDS   between two requests of a client                                    (0.02)
+#   FAULT_SECRET_FILE, FAULT_ADMIN_SECRET_FILE   the secrets, if the shop has any
 #   FAULT_TABLE=FILE      adds the drill's line of the table of scripts/fault/all to it
 
 SHOP_TOP=${SHOP_TOP:-$(cd "$(dirname "$0")/../.." && pwd)}
