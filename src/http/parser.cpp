@@ -353,6 +353,12 @@ RequestParser::RequestParser(ParserLimits limits, BodyLimit body_limit) : impl_(
 RequestParser::~RequestParser() = default;
 
 void RequestParser::start() {
+    for (Headers* list : {&impl_->request.headers, &impl_->request.query}) {
+        std::size_t kept_bytes = list->capacity() * sizeof(Headers::value_type);
+        for (const auto& [name, value] : *list)
+            kept_bytes += name.capacity() + value.capacity();
+        if (kept_bytes > impl_->limits.header_bytes_max) *list = Headers();
+    }
     impl_->message.emplace(impl_->limits, impl_->body_limit, impl_->request);
     impl_->consumed = impl_->is_head = false;
 }

@@ -44,6 +44,22 @@ TEST_CASE("a head may have the greatest length", "[http][parser]") {
     CHECK_FALSE(may_use_cache(head + field + field + "\r\n"));
 }
 
+TEST_CASE("large fields in changing places do not add up in memory", "[http][parser]") {
+    http::RequestParser parser(limits);
+    for (int large = 0; large < 20; ++large) {
+        std::string head = "GET / HTTP/1.1\r\nHost: shop\r\n";
+        for (int field = 0; field < 20; ++field)
+            head += "A: " + std::string(field == large ? 4'000 : 1, 'x') + "\r\n";
+        std::string_view in = head.append("\r\n");
+        parser.start();
+        REQUIRE(parser.feed(in) == http::ParseState::done);
+    }
+    std::size_t kept_bytes = 0;
+    for (const auto& header : parser.request().headers)
+        kept_bytes += header.second.capacity();
+    CHECK(kept_bytes < 2 * limits.header_bytes_max);
+}
+
 TEST_CASE("a request keeps nothing of the one before it", "[http][parser]") {
     http::RequestParser parser(limits);
     std::string_view in =
