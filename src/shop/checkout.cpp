@@ -399,14 +399,15 @@ Refusal Refused::refusal() const {
                 "could be undone."};
     case Reason::step_superseded:
         return {409, "order-state",
-                "A later change depends on this step, so it cannot be undone. If that is a payment by the "
-                "staff, take it back first."};
+                "A later change depends on this step, so it cannot be undone. The order's payments and "
+                "refunds must first be as they were just after the step."};
     case Reason::step_at_stripe:
         return {409, "order-state",
                 "Stripe was asked to refund money for this step, so it cannot be undone."};
     case Reason::copies_gone:
-        return {409, "order-state",
-                "The returned copies are reserved or have left the shop, so the return cannot be undone."};
+        return {
+            409, "order-state",
+            "The step cannot be undone: its copies are reserved, have left the shop, or will never arrive."};
     case Reason::customer_erased:
         return {409, "order-state", "The customer is erased, so the step cannot be undone."};
     case Reason::method_off:

@@ -41,7 +41,7 @@ std::int64_t copies_ahead(const Catalog& catalog, ItemId item, OrderNumber order
     return sum;
 }
 
-/// False: the shelf lacks the copies that the step has added to it.
+/// False: the shelf lacks the copies that the step has added to it, or the line would wait in vain.
 bool restore_line(const Catalog& catalog, Entry& entry, const OrderView& order, const OrderLine& line,
                   const StaffStep& step) {
     const StoredBook* book = catalog.inventory.find(line.item);
@@ -62,6 +62,7 @@ bool restore_line(const Catalog& catalog, Entry& entry, const OrderView& order, 
     if (stock != book->stock) set_stock(entry, *book, stock, true);
     const std::int64_t waiting = wanted - copies - line.waiting,
                        orderable = -std::min(moved->orderable, book->orderable);
+    if (waiting > 0 && book->book().arrives == arrives_never) return false;
     if (waiting != 0 || orderable != 0) queue_again(entry, order, line, *book, waiting, orderable);
     return stock >= -copies_in_orders(catalog, line.item);
 }

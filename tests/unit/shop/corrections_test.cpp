@@ -427,6 +427,12 @@ TEST_CASE_METHOD(Shop, "a refused undoing has its reason", "[shop][corrections]"
     CHECK(attempt(first, undoing) == refused(Reason::copies_gone));
     take(card, {cancelling});
     CHECK(attempt(card, undoing) == refused(Reason::step_at_stripe));
+    const OrderNumber waiting = place({{novel, 1}});
+    take(waiting, {paying(2'140), cancelling});
+    EditBook give_up{novel, {{}, {"arrives"}}};
+    give_up.patch.values.arrives = arrives_never;
+    state.apply(give_up);
+    CHECK(attempt(waiting, undoing) == refused(Reason::copies_gone));
 }
 
 } // namespace
