@@ -368,7 +368,9 @@ std::optional<BookRow> CatalogFile::Reader::next() {
                 : notes_.ignored_columns().empty() &&
                         std::ranges::count(notes_.columns, "stock", &FileColumn::field) == 0
                     ? "the quantity is missing; --defaults=stock=1 counts each row as one copy"
-                    : "the quantity is missing in all rows; --columns=stock=NAME names its column",
+                    : "the quantity is missing in all rows; --columns=stock=NAME names its column. Not "
+                      "used: " +
+                          files::excerpt(files::join(notes_.ignored_columns(), ", "), 300),
                 "no-number");
         });
     return row;

@@ -263,6 +263,17 @@ bool has_mostly(const Sample& rows, std::size_t index, auto fits) {
     return balance > 0;
 }
 
+/// The value, perhaps the empty one, that most rows with several cells have.
+std::optional<std::string> usual_value(const Sample& rows, std::size_t index) {
+    std::multiset<std::string_view> values;
+    for (const TextRecord* row : rows)
+        if (std::ssize(row->cells) - std::ranges::count(row->cells, std::string(), &Cell::text) > 1)
+            values.insert(text_at(*row, index));
+    for (const std::string_view value : values)
+        if (2 * values.count(value) + (value.empty() ? 1 : 0) > values.size()) return std::string(value);
+    return std::nullopt;
+}
+
 /// The meaning of a column without a usual name, by its values and by parts of its name.
 Meaning guessed_meaning(const std::string& key, const Sample& rows, std::size_t index, bool has_isbn) {
     const auto is_isbn = [&](std::string_view text) {
@@ -397,10 +408,10 @@ void add_rivals(Columns& columns, const Column& other, const CatalogFileOptions&
     for (const Field field : {"price", "stock"}) {
         const auto taken = std::ranges::find(
             columns.taken, field, [](const Column& column) { return group_of(option_field(column.field)); });
-        if (taken == columns.taken.end() || taken->index == other.index ||
-            options.columns.contains(std::string(taken->field)))
-            continue;
-        if (const auto asks = rivalry(field, *taken, other, options))
+        if (taken == columns.taken.end() || taken->index == other.index) continue;
+        const auto asks = rivalry(field, *taken, other, options);
+        if (asks && field == "stock") columns.confirms = false;
+        if (asks && !options.columns.contains(std::string(taken->field)))
             columns.rivals.push_back({field, taken->index, other.index, *asks});
     }
 }
@@ -466,6 +477,10 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         Column& column =
             candidates.emplace_back(column_of(meaning, parsed[i], names[i].text, is_invoice, options));
         column.index = i;
+        if (column.field.empty() && is_unknown && options.purpose == Purpose::delivery)
+            column.usual = usual_value(rows, i);
+        columns.confirms |=
+            column.field == "stock" && meaning.field == "stock" && options.columns.contains("stock");
         // One object of JSON tells nothing about the others, and an unused count sheet counts nothing.
         column.is_empty = is_among(column.field, "price stock") && !rows.empty() && rows[0]->json.empty() &&
                           (options.purpose != Purpose::count || column.weight <= 0) &&
@@ -519,7 +534,9 @@ RawBook Columns::empty_book(const TextRecord& row) const {
     for (const Column& column : remarks) // a gap among the ticks or days under "Received" says something, too
         if (const std::string text = excerpt(text_at(row, column.index), Remark::bytes_max);
             !text.empty() || column.weight > 0)
-            book.remarks.push_back({column.field, excerpt(column.name), text.empty() ? "-" : text});
+            book.remarks.push_back({column.usual.value_or(text) == text ? column.field : "odd",
+                                    excerpt(column.name), text.empty() ? "-" : text});
+    book.is_confirmed = confirms;
     book.keeps_cost = keeps_cost;
     book.is_own = system == System::own;
     book.lists_supplied = stock != nullptr && stock->weight > 0;

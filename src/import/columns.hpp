@@ -22,6 +22,7 @@ struct Column {
     int weight = 0;         ///< of a price or stock: how clearly the name says so. It counts before the rank.
     bool is_retail = false; ///< of a price: it cannot be a purchase price
     bool is_empty = false;  ///< of a price or stock, in the first rows of a table
+    std::optional<std::string> usual{}; ///< of an unknown column: the value of most of those rows
 };
 
 /// A column that could give the price or the stock instead of the one that is taken.
@@ -43,6 +44,7 @@ struct Columns {
     std::vector<Column> remarks; ///< by Remark::role; none in a catalogue
     bool counts_shelf = false;   ///< CatalogFile::counts_shelf()
     bool keeps_cost = false;     ///< the price is an invoice's
+    bool confirms = false;       ///< the user has named the only column of quantities, which answers remarks
 
     /// A row of the table with only its remarks.
     RawBook empty_book(const TextRecord& row) const;

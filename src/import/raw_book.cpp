@@ -152,26 +152,30 @@ namespace {
 /// What a remark says about a delivery. Naming the column of quantities answers `open`, but not `doubtful`.
 enum class Saying { nothing, came, missing, open, doubtful, other_paper };
 
-Saying saying_of(const Remark& remark) {
+Saying saying_of(const Remark& remark, std::string_view today) {
     const auto& [role, column, text] = remark;
     const std::string key = key_of(text);
     const auto digits = std::ranges::count_if(text, is_digit);
     if (role == "total") // a credit
         return digits > 0 && has_any_part(text, "- ( − CR") && !has_any_part(text, ",- .-") ? Saying::open
                                                                                             : Saying::nothing;
-    if (role == "title") return Saying::other_paper; // such as a credit note
+    if (role == "title" || role == "text") return Saying::other_paper; // such as a credit note
     if (role == "heading")
         return text.ends_with(':') && says_not_delivered(text) ? Saying::missing : Saying::doubtful;
     if (const auto truth = parse_truth(key); truth && digits == 0 && role == "status")
         return *truth ? Saying::came : Saying::missing;
-    if (!role.empty() && says_not_delivered(text)) return Saying::missing;
+    if (is_among(role, "status remark") && says_not_delivered(text)) return Saying::missing;
     if (std::ranges::any_of(split(undelivered_words, " "),
                             [&](auto word) { return key.starts_with(word); }) ||
         is_among(key, role == "status" ? "bo op os 0" : "bo op os oos oop nyp"))
         return Saying::doubtful;
-    if ((role.empty() && !has_any_part(key_of(column), "status availability")) ||
-        (digits >= 4 && text.find(' ') == std::string::npos) || !parse_date_cell(text).date.empty())
-        return Saying::nothing; // a day or a reference
+    if (role.empty() && !has_any_part(key_of(column), "status availability")) return Saying::nothing;
+    if (const std::string day = parse_date_cell(text).date; day.size() > 4)
+        return !today.empty() && day > today ? Saying::open : Saying::nothing;
+    if ((digits >= 4 && text.find(' ') == std::string::npos) ||
+        (role == "odd" && digits > 0 &&
+         (std::ranges::none_of(text, is_ascii_letter) || is_currency_mark(split_quantity(text).mark))))
+        return Saying::nothing; // a reference or an amount
     return is_among(key, "shipped supplied delivered dispatched despatched sent received invoiced complete "
                          "completed ok active instock available geliefert lieferbar versandt livre expedie")
                ? Saying::came
@@ -180,26 +184,29 @@ Saying saying_of(const Remark& remark) {
 
 /// Sets RowRemark::text, and the outcome that the row has without an answer.
 void judge_row(const RawBook& book, const CatalogFileOptions& options, bool is_confirmed, RowRemark& into) {
-    std::set<Saying> said;
-    for (const Remark& remark : book.remarks)
-        if ((*said.insert(saying_of(remark)).first > Saying::came || remark.role == "remark") &&
-            into.text.size() < Remark::bytes_max)
-            into.text = join({into.text, join({remark.column, remark.text}, ": ")}, "; ");
     const bool is_delivery = options.purpose == Purpose::delivery;
-    if (book.keeps_cost && !lists_quantities(options.purpose)) into.outcome = "asked";
+    std::set<Saying> said;
+    for (const Remark& remark : book.remarks) {
+        const Saying saying = saying_of(remark, options.today);
+        if (is_delivery || is_among(remark.role, "remark heading title text")) said.insert(saying);
+        if ((saying > Saying::came || remark.role == "remark") && into.text.size() < Remark::bytes_max)
+            into.text = join({into.text, join({remark.column, remark.text}, ": ")}, "; ");
+    }
+    const Saying worst = said.empty() ? Saying::nothing : *said.rbegin();
+    const bool is_open = worst > Saying::open || (worst == Saying::open && !is_confirmed);
+    if (!lists_quantities(options.purpose) && (book.keeps_cost || is_open)) into.outcome = "asked";
     const auto is_forgiven = [&](const RowProblem& problem) { return is_detail(problem.field, options); };
-    if (!lists_quantities(options.purpose) || book.text("stock") == "0" ||
+    if (!lists_quantities(options.purpose) || (is_delivery && book.text("stock") == "0") ||
         !std::ranges::all_of(book.problems, is_forgiven))
         return;
-    const bool may_be_day = !is_confirmed && parse_count(book.text("stock"), 0) >= lowest_day_number,
-               is_open = said.contains(Saying::doubtful) || (said.contains(Saying::open) && !is_confirmed);
+    const bool may_be_day = !is_confirmed && parse_count(book.text("stock"), 0) >= lowest_day_number;
     if ((book.lists_supplied || options.columns.contains("stock")) &&
         (!book.has("stock") || book.text("stock") == "-"))
         into.outcome = is_delivery ? "not-delivered" : "left-out";
     else if (is_delivery && !book.lists_supplied && said.contains(Saying::missing))
         into.outcome = said.contains(Saying::came) ? "asked" : "not-delivered";
-    else if (said.contains(Saying::other_paper) ||
-             (book.lists_supplied ? may_be_day : is_delivery && is_open))
+    else if (worst == Saying::other_paper || (book.lists_supplied && may_be_day) ||
+             (is_open && !(is_delivery && book.lists_supplied)))
         into.outcome = "asked";
 }
 
@@ -217,10 +224,13 @@ void take_answer(RawBook& book, const CatalogFileOptions& options, Notes& notes)
     const bool is_free =
         options.purpose == Purpose::prices && parse_grouped(split_quantity(row.number).number, 2, 0) == 0;
     book.keeps_cost |= is_free;
-    judge_row(book, options, options.columns.contains("stock") && answer_for("all").empty(), row);
+    judge_row(book, options, book.is_confirmed && answer_for("all").empty(), row);
+    const bool is_text = !book.remarks.empty() && book.remarks.front().role == "text";
+    if (is_text) row.outcome = "asked";
+    book.keeps_cost |= is_price && row.outcome == "asked";
     const std::string answer =
         answer_for(row.outcome == "asked" && !options.rows.contains(line) ? "all" : line);
-    if (!answer.empty() && answer != "ask") row.outcome = answer == "skip" ? "left-out" : "read";
+    if (!answer.empty() && answer != "ask") row.outcome = answer == "skip" || is_text ? "left-out" : "read";
     if (!answer.empty() && is_digit(answer.front())) book.cells["stock"] = {row.number = answer};
     if (answer == "take") book.keeps_cost = is_free && !options.rows.contains(line);
     book.left_out = row.outcome == "left-out";
@@ -228,6 +238,11 @@ void take_answer(RawBook& book, const CatalogFileOptions& options, Notes& notes)
         notes.count("not-delivered", book.line, "the line did not come, and counts as 0 copies",
                     book.text("title"));
         book.cells["stock"] = {"0"};
+    } else if (row.outcome == "asked" && is_text) {
+        book.refuse("unclear-text", "",
+                    shown(row.text) + " may concern other rows; check them, and then add --rows=" + line +
+                        "=skip",
+                    row.text);
     } else if (row.outcome == "asked" && !is_price) { // only the shop knows whether a price would change
         book.refuse("unclear-status", "stock",
                     "the quantity " + shown(row.number) + " may not hold" +

@@ -38,7 +38,9 @@ struct NotUtf8 : std::runtime_error {
 
 struct Remark {
     static constexpr std::size_t bytes_max = 200;
-    Field role; ///< "status", "remark", "total", "heading" or "title"; empty for an unknown column
+    /// "status", "remark", "total", "heading", "title", or "text" for a line without a book. In an unknown
+    /// column: "odd" if most rows have another value, else empty.
+    Field role;
     std::string column, text;
 };
 
@@ -57,6 +59,7 @@ struct RawBook {
     bool is_own = false;         ///< from the shop's export
     bool lists_supplied = false; ///< the name of the stock's column says that these copies came
     bool left_out = false;       ///< BookRow::left_out
+    bool is_confirmed = false;   ///< Columns::confirms
     std::vector<Remark> remarks;
 
     /// Keeps an earlier value of the field. Ignores a blank one. Throws NotUtf8.

@@ -149,7 +149,10 @@ void compare_rivals(Columns& columns, const std::vector<Cell>& names, const Text
         throw CatalogFileError(
             join({"both", shown(names[rival.taken].text), "and", shown(names[rival.other].text),
                   is_stock ? "are quantities; choose one with --columns=stock=NAME"
-                           : "could be the price; choose one with --columns=price=NAME"},
+                           : "could be the price; choose one with --columns=price=NAME",
+                  is_stock && lists_quantities(options.purpose)
+                      ? "(and --rows for lines that need the other, or a sum)"
+                      : ""},
                  " "),
             "ambiguous-columns");
     }
@@ -180,11 +183,12 @@ bool note_title(const std::string& title, std::uint64_t line, const CatalogFileO
         return applies;
     };
     if (lists_quantities(options.purpose))
-        return options.purpose == Purpose::delivery && note("heading-no-delivery",
-                                                            "creditnote creditmemo returns orderconfirm "
-                                                            "quotation proforma gutschrift remission retour "
-                                                            "auftragsbest",
-                                                            "the heading may mean that no copies came");
+        return options.purpose == Purpose::delivery &&
+               note("heading-no-delivery",
+                    "creditnote creditmemo returns orderconfirm "
+                    "quotation proforma gutschrift remission retour "
+                    "auftragsbest",
+                    "the heading may mean that no copies came; a file cannot take copies away");
     bool asks =
         note("heading-net",
              "tradeprice netprice wholesaleprice exclvat exvat nettopreis einkaufspreis zzglmwst prixht",
@@ -245,9 +249,15 @@ public:
                        "The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
                            "; the lines above it are skipped.",
                        std::to_string(ahead_[header_first_].line));
-        for (std::size_t i = 0; i < header_first_; ++i)
-            for (const Cell& cell : ahead_[i].cells)
+        for (std::size_t i = 0; i < header_first_; ++i) {
+            std::string text;
+            for (const Cell& cell : ahead_[i].cells) {
                 if (note_title(cell.text, ahead_[i].line, options_, notes_)) title_ = excerpt(cell.text);
+                text = excerpt(join({text, cell.text}, " "), Remark::bytes_max);
+            }
+            if (options_.purpose != Purpose::catalogue)
+                notes_.add_remark({ahead_[i].line, "", "", text, "text"});
+        }
         if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
         note_columns(columns_, names_, notes_);
         for (; top_.size() < header_end_; ahead_.pop_front())
@@ -258,7 +268,10 @@ public:
         while (!ahead_.empty() || read_ahead()) {
             TextRecord row = std::move(ahead_.front());
             ahead_.pop_front();
-            if (row.problem.empty() && skips(row)) continue;
+            if (RawBook question; row.problem.empty() && skips(row, question)) {
+                if (question.remarks.empty()) continue;
+                return question;
+            }
             copies_ += copies_in(row).value_or(0);
             std::string problem = row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
             if (!problem.empty()) {
@@ -279,7 +292,6 @@ public:
                                  text_at(row, 0));
                 if (!title_.empty()) book->remarks.push_back({"title", "", title_});
                 if (!heading_.empty()) book->remarks.push_back({"heading", "", heading_});
-                book->keeps_cost |= !title_.empty();
                 if (std::ranges::any_of(book->remarks, says_not_delivered, &Remark::text))
                     missing_copies_ += copies_in(row).value_or(0);
                 return book;
@@ -295,17 +307,22 @@ private:
         return row.has_value();
     }
 
-    /// Whether the row is no book. A line of text becomes the heading of the following rows.
-    bool skips(const TextRecord& row) {
+    /// Whether the row is no book. A line of text becomes the heading of the following rows. It
+    /// fills `question` in a price list, and if it is indented or a footnote.
+    bool skips(const TextRecord& row, RawBook& question) {
         const bool is_empty = repeats_top(row) || has_only_formulas(row), is_total = looks_like_totals(row);
         const std::string text = is_empty || is_total ? "" : lone_text(row);
         after_totals_ = is_total || (after_totals_ && (is_empty || !text.empty()));
         if (is_total) compare_total(row);
         if (!text.empty() && options_.purpose != Purpose::catalogue) {
-            if (options_.purpose == Purpose::delivery) heading_ = text;
-            if (options_.purpose == Purpose::prices && note_title(text, row.line, options_, notes_))
-                title_ = text;
-            notes_.add_remark({row.line, "", "", text, "text"});
+            const bool is_price = options_.purpose == Purpose::prices;
+            if (!is_price) heading_ = text;
+            question.line = row.line;
+            if (is_price || text.starts_with('*') ||
+                (text_at(row, 0).empty() && !text.ends_with(':') && !after_totals_))
+                question.remarks.push_back({"text", "", text});
+            else
+                notes_.add_remark({row.line, "", "", text, "text"});
         } else if (is_empty || after_totals_) {
             notes_.count("skipped-row", row.line,
                          is_empty ? "a repeated header, or a row without a book, is skipped"
@@ -450,7 +467,8 @@ private:
         if (!missing.empty())
             throw CatalogFileError(
                 line_of(header) + "no column is named " + join(missing, ", ") + "; it names " +
-                    join(names, ", ") + ". `bookstorectl import --columns=" +
+                    join(names, ", ") +
+                    (options_.partial ? ". `--columns=" : ". `bookstorectl import --columns=") +
                     (missing.front() == "price" ? "price" : "title") + "=NAME,...` takes other names",
                 "no-column");
         // A workbook stores 12.00 as 12, so its cells do not tell an amount from the smallest unit.

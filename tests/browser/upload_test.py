@@ -51,13 +51,14 @@ class Upload(unittest.TestCase):
         office.type('.remarks tr:nth-child(3) input', '4\n')
         office.find('.quantities tr', '5 → 9')
         office.click('[aria-label="Leave out: Row 5"]')
+        office.click('.remarks button', 'I have checked')
         self.assertEqual([1, 5, 9, 5], self.save('stock', 1, 2, 3, 4))
 
         self.upload('delivery', note)
         office.find('.remarks button', 'Take 3')
         office.click('button', 'Leave them all out')
         office.click('button', 'Take back the answer for all rows')
-        office.find('.notice', 'Rows without an answer: 3.')
+        office.find('.notice', 'Rows without an answer: 4.')
 
     def test_only_a_confirmed_price_is_taken(self) -> None:
         self.upload('prices', 'Title,Price,Valid from\nEmma,11,2999-01-01\nKim,0,\nShirley,10,2999-01-01\n')

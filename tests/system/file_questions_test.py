@@ -34,14 +34,19 @@ class Questions(unittest.TestCase):
             ('count', 'id,Stock,Stocktake\n1,5,4\n2,5,', 'Stocktake', [(1000, 4)]),
             ('price', 'id,Price,New Price\n1,10,11', 'New Price', [(1100, 5)]),
             ('price', 'id,Price,Discount\n1,11,40%', 'Price', [(1100, 5), (1100, 5), (1000, 5)]),
+            ('price', 'id,Price\n1,11\nFrom March on', '', [(1100, 5), (1100, 5)]),
             ('price', 'id,RRP\n1,0.00', '', [(0, 5), (1000, 5)]),
         ):
             with self.subTest(file):
                 said, book = self.ctl(command, file, status=1)
                 self.assertEqual((1000, 5), book)
-                options = [option.replace('NAME', name).replace('COPIES', '1').replace('LINE', '2')
+                line = ''.join(re.findall(r'^line (\d+):', said, re.MULTILINE))
+                options = [option.replace('NAME', name).replace('COPIES', '1').replace('LINE', line)
                            for option in re.findall(r'--\w+=[\w=]+', said)]
                 self.assertEqual(outcomes, [self.ctl(command, file, option)[1] for option in options], said)
+
+    def test_an_answer_needs_its_line(self) -> None:
+        self.assertEqual((1000, 5), self.ctl('restock', 'id,Qty\n1,2', '--rows=3=skip', status=2)[1])
 
     def test_a_doubtful_price_that_changes_nothing_is_no_question(self) -> None:
         self.assertEqual((1000, 5), self.ctl('price', 'id,Price,Discount\n1,10,40%\n99,0,40%')[1])

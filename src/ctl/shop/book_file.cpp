@@ -52,6 +52,15 @@ shop::CatalogFileOptions file_options(const Options& options) {
     return wanted;
 }
 
+void require_answered_lines(const Options& options, const shop::CatalogFile& rows) {
+    auto answers = parse_pairs(options, "rows");
+    answers.erase("all");
+    for (const shop::RowRemark& remark : rows.remarks())
+        answers.erase(std::to_string(remark.line));
+    if (!answers.empty() && rows.remarks().size() < shop::RowRemark::count_max)
+        throw UsageError("--rows: no book begins in line " + answers.begin()->first);
+}
+
 shop::CatalogFile open_rows(shop::ByteSource source, shop::CatalogFileOptions options) {
     try {
         return {std::move(source), std::move(options)};

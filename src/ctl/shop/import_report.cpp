@@ -165,6 +165,7 @@ void ImportReport::refuse(const shop::BookRow& row, std::vector<shop::RowProblem
     ++refused;
     first_refused = std::min(first_refused, row.number);
     for (shop::RowProblem& reason : reasons) {
+        has_open_text |= reason.code == "unclear-text";
         if (problems.size() < problems_max)
             problems.push_back(std::move(reason));
         else
@@ -245,6 +246,10 @@ void ImportReport::count_correction(const shop::BookRow& row, const shop::Import
     if (corrections)
         *corrections += printable(show_value(is_new ? book : result.former.values, "title", decimals)) +
                         ": " + std::to_string(row.book.stock) + " came, not " + std::to_string(before) + "\n";
+}
+
+bool ImportReport::stops() const {
+    return lists_quantities(purpose) ? refused > 0 : has_open_text;
 }
 
 std::uint64_t ImportReport::done() const {

@@ -71,6 +71,7 @@ struct ImportReport {
     std::uint64_t surprises_not_shown = 0;
     shop::EntryNumber import{}; ///< 0: there is nothing to undo
     bool repeats_key = false;   ///< an earlier run has booked some or all of the rows
+    bool has_open_text = false; ///< a line without a book may concern all rows
 
     void note_surprises(const shop::BookRow& row, const shop::ImportResult& result);
     /// One line for each surprise.
@@ -85,6 +86,8 @@ struct ImportReport {
     void count_copies(const shop::BookRow& row, const shop::ImportResult& result);
     /// The same in a correction. `before`: the copies that were booked.
     void count_correction(const shop::BookRow& row, const shop::ImportResult& result, std::int64_t before);
+    /// Whether a refused row keeps the whole file from being saved.
+    bool stops() const;
     /// The number of rows, from the beginning of the file, that are all in the shop.
     std::uint64_t done() const;
 

@@ -36,8 +36,8 @@ function RemarkRow({remark: {line, book, number, text, outcome}}: {remark: Remar
                 {!is_answered && outcome !== 'text' && (
                     <div class="buttons">
                         {outcome !== 'read' && /\d/.test(number) && button(words.take(number), 'take')}
-                        {(outcome === 'read' || outcome === 'asked') && button(words.skip, 'skip')}
-                        {lists_quantities(purpose) && (
+                        {(outcome === 'read' || outcome === 'asked') && button(book || number ? words.skip : words.checked, 'skip')}
+                        {lists_quantities(purpose) && book && (
                             <input class="field" inputMode="numeric" pattern="[0-9]+" placeholder={words.other} aria-label={`${words.other}: ${t.row} ${line}`} onChange={event => enter(event.currentTarget)} />
                         )}
                     </div>

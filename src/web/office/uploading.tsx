@@ -225,7 +225,8 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
     const {answers, step} = upload.value!, {purpose} = answers, rows = rows_to_save(preview, answers, chosen);
     const [agreed, setAgreed] = useState<Preview>(), leaves_out = agreed === preview; // another preview refuses other rows
     const [books_again, setBooksAgain] = useState(false), {same_delivery} = preview;
-    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = (asks && !leaves_out) || (same_delivery && !books_again);
+    const has_open_text = preview.remarks.some(({book, number, outcome}) => outcome === 'asked' && !book && !number);
+    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = has_open_text || (asks && !leaves_out) || (same_delivery && !books_again);
     if (step.name === 'preview' && step.outdated) return <><p role="status">{t.reading}</p><progress aria-label={t.reading} /></>;
     const copies = rows.reduce((sum, row) => sum + (row.book.stock ?? 0), 0);
     return (

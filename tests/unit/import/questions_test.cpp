@@ -64,7 +64,7 @@ TEST_CASE("files that leave nothing open need no answer", "[import]") {
          {delivery, "ISBN,Qty,Delivered\n#,2,46359", "2"},
          {delivery, "EAN;Menge;Geliefert\n#;2;261203", "2"},
          {delivery, "ISBN,Title,Qty\n#,Emma,2\nReport any damage within 7 days,,", "2"},
-         {delivery, "ISBN,Title,Qty\n#,Emma,2\n,Thank you,", "2"},
+         {delivery, "ISBN,Title,Qty\n#,Emma,2\nThank you,,", "2"},
          {delivery, "EAN;Menge\n#;2\nSeite 1 von 1", "2"},
          {count, "ISBN,Stock,Counted\n#,5,4\n@,5,", "4 -"},
          {count, "EAN;Bestand;Gezählt\n#;5;-\n@;5;0", "- 0"},
@@ -98,6 +98,25 @@ TEST_CASE("a remark or a heading in a delivery is a question with three answers"
     CHECK(numbers(delivery, file, {{"4", "1"}, {"all", "skip"}}) == "2 1");
     const RowRemark remark = finished(delivery, file).remarks().back();
     CHECK((remark.line == 4 && remark.number == "3" && remark.outcome == "asked" && !remark.text.empty()));
+}
+
+TEST_CASE("text in other places is a question, too", "[import]") {
+    const auto [purpose, file, asked, taken] = GENERATE(table<Purpose, const char*, const char*, const char*>(
+        {{delivery, "id,Qty,Unit\n1,2,each\n2,3,box of 12\n3,1,each", "2 ? 1", "2 3 1"},
+         {delivery, "id,Qty,Leaves\n1,2,\n2,3,2030-09-01", "2 ?", "2 3"},
+         {delivery, "ISBN,Title,Qty\n#,Emma,2\n,comes later,", "2 ?", "2 -"},
+         {delivery, "ISBN,Title,Qty\n#,Emma *,2\n* by post", "2 ?", "2 -"},
+         {count, "ISBN,Counted,Notes\n#,0,see the attic", "?", "0"},
+         {count, "ISBN,Qty\n#,2\nSecond round\n#,3", "2 ?", "5"},
+         {prices, "ISBN,Price\n#,11\nIn pounds", "1100 ?", "1100 -"}}));
+    INFO(file);
+    CHECK(numbers(purpose, file) == asked);
+    CHECK(numbers(purpose, file, {{"all", "take"}}) == taken);
+}
+
+TEST_CASE("a choice between columns answers no remark", "[import]") {
+    for (const char* name : {"Qty", "Packed"})
+        CHECK(numbers(delivery, "id,Qty,Packed,Notes\n1,6,5,one torn", {}, {{"stock", name}}) == "?");
 }
 
 TEST_CASE("a damaged row is no footer", "[import]") {
@@ -149,7 +168,7 @@ TEST_CASE("a price that may not be today's selling price needs an answer", "[imp
     for (const char* file :
          {"ISBN,Price,Discount\n#,11,40%", "EAN;Preis;Rabatt\n#;11;35", "ISBN,Price,Line total\n#,11,22",
           "ISBN,Price,Valid from\n#,11,01-Dec-30", "Trade prices\nISBN,Price\n#,11",
-          "All prices in GBP\nISBN,Price\n#,11", "ISBN,Price\nValid from 1 July 2030:\n#,11"}) {
+          "All prices in GBP\nISBN,Price\n#,11", "ISBN,Price,Notes\n#,11,from July"}) {
         INFO(file);
         CHECK(numbers(prices, file) == "?");
         CHECK(numbers(prices, file, {{"all", "take"}}) == "1100");
@@ -232,7 +251,7 @@ TEST_CASE("a remark or an unknown column gives the same numbers or a question", 
         CHECK((read == good || read == "ambiguous-columns" || read.find('?') != std::string::npos));
         same += read == good ? 1 : 0;
     }
-    CHECK(same > 10);
+    CHECK(same > 5);
 }
 
 } // namespace
