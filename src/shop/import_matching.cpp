@@ -37,7 +37,14 @@ std::string year_of(const Book& book) {
 /// Compares texts. Below release_0_3_level, it ignores only the case of ASCII letters.
 struct Spelling {
     bool is_any = true;
+    bool knows_new = false; ///< from release_0_4_level on
 
+    /// Earlier releases stored the condition "New", which rows no longer have.
+    Book compared(const StoredBook& stored) const {
+        Book book = stored.book();
+        if (knows_new && means_new(book.condition)) book.condition.clear();
+        return book;
+    }
     std::string of(std::string_view text) const {
         return is_any ? spelling_key(text) : base::lower_ascii(text);
     }
@@ -73,7 +80,7 @@ struct Spelling {
 std::optional<Candidate> compare_namesake(const record::Patch<ImportedBook>& given, const Book& row,
                                           const StoredBook& stored, Spelling spelling) {
     if (stored.isbn != 0 && !row.isbn.empty()) return std::nullopt; // two ISBNs are two editions
-    const Book book = stored.book();
+    const Book book = spelling.compared(stored);
     if (spelling.identity(book) == spelling.identity(row)) return Candidate{&stored, Likeness::identity};
     if (spelling.is_other_copy(book, row) || spelling.contradicts(book.sku, row.sku)) return std::nullopt;
     const bool same_variant = spelling.of(book.variant) == spelling.of(row.variant);
@@ -143,7 +150,7 @@ std::vector<Candidate> editions_for(const Inventory& inventory, const record::Pa
         return {{book, Likeness::identity}};
     std::vector<Candidate> found, special;
     for (const StoredBook* stored : inventory.with_isbn(row.isbn)) {
-        const Book book = stored->book();
+        const Book book = spelling.compared(*stored);
         const bool is_other = spelling.is_other_copy(book, row);
         if (spelling.is_any && !is_other && spelling.of(book.variant) == spelling.of(row.variant))
             return {{stored, Likeness::isbn}};
@@ -183,9 +190,12 @@ std::vector<Candidate> stripped_copies_of(const Catalog& catalog, const Book& ro
 /// Such a condition is a question, and so is a volume if others share the ISBN, as those of a set do.
 std::vector<Candidate> plain_editions_for(const Inventory& inventory, const ImportBooks& import,
                                           const Book& row) {
+    // On a sheet of quantities, "Good" may also say that new books are undamaged.
+    const bool may_be_check = lists_quantities(parse_purpose(import.purpose).value_or(Purpose::catalogue)) &&
+                              !import.add_new && row.sku.empty();
+    const bool is_used = !row.condition.empty() && !may_be_check && names_used_state(row.condition);
     const std::string variant = spelling_key(without_volume(row.variant));
-    if (row.condition.empty() ? variant == spelling_key(row.variant) : names_used_state(row.condition))
-        return {};
+    if (row.condition.empty() ? variant == spelling_key(row.variant) : is_used) return {};
     const auto has_isbn = [&](const auto& other) { return other.values.isbn == row.isbn; };
     bool doubtful = !row.condition.empty() || std::ranges::count_if(import.books, has_isbn) > 1;
     std::vector<Candidate> found;
@@ -211,7 +221,7 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const ImportBooks&
     if (const StoredBook* book = inventory.with_sku(row.sku);
         book != nullptr && !has_other_isbn(inventory, book->book(), row))
         return {{book, Likeness::id}};
-    const Spelling spelling{catalog.has_release_0_3()};
+    const Spelling spelling{catalog.has_release_0_3(), catalog.has_release_0_4()};
     std::vector<Candidate> found;
     if (!row.isbn.empty()) found = editions_for(inventory, given, row, spelling);
     // Beside used copies, an unknown SKU may be that of a further one.

@@ -60,7 +60,8 @@ class Corrections(DeliveryTest):
         self.assertIn('"The Salt Road": 10 came, not 12\n1 book corrected', self.correct(delivery, 10, '--key=note'))
         self.assertIn('0 books corrected', self.correct(delivery, 10, '--key=note'))
         self.assertEqual(7, self.spare(self.item))
-        self.assertIn(f'delivery {delivery} of', self.note([(self.item, 10)], '--dry-run', status=None))
+        for copies in 10, 12:
+            self.assertIn(f'delivery {delivery} of', self.note([(self.item, copies)], '--dry-run', status=None))
         self.correct(self.last_import(), 2)
         self.assertEqual(-1, self.spare(self.item))
         self.ctl('import', '--undo')
@@ -95,6 +96,14 @@ class Corrections(DeliveryTest):
             self.ctl('import', '--undo', one)
         self.correct(delivery, 10)
         self.assertEqual(7, self.spare(self.item))
+
+    def test_another_answer_under_the_same_key_is_led_to_a_correction(self):
+        for line in 2, 3:
+            copies, key = [(self.add_book(), 4), (self.add_book(), 6)], f'--key=answer-{line}'
+            self.note(copies, key, f'--rows={line}=skip')
+            self.assertIn('--replaces=ID', self.note(copies, key, status=1))
+            self.note(copies, key, f'--replaces={self.last_import()}')
+            self.assertEqual(copies, [(item, self.spare(item)) for item, _ in copies])
 
     def test_a_note_of_several_batches(self):
         def note(copies):

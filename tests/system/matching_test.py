@@ -47,6 +47,7 @@ class Matching(ShelfTest):
             item = self.known()
             for command in 'import', 'price', 'restock':
                 self.assertIn('--columns=condition=', self.send(command, self.rows('Condition', cell), status=1))
+            self.assertIn('--columns=condition=', self.send('count', self.rows('Condition', 'Good'), status=1))
             self.send('restock', self.rows('Condition', cell), '--columns=condition=')
             self.send('import', self.rows('Condition', cell), '--update', f'--match=2={item}')
             self.send('import', self.rows('Condition', cell), '--match=2=new')

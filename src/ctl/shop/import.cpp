@@ -183,6 +183,7 @@ public:
         if (plan_.empty()) co_return;
         std::ranges::sort(plan_, {}, &Planned::number);
         saving_ = true;
+        first_saved_ = plan_.front().number;
         report_.added = 0;
         report_.updated = {};
         report_.copies = 0;
@@ -254,7 +255,8 @@ private:
         for (const shop::ImportRecord& one : earlier_) {
             if (one.undone) continue;
             sums[one.original()] += one.checksum;
-            if (checksum != 0 && sums[one.id] == checksum)
+            if (checksum != 0 && one.original() == one.id &&
+                (sums[one.id] == checksum || one.checksum == checksum))
                 return "delivery " + decimal(one.id) + " of " + utc_text(one.at);
         }
         return std::nullopt;
@@ -360,7 +362,7 @@ private:
             request_to(http::Verb::post, saving_ ? "/v1/book-batches" : "/v1/book-batches?dry_run=true");
         if (const std::uint64_t first = batch.front().row.number; saving_)
             request.headers.emplace_back("Idempotency-Key", key_.empty() ? context_.random.uuid()
-                                                            : first == 1
+                                                            : first == first_saved_
                                                                 ? key_
                                                                 : key_ + "/" + std::to_string(first));
         request.body = opening_;
@@ -413,6 +415,10 @@ private:
             }
             co_return;
         }
+        if (response->status == 422 && report_.purpose == shop::Purpose::delivery)
+            throw CommandFailed(
+                "this key was used for other rows. To correct that delivery, add --replaces=ID with its id "
+                "from `import --list`; only another delivery needs a new key");
         require_success(*response);
         const auto answer = parse<shop::Imported>(*response);
         if (const auto known = std::ranges::find(earlier_, answer.import, &shop::ImportRecord::id);
@@ -524,6 +530,7 @@ private:
     boost::unordered_flat_map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>> first_rows_;
     std::map<std::uint64_t, ItemId> sharing_rows_; ///< by their number
     std::uint64_t answers_ = 0;
+    std::uint64_t first_saved_ = 0;     ///< the number of the row whose batch has key_ itself
     std::uint32_t checksum_ = 0;        ///< of a delivery
     std::set<std::uint32_t> checksums_; ///< after each of its batches
     std::deque<Planned> plan_;
@@ -553,6 +560,7 @@ awaitable<FileSurvey> survey(Context& context, CatalogFile rows, ImportReport& r
     }
     co_await check_interruption(context); // Ctrl-C also ends the writer of a pipe, which cuts the file short
     if (found.rows == 0) throw CommandFailed("there is no book in it");
+    require_answered_lines(context.options, rows);
     report.notes = rows.notes();
     report.columns = rows.columns();
     report.remarks = rows.remarks();
@@ -605,9 +613,10 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     }
     for (const std::string& warning : report.warnings())
         context.warn(warning);
-    if (quantities && report.refused > 0)
+    if (report.stops())
         throw CommandFailed("nothing was changed, because of these rows:\n" + report.problems_text() +
-                            "--rows=LINE=skip leaves a row out");
+                            "--rows=LINE=skip leaves a row out" +
+                            (importer.corrects() ? ", as if its copies had not come" : ""));
     co_await importer.read_earlier();
     co_await importer.refuse_same_delivery();
     std::string failure;

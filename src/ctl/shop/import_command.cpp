@@ -32,6 +32,8 @@ std::string show_undoing(const shop::ImportRecord& import) {
     std::string text;
     if (import.from_orders > 0)
         text += "open orders give up " + copies(import.from_orders) + " and wait again\n";
+    if (import.original() != import.id || import.purpose == "count")
+        text += "copies that return go to waiting orders first; `bookstorectl journal` names those\n";
     if (import.kept > 0)
         text += "not all of it could be taken back: later corrections, sales or counts stay in " +
                 quantity_of(static_cast<std::uint64_t>(import.kept), "book", "books") + "\n";

@@ -356,6 +356,17 @@ TEST_CASE("a file changes only the chosen fields, and never an uploaded cover", 
     CHECK(std::holds_alternative<shop::InvalidCommand>(catalog.state.apply(feed)));
 }
 
+TEST_CASE("a row finds a book that was stored with the condition New", "[api][import]") {
+    for (const char* csv : {"isbn,title,price\n#,Tides,9", "title,price\nTides,9"}) {
+        PresentCatalog catalog(csv);
+        shop::EditBook edit{ItemId{1}, {{}, {"condition"}}};
+        edit.patch.values.condition = "New";
+        catalog.state.apply(edit);
+        catalog.state.apply(shop::PackOrders{.release_0_4 = true});
+        CHECK(summary_of(catalog.import(file(csv))) == "same 1");
+    }
+}
+
 TEST_CASE("an old export brings nothing back", "[api][import]") {
     PresentCatalog catalog("title,price,stock\nTides,9,1\nOdes,9,1");
     std::string csv = catalog.exported(true, true);
