@@ -66,6 +66,9 @@ class DollarShop(unittest.TestCase):
         owner.look('us-tax')
         owner.enter('taxes.2.rate', '0')
         owner.enter('taxes.2.class', 'books')       # the unfinished names leave no questions behind
+        owner.enter('taxes.1.regions', 'Mass')
+        owner.find('.card [role=status]', 'does not know one of these countries or regions')
+        owner.enter('taxes.1.regions', 'ma')
         for sample in ('At the counter\n$19.13', 'MA\n$23.63', 'NH\n$22.50\nShipping: $4.50\nNo tax'):
             owner.find('.samples li', sample)
         self.assertEqual([], self.ask('GET', '/v1/settings')['taxes'])

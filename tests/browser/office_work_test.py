@@ -308,6 +308,48 @@ class Work(unittest.TestCase):
         office.find('.history', 'Waits again: 1 × Dracula')
         self.assertEqual([second, third], self.listed('needs=books'))
 
+    def test_no_question_offers_copies_that_orders_do_not_hold(self) -> None:
+        office, item = self.office, self.add('Carmilla', 2)
+        for held in (0, 1):
+            if held:
+                self.place(item)
+            office.open_book(item)
+            office.fill(copies='3')
+            office.click('button', 'Take out')
+            office.find('.notice', 'There are not that many copies in stock.')
+            self.assertEqual([], office.all(CONFIRM))
+        office.fill(copies='2')
+        self.assertEqual([], office.all(CONFIRM))
+        self.confirm('Take out')
+        office.find('.movements tr', 'Taken from order')
+
+    def test_a_refused_undo_does_not_turn_to_the_step_of_a_colleague(self) -> None:
+        office, item = self.office, self.add('Shirley', 1)
+        number = self.parcel(item)
+        self.ask('POST', f'/v1/orders/{number}/shipment', {})
+        office.open(f'/office?order={number}')
+        office.click('button', 'Undo the shipment')
+        self.ask('POST', f'/v1/orders/{number}/returns', {'lines': [{'item': item, 'quantity': 1}]})
+        office.click(CONFIRM)
+        office.find('.notice', 'This order has changed meanwhile')
+        self.assertEqual([], office.all(CONFIRM))
+        newer = self.place(item)
+        office.click('button', 'Undo the return')
+        office.find('.action', 'those wait for the book again')
+        office.click(CONFIRM)
+        office.find('.history', 'Books put back')
+        wait_until(lambda: self.listed('needs=books') == [newer], what='the newer order to wait')
+
+    def test_the_counter_asks_for_each_copy_whether_it_is_used(self) -> None:
+        office = self.office
+        self.add('Kim', 2, isbn=isbn(60))
+        self.add('Kim', 1, isbn=isbn(60), condition='good', cost=600)
+        office.go('Counter')
+        office.scan(isbn(60), isbn(60))
+        office.click('.question button', 'good')
+        office.click('.question button', 'standard')
+        office.find('.summary .figure', '$25.50')
+
     def test_the_money_of_a_pre_order_is_a_prepayment(self) -> None:
         self.office.open(f'/office?order={self.parcel(self.add("Sequel", 0, orderable=1))}')
         self.office.find('.history', 'Bank transfer · prepayment')

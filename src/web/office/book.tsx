@@ -9,7 +9,7 @@ import {DraftId, begin_with_isbn, change_draft,  change_stock, discard, edited_f
 import {FieldName, is_day, shown_value, text_of} from './fields';
 import {ImageButtons} from './images';
 import {Movements} from './movements';
-import {count_text} from './numbers';
+import {count_text, parse_copies} from './numbers';
 import {Confirm} from './order_parts';
 import {Card, Explained, Field, HiddenCovers, PageHead, TopicList} from './parts';
 import {has_adjustments, useShop} from './shop';
@@ -115,11 +115,15 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
 function Stock({book}: {book: Book}) {
     const {draft, report} = useDraft(book.id);
     const locked = Boolean(draft.sent);
+    const type_copies = (copies: string) => {
+        change_draft(book.id, {copies});
+        if (report.asks) set_report(book.id, {}); // the question was about another number
+    };
     return (
         <Card title={t.fields.stock}>
             <p class="figure number">{t.copies(book.stock, count_text(book.stock))}</p>
             {book.reserved ? <p class="reserved"><span class="pill lead">{t.reserved(count_text(book.reserved))}</span> <span class="soft small">{t.reserved_hint}</span></p> : null}
-            <Field name="copies" label={t.how_many} inputMode="numeric" value={draft.copies ?? ''} change={copies => change_draft(book.id, {copies})}
+            <Field name="copies" label={t.how_many} inputMode="numeric" value={draft.copies ?? ''} change={type_copies}
                 problem={report.invalid?.copies} locked={locked} />
             <Field name="reason" label={t.why} hint={t.why_hint} value={draft.reason ?? ''} change={reason => change_draft(book.id, {reason})} locked={locked} />
             <div class="buttons">
@@ -127,7 +131,8 @@ function Stock({book}: {book: Book}) {
                 <button type="button" class="button" aria-disabled={locked} onClick={() => change_stock(book.id, -1)}>{`− ${t.take_out}`}</button>
             </div>
             {report.action === 'stock' && (report.done ? <Notice kind="info">{t.saved}</Notice> : report.asks
-                ? <TakeQuestion books={[book]} why={t.problems['out-of-stock']} take={() => change_stock(book.id, -1, true)} close={() => set_report(book.id, {})} /> : <Explained problem={report.problem} />)}
+                ? <TakeQuestion books={[book]} why={t.problems['out-of-stock']} lacking={(parse_copies(draft.copies ?? '') ?? 0) - book.stock}
+                    take={() => change_stock(book.id, -1, true)} close={() => set_report(book.id, {})} /> : <Explained problem={report.problem} />)}
         </Card>
     );
 }

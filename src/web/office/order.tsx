@@ -141,7 +141,9 @@ function UnsentMails({order}: {order: Order}) {
 function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     const subject = `order ${order.order}`, {sent, result} = useAction(subject);
     const [opened, setOpened] = useState<{name: OrderAction; version?: number}>();
-    const is_over = opened && current && !sent && ((result && !result.problem) || !allows(order, opened.name, shop));
+    // In an order that has changed, the same button would undo another step.
+    const is_settled = result && (!result.problem || (result.name === 'undo' && order.version !== opened?.version));
+    const is_over = opened && current && !sent && (is_settled || !allows(order, opened.name, shop));
     useEffect(() => { if (is_over) setOpened(undefined); }, [is_over]);
     useEffect(() => () => forget_result(subject), []);
     useEffect(() => { if (result?.answer && ['ship', 'ready', 'cancel'].includes(result.name)) deselect([order.order]); }, [result]);

@@ -248,6 +248,7 @@ function Undo({order, collected, send, ...rest}: FormProps) {
     return (
         <Confirm {...rest} dangerous title={undoing_of(order.undoes, collected)?.button ?? t.orders.actions.undo} button={texts.undo_button} submit={() => send({})}>
             <p>{texts.undo_hint} {texts.undo_step}</p>
+            {(order.undoes === 'return' || order.undoes === 'cancellation') && <p>{texts.undo_copies}</p>}
         </Confirm>
     );
 }

@@ -40,11 +40,12 @@ export const is_mistyped = (line: Line) => line.mistyped !== undefined;
 export const ready_lines = (lines: Line[]) => lines.filter(book_of).slice(-changes_max);
 export const counts_of = (lines: Line[]) => ready_lines(lines).map(line => `${book_of(line)!.id}:${line.copies}`).join();
 
-/** Joins the lines of one book, and those of one code, at the place of the first. */
-function joined(lines: Line[]) {
+/** Joins the lines of one book, and those of one code, at the place of the first.
+ *  `asks_each`: the scans of a code that may mean several books stay apart, because one copy may be new and the next one used. */
+function joined(lines: Line[], asks_each = false) {
     const result = new Map<number | string, Line>();
     for (const line of lines) {
-        const name = book_of(line)?.id ?? line.code, first = result.get(name);
+        const name = book_of(line)?.id ?? (asks_each && (!line.books || line.books.length > 1) ? line.id : line.code), first = result.get(name);
         const mistyped = first?.mistyped ?? line.mistyped, price = first?.price ?? line.price;
         result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price} : line);
     }
@@ -83,7 +84,7 @@ export class ScanList {
     }
 
     get lines() { return this.state.value.lines; }
-    set lines(lines: Line[]) { this.change({lines: joined(lines)}); }
+    set lines(lines: Line[]) { this.change({lines: joined(lines, this.kind === 'counter')}); }
 
     clear() { this.change({lines: [], note: '', form: undefined}); }
 

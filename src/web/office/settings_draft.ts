@@ -131,7 +131,7 @@ function value_of(member: Member, form: Form, base: Settings, mistakes: Mistakes
     return Number(form[member]);
 }
 
-function sentence_for({field, code, detail, min = 0, max = 0, value = ''}: FieldError) {
+export function sentence_for({field, code, detail, min = 0, max = 0, value = ''}: FieldError) {
     const shown = /\.(price|per_further_copy|free_from)$/.test(field) ? price_text : String;
     if (code === 'range') return t.settings.out_of_range(shown(min), shown(max));
     if (code === 'too-many') return t.settings.too_many(max);

@@ -1,7 +1,7 @@
 /** What a book would cost with the settings in the form. The shop calculates the sums, by the rules of its checkout. */
 import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
-import type {Quote} from '../common/api';
+import type {FieldError, Quote} from '../common/api';
 import {is_country, place_name} from '../common/customer';
 import {Notice} from '../common/parts';
 import {Options, Refusal, pause} from '../common/request';
@@ -10,7 +10,7 @@ import {locale, price, rate_text} from '../common/settings';
 import {parse_price, price_text} from './numbers';
 import {Card, Field} from './parts';
 import {staff_request} from './session';
-import {Form, draft, patch_of} from './settings_draft';
+import {Form, draft, patch_of, sentence_for} from './settings_draft';
 import {country_with_states, tax_of} from './settings_tax';
 import {t} from './texts';
 
@@ -65,6 +65,7 @@ export function Samples({form}: {form: Form}) {
     const is_complete = cost !== undefined && Object.keys(mistakes).length === 0;
     const {value, current, refused, trouble} = useAnswer(is_complete ? JSON.stringify([form.prices, form.taxes, form.deliveries, book]) : null,
         (_, options) => read_samples(places, book, {...options, body}));
+    const error = is_complete && (refused as {errors?: FieldError[]} | undefined)?.errors?.[0];
     return (
         <Card title={words.title}>
             <div class="row">
@@ -79,7 +80,7 @@ export function Samples({form}: {form: Form}) {
                 )}
             </div>
             <div role="status">
-                {!is_complete || refused ? <p class="soft">{words.incomplete}</p> : trouble ? <Notice kind="warn">{t.trouble}</Notice>
+                {!is_complete || refused ? <p class="soft">{words.incomplete} {error && sentence_for(error)}</p> : trouble ? <Notice kind="warn">{t.trouble}</Notice>
                     : <ul class="row samples" aria-busy={!current}>{value?.map(sample => <SampleSums key={sample.place} {...sample} />)}</ul>}
             </div>
         </Card>

@@ -1,19 +1,16 @@
 /** A book in the customer's hand that the shop would refuse to sell: why, and the way to sell it. */
 import {useEffect, useState} from 'preact/hooks';
-import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
 import {Notice} from '../common/parts';
 import {act, forget_result, useAction} from './actions';
 import {count_text} from './numbers';
 import {OrderLinks, Trouble} from './order_parts';
-import {read_tab} from './orders';
 import {Explained, focus_scanner} from './parts';
 import {ScanList} from './scans';
 import {t} from './texts';
+import {held_copies, useOpenOrders} from './waiting';
 
 const words = t.counter;
-/** The shop has no index of orders by book, so the page looks through the newest open ones. */
-const searched_steps = 20;
 const holders_max = 5;
 
 export const is_refused = (book: Book, copies: number) => book.listed === false || book.stock < copies;
@@ -41,8 +38,8 @@ export function Unlisted({list, book}: Props) {
 
 /** Added copies would go to the orders that wait for the book, so those rule a correction out. */
 export function Shortage({list, book, copies}: Props & {copies: number}) {
-    const open = useAnswer(`holders ${book.version}`, (_, options) => read_tab('new', searched_steps, options)), delta = copies - book.stock;
-    const holders = open.value?.orders.filter(({lines}) => lines.some(({item, quantity, returned = 0, waiting = 0}) => item === book.id && quantity > returned + waiting)) ?? [];
+    const open = useOpenOrders([book]), delta = copies - book.stock;
+    const holders = open.value?.orders.filter(order => held_copies([order], book) > 0) ?? [];
     const is_promised = holders.length > 0 || Boolean(book.reserved) || open.value?.has_more;
     return (
         <Notice kind="warn">

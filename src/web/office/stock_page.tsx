@@ -7,7 +7,7 @@ import {Field, PageHead, focus_scanner} from './parts';
 import {ClearButton, ScannedBooks} from './scanning';
 import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines} from './scans';
 import {t} from './texts';
-import {PutAside, TakeQuestion} from './waiting';
+import {PutAside, ShortBooks, TakeQuestion} from './waiting';
 
 const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
 
@@ -47,7 +47,7 @@ export function StockPage({list}: {list: StockList}) {
                         {booked && <Notice kind="info">{texts.done} {copies_text(booked)} {t.of_books(booked.length)}.</Notice>}
                         {short && lines.length > 0 && (counted === counts_of(lines)
                             ? <TakeQuestion books={short} why={t.waiting.counted_few} take={() => list.book(true)} close={() => { list.report.value = {}; }} />
-                            : <Notice kind="warn"><p>{t.waiting.counted_few}</p>{short.map(book => <p key={book.id}><bdi>{book.title}</bdi></p>)}</Notice>)}
+                            : <ShortBooks books={short} why={t.waiting.counted_few} />)}
                         <PutAside />
                     </ScannedBooks>
                     {lines.length === 0 && <p class="card empty">{t.nothing_scanned}</p>}

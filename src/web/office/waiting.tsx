@@ -1,5 +1,5 @@
 /** Books that customers wait for: the list for the supplier, and the copies that orders get or give up. */
-import {useAnswer} from '../common/answer';
+import {is_loading, useAnswer} from '../common/answer';
 import type {Book, Order, Problem} from '../common/api';
 import {read_list} from '../common/list';
 import {edition_label, full_title} from '../common/order';
@@ -9,7 +9,8 @@ import {stored} from '../common/signal';
 import {save_csv} from './csv';
 import {arrival_text} from './fields';
 import {count_text} from './numbers';
-import {Confirm, Trouble, is_waiting} from './order_parts';
+import {Confirm, Trouble, is_waiting, sum} from './order_parts';
+import {read_tab} from './orders';
 import {BookName, PageHead, Paged} from './parts';
 import {Change, staff_request} from './session';
 import {t} from './texts';
@@ -26,7 +27,22 @@ export const stock_change = (body: object, takes = false): Change =>
 
 export const orders_could_help = ({body = {}}: Change, {type}: Problem) => type.endsWith(':out-of-stock') && !('take_from_orders' in body);
 
-export function TakeQuestion({books, why, take, close}: {books: Book[]; why?: string; take: () => void; close: () => void}) {
+/** The shop has no index of orders by book, so the page looks through the newest open ones. */
+const searched_steps = 20;
+export const useOpenOrders = (books: Book[]) => useAnswer(`holders ${books.map(book => book.version).join()}`, (_, options) => read_tab('new', searched_steps, options));
+
+export const held_copies = (orders: Order[], {id}: Book) =>
+    sum(orders.flatMap(order => order.lines).map(({item, quantity, returned = 0, waiting = 0}) => item === id ? quantity - returned - waiting : 0));
+
+interface Shortfall { books: Book[]; why?: string }
+
+export const ShortBooks = ({books, why}: Shortfall) => <Notice kind="warn"><p>{why}</p>{books.map(book => <BookName key={book.id} book={book} />)}</Notice>;
+
+/** Does not ask if the open orders are known to hold fewer than `lacking` copies of a book. */
+export function TakeQuestion({books, why, lacking = 1, take, close}: Shortfall & {lacking?: number; take: () => void; close: () => void}) {
+    const open = useOpenOrders(books), found = open.value;
+    if (is_loading(open)) return <p class="soft">{t.looking_up}</p>;
+    if (found && !found.has_more && books.some(book => held_copies(found.orders, book) < lacking)) return <ShortBooks books={books} why={why} />;
     return (
         <Notice kind="warn">
             <Confirm dangerous title={words.ask_take} button={words.confirm_take} locked={false} submit={take} close={close}>
