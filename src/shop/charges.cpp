@@ -88,7 +88,12 @@ Charges shown_prices_of_rest(const OrderView& order) {
 
 /// The prices of the copies that are left, and of the shipping, after their discounts.
 Charges agreed_prices(const OrderView& order, const Purposes& purposes) {
-    const Charges prices = lesser(prices_of_rest(order), billed_prices(order));
+    // The shipping stays if copies came back after the bill was settled.
+    const auto is_for_copies = [](const RefundPart& part) { return part.item != ItemId{}; };
+    const bool was_settled =
+        sum_of(purposes.kept) > 0 || std::ranges::any_of(purposes.refunds, is_for_copies);
+    const Charges prices =
+        was_settled ? prices_of_rest(order) : lesser(prices_of_rest(order), billed_prices(order));
     return plus(prices, lesser(with_tax(order, purposes.discounts), prices), -1);
 }
 
@@ -155,8 +160,7 @@ void release_refund(Purposes& purposes, const OrderView& order, const std::strin
         const std::int64_t freed = std::clamp<std::int64_t>(most, 0, part.amount);
         part.amount -= freed;
         amount -= freed;
-        if (part.item != ItemId{} && was_paid_in_full(order))
-            purposes.kept[charge_of(part.item, order)] += freed;
+        if (part.item != ItemId{}) purposes.kept[charge_of(part.item, order)] += freed;
     };
     for (RefundPart& part : purposes.refunds)
         if (part.refund == id) release(part, amount);
@@ -178,7 +182,7 @@ std::int64_t surplus_of(const OrderView& order, const Purposes& purposes) {
 
 /// Copies that leave take their discounts along. Returns the money that a paid order keeps for them.
 Charges remove_copies(Purposes& purposes, const OrderView& before, const OrderView& after) {
-    const bool is_paid = was_paid_in_full(before) && !before.is_unpaid() && forgiven(before, purposes) == 0;
+    const bool is_paid = !before.is_unpaid() && forgiven(before, purposes) == 0;
     const Charges former = agreed_prices(before, purposes);
     for (std::size_t i = 0; i < after.lines.size() && !MUTANT("keeps-whole-discount"); ++i)
         purposes.discounts[i] =
@@ -270,10 +274,12 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     if (!entry.returned.empty()) returned = remove_copies(purposes, before, after);
     if (entry.adjustment && !entry.adjustment->write_off) add_discount(purposes, after, *entry.adjustment);
     if (entry.tax_change) follow_tax(purposes, before, after);
-    if (!was_paid_in_full(after)) std::ranges::fill(purposes.kept, 0);
     const std::int64_t fall = std::max<std::int64_t>(former_bill - bill_of(after, purposes), 0);
     const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
     if (refund < 0) release_refund(purposes, after, entry.refund_id, -refund);
+    // A customer who has not paid owes nothing for returned copies.
+    if (entry.type == entry_type::order_unpaid ? after.is_unpaid() : refund < 0 && before.is_unpaid())
+        std::ranges::fill(purposes.kept, 0);
     if (MUTANT("forgets-refund-purpose") && entry.adjustment)
         for (const Refund& one : after.refunds)
             release_refund(purposes, after, one.id, one.amount);

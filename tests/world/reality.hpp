@@ -36,7 +36,6 @@ struct Customer {
     std::string session = {};              ///< at Stripe; empty: pays later
     std::int64_t by_bank = 0, by_card = 0; ///< has left the purse, and has not come back
     std::int64_t charged_back = 0;
-    bool has_paid_up = false; ///< a payment has settled the bill. Only then can the shop keep a fee.
     bool is_forgiven = false; ///< the shop asks for no more money
     bool has_invoice = false, was_complete = false;
     bool is_preorder = false; ///< it has waited from the start, and no copy of it was lost since

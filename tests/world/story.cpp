@@ -117,8 +117,7 @@ bool Story::pass_month() {
 // Orders
 
 bool Story::order(const Copies& wanted, bool by_post, bool by_card) {
-    Customer customer{
-        .has_paid_up = by_card, .has_invoice = stage_.invoices_all, .slack = reality_.tax_on_top ? 2.0 : 0.0};
+    Customer customer{.has_invoice = stage_.invoices_all, .slack = reality_.tax_on_top ? 2.0 : 0.0};
     boost::json::array lines;
     double goods = 0;
     for (std::size_t title = 0; title < title_count; ++title) {
@@ -194,8 +193,7 @@ bool Story::bring_back(std::size_t who, std::size_t title, std::int64_t copies, 
     Customer& customer = reality_.customers.at(who);
     Pile& pile = customer.piles[title];
     if (!customer.has_parcel() || copies > pile.copies || customer.charged_back > 0) return false;
-    const bool is_settled = customer.has_paid_up && inspector_.balance(customer) == 0 &&
-                            !customer.is_forgiven &&
+    const bool is_settled = inspector_.balance(customer) == 0 && !customer.is_forgiven &&
                             std::ranges::none_of(customer.piles, [](const Pile& any) { return any.fee > 0; });
     if (fee > 0 && (!is_settled || copies == customer.copies())) return false;
     pile.copies -= copies;
@@ -231,7 +229,6 @@ bool Story::transfer(std::size_t who, std::int64_t amount) {
     if (amount <= 0 || customer.charged_back > 0) return false;
     post(customer, "payment", filled(R"({"amount": $})", amount));
     customer.by_bank += amount;
-    if (amount >= inspector_.balance(customer)) customer.has_paid_up = true;
     return check();
 }
 

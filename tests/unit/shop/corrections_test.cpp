@@ -258,6 +258,19 @@ TEST_CASE_METHOD(Shop, "a refund by two methods pays for its copies before a deb
     CHECK(take(both, {returning({{map, 1}}, 1'190)}).charges == Numbers{770, 0, 0});
 }
 
+TEST_CASE_METHOD(Shop, "an order that a return or a discount has settled can keep a fee",
+                 "[shop][corrections]") {
+    Reserve parcel = cart({{book, 3}});
+    if (parcel.checkout) parcel.checkout->tariff.shipping = 400;
+    const OrderNumber three = reserved(parcel).order;
+    take(three,
+         {shipping, paying(2'540), GENERATE(true, false) ? returning({{book, 1}}) : lowering(book, 1'070)});
+    CHECK(take(three, {returning({{book, 1}}, 600)}).balance == 0);
+    CHECK(take(three, {paying(50), {Action::undo_payment}}).balance == 0);
+    CHECK(take(three, {returning({{book, order(three).lines[0].left()}}, 1'440)}).charges ==
+          Numbers{100, 400});
+}
+
 // ---- Orders that wait ----
 
 TEST_CASE_METHOD(Shop, "money is a prepayment until its order is complete", "[shop][corrections]") {
