@@ -35,6 +35,11 @@ struct Rejection : http::Response {
     Rejection(base::Errc failure) : Response(http::problem_from(failure)) {}
 };
 
+/// Boost calls this when a handler takes the value of a result that has none.
+[[noreturn]] inline void throw_exception_from_error(const Rejection& why, const boost::source_location&) {
+    throw std::logic_error("a rejection with status " + std::to_string(why.status) + " was ignored");
+}
+
 /// CO_TRY and CO_CHECK pass the rejection on.
 template <typename T>
 using Checked = boost::system::result<T, Rejection>;
