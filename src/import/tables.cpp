@@ -187,7 +187,7 @@ bool note_title(const std::string& title, std::uint64_t line, const CatalogFileO
                note("heading-no-delivery",
                     "creditnote creditmemo returns orderconfirm "
                     "quotation proforma gutschrift remission retour "
-                    "auftragsbest",
+                    "auftragsbest remittende ruecksend returnnote",
                     "the heading may mean that no copies came; a file cannot take copies away");
     bool asks =
         note("heading-net",

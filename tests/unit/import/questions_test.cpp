@@ -106,6 +106,7 @@ TEST_CASE("text in other places is a question, too", "[import]") {
          {delivery, "id,Qty,Leaves\n1,2,\n2,3,2030-09-01", "2 ?", "2 3"},
          {delivery, "ISBN,Title,Qty\n#,Emma,2\n,comes later,", "2 ?", "2 -"},
          {delivery, "ISBN,Title,Qty\n#,Emma *,2\n* by post", "2 ?", "2 -"},
+         {delivery, "Remittendenschein 12\nISBN;Menge\n#;2", "?", "2"},
          {count, "ISBN,Counted,Notes\n#,0,see the attic", "?", "0"},
          {count, "ISBN,Qty\n#,2\nSecond round\n#,3", "2 ?", "5"},
          {prices, "ISBN,Price\n#,11\nIn pounds", "1100 ?", "1100 -"}}));
