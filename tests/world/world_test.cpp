@@ -147,7 +147,7 @@ private:
         const Copies cart{between(0, 5), between(0, 2), between(0, 3)};
         const bool heads = one_in(2), by_card = one_in(2);
         // Binds an event of the story to its arguments.
-        const auto event = [&story](auto member, auto... values) -> Story::Event {
+        const auto event = [&story](auto member, const auto&... values) -> Story::Event {
             return [=, &story] { return (story.*member)(values...); };
         };
         const Story::Event order = [=, &story] { return customers < 4 && story.order(cart, heads, by_card); };

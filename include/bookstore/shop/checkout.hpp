@@ -299,18 +299,18 @@ struct OrderView {
     bool by_totals = false;
     std::int64_t unsent = 0; ///< of failed refunds, which were not sent again
     std::vector<Adjustment> adjustments = {};
-    std::string tax_area = {}; ///< see Taxation for these three
+    std::int64_t pay_seconds = 0; ///< of an order that has waited: the time to pay that it would have had
+    std::string tax_area = {};    ///< see Taxation for these three
     std::vector<std::int64_t> added_tax = {};
     bool unrated = false;
-    std::int64_t pay_seconds = 0; ///< of an order that has waited: the time to pay that it would have had
-    bool took_no_stock = false;   ///< all its copies had to wait
+    bool took_no_stock = false; ///< all its copies had to wait
 
     // From release_0_4_level on.
-    std::optional<Purposes> purposes = {}; ///< with `by_totals`, from the first change of its money on
     /// It has never been complete, or only by a mistake that was undone. Its money is a prepayment.
     bool prepays = false;
-    bool may_prepay = false;           ///< it was placed so, and has not lost a copy that had really come
-    std::vector<StaffStep> steps = {}; ///< that are not undone
+    bool may_prepay = false;               ///< it was placed so, and has not lost a copy that had really come
+    std::optional<Purposes> purposes = {}; ///< with `by_totals`, from the first change of its money on
+    std::vector<StaffStep> steps = {};     ///< that are not undone
 
     static constexpr auto fields() {
         using O = OrderView;
