@@ -44,8 +44,10 @@ struct WithdrawnBook {
 struct CountedBook {
     ItemId id{};
     EntryNumber entry{};
+    EntryNumber relied_on{}; ///< the last order.undone that has left its copies to a count, which then stays
     static constexpr auto fields() {
-        return list(field("id", &CountedBook::id), field("entry", &CountedBook::entry));
+        return list(field("id", &CountedBook::id), field("entry", &CountedBook::entry),
+                    field("relied_on", &CountedBook::relied_on, {.since = release_0_4_level}));
     }
 };
 

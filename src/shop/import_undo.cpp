@@ -13,6 +13,11 @@ EntryNumber entry_before(EntryNumber entry) {
     return EntryNumber{number(entry) - 1};
 }
 
+EntryNumber relied_on(const Catalog& catalog, ItemId item) {
+    const CountedBook* counted = catalog.counted_books.find(item);
+    return counted == nullptr ? EntryNumber{} : counted->relied_on;
+}
+
 void set_pending(ImportRecord& import, EntryNumber pending) {
     import.pending = pending;
     import.undone = pending < import.id;
@@ -69,6 +74,7 @@ std::int64_t release_kept_copies(Catalog& catalog, ItemId item, ImportMark& mark
     std::int64_t copies = 0;
     for (KeptChanges::Change& earlier : kept.changes) {
         if (!earlier.copies || earlier.entry < mark.former_count) continue;
+        if (earlier.entry == mark.former_count && earlier.entry < relied_on(catalog, item)) break;
         copies += std::clamp(*earlier.copies, -amount_max, amount_max);
         earlier.copies.reset();
         mark.completes.push_back(earlier.entry);
@@ -120,8 +126,10 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     if (book == nullptr) return false; // lost in a recovery
     record::Patch<Book> patch = members_to_revert(catalog, *book, made);
     note_kept(catalog, made, patch);
-    const bool is_counted = last_count(catalog, book->id) > made.entry;
-    const bool was_count = last_count(catalog, book->id) == made.entry; // its undoing needs an entry, too
+    EntryNumber standing = last_count(catalog, book->id);
+    if (standing == made.entry) standing = std::max(standing, relied_on(catalog, book->id));
+    const bool is_counted = standing > made.entry;
+    const bool was_count = standing == made.entry; // its undoing needs an entry, too
     ImportMark& mark = entry.import.emplace(
         ImportMark{.id = made.mark.id, .undoes = made.entry, .former_count = made.mark.former_count});
     const std::int64_t delta = std::clamp(made.stock.delta, -amount_max, amount_max) +
@@ -139,7 +147,7 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
         note_lacking(catalog, made.mark.id, -edit.book.stock, {book->id, edit.book.stock - wanted});
     if (edit.changed.empty() && !was_count) return keeps;
     mark.added = made.mark.added && edit.changes("listed");
-    if (is_counted) mark.former_count = last_count(catalog, book->id);
+    if (is_counted) mark.former_count = standing;
     if (mark.added && catalog.has_release_0_3())
         mark.staying = is_counted ? amount_max : delta - (book->stock - edit.book.stock);
     const bool moves = was_count || edit.changes("stock");
@@ -180,7 +188,7 @@ void enact_import(Catalog& catalog, const Entry& entry) {
     // Below release_0_4_level a count matters only to earlier imports.
     if (entry.count && (!catalog.imports.empty() || catalog.has_release_0_4()))
         for (const ItemId item : entry.count->items)
-            catalog.counted_books.put({item, entry.number});
+            catalog.counted_books.put({item, entry.number, relied_on(catalog, item)});
     if (entry.book && entry.book->listed && catalog.withdrawn_books.find(entry.book->id) != nullptr)
         catalog.withdrawn_books.erase(entry.book->id);
     if (!entry.import) return;
@@ -189,7 +197,8 @@ void enact_import(Catalog& catalog, const Entry& entry) {
     if (undoes && mark.added && entry.book)
         catalog.withdrawn_books.put({entry.book->id, mark.id, mark.staying.value_or(-1)});
     for (const ItemId item : undoes ? entry.items() : std::vector<ItemId>())
-        if (last_count(catalog, item) == mark.undoes) catalog.counted_books.put({item, mark.former_count});
+        if (last_count(catalog, item) == mark.undoes && relied_on(catalog, item) < mark.undoes)
+            catalog.counted_books.put({item, mark.former_count, relied_on(catalog, item)});
     if (catalog.imports.find(mark.id) == nullptr) {
         if (undoes) return;
         if (catalog.imports.size() == ImportRecord::count_max)

@@ -63,8 +63,12 @@ void note_queues(Catalog& catalog, const Entry& entry, std::int64_t sign) {
     if (!entry.undone) return;
     // A count after a wrong step has booked its copies as lost or found.
     const Undone& undone = *entry.undone;
-    for (const StepLine& moved : undone.lines)
-        if (last_count(catalog, moved.item) > undone.entry) add_sold(catalog, moved.item, sign * moved.shelf);
+    for (const StepLine& moved : undone.lines) {
+        const EntryNumber count = last_count(catalog, moved.item);
+        if (count <= undone.entry || moved.shelf == 0) continue;
+        add_sold(catalog, moved.item, sign * moved.shelf);
+        catalog.counted_books.put({moved.item, count, sign > 0 ? entry.number : EntryNumber{}});
+    }
 }
 
 void enact(Catalog& catalog, Entry& entry) {

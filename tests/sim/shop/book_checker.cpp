@@ -160,6 +160,11 @@ private:
         const std::uint64_t former_count = entry.import ? step.counts[number(entry.items().at(0))] : 0;
         for (const shop::ItemId item : entry.count.value_or(shop::Count()).items)
             step.counts[number(item)] = number(entry.number);
+        // A count that has corrected an undone step stays, as if another had followed it at once.
+        const shop::Undone wrong = entry.undone.value_or(shop::Undone());
+        for (const shop::StepLine& line : wrong.lines)
+            if (line.shelf != 0 && step.counts[number(line.item)] > number(wrong.entry))
+                ++step.counts[number(line.item)];
         if (entry.count && !entry.import) step.is_0_3 = true;
         if (entry.type == shop::entry_type::shop_restored) step.is_0_3 = false;
         if (!entry.import) return;

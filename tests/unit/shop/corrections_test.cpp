@@ -417,6 +417,31 @@ TEST_CASE_METHOD(Shop, "a count after a wrong shipment or return is not counted 
     CHECK(shelf(book) == Numbers{50, 0, 0});
 }
 
+TEST_CASE_METHOD(Shop, "a count that has corrected an undone step stays when its file is undone",
+                 "[shop][corrections]") {
+    const auto count = [&](std::int64_t found) {
+        ImportBooks file{.books = {{{}, {"id", "stock"}}}, .planned = true, .purpose = "count"};
+        file.books[0].values.id = book;
+        file.books[0].values.stock = found;
+        const EntryNumber id = std::get<Imported>(state.apply(file)).import;
+        REQUIRE(id != EntryNumber{});
+        return UndoImport{id, id, {}, {ImportedChange::of(entries().back(), id).value_or(ImportedChange())}};
+    };
+    const OrderNumber first = place({{book, 2}});
+    const bool returns = GENERATE(false, true);
+    take(first, {shipping});
+    if (returns) take(first, {returning({{book, 2}})});
+    const UndoImport right = count(returns ? 48 : 50);
+    take(first, {undoing});
+    const int miscount = GENERATE(0, 1, 2); // none; undone first; undone last
+    const UndoImport wrong = miscount > 0 ? count(9) : UndoImport();
+    if (miscount == 1) state.apply(wrong);
+    CHECK(std::get<ImportRecord>(state.apply(right)).kept == 1);
+    if (miscount == 2) state.apply(wrong);
+    CHECK(shelf(book) == Numbers{48, 2, 0});
+    copies();
+}
+
 TEST_CASE_METHOD(Shop, "the return of a plain purchase can be undone", "[shop][corrections]") {
     const OrderNumber plain = std::get<Sold>(state.apply(Sell{"plain", {{book, 2}}, now})).number;
     const Balances before = ledger();
