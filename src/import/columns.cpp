@@ -488,6 +488,9 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         if (options.purpose != Purpose::catalogue &&
             (column.field.empty() || is_among(column.field, "status remark total")))
             columns.remarks.push_back(column);
+        if (options.purpose == Purpose::count && column.field.empty() && meaning.field == "stock" &&
+            meaning.weight > 0)
+            columns.remarks.back().field = "other-count";
     }
     std::ranges::stable_sort(candidates, {}, [](const Column& column) {
         return std::tuple(column.is_empty && column.weight > 0 ? 0 : -column.weight, column.is_empty,

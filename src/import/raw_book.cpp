@@ -182,6 +182,11 @@ Saying saying_of(const Remark& remark, std::string_view today) {
                : Saying::open;
 }
 
+/// A book that lacks a recount may have been counted once.
+bool is_other_count(const Remark& remark) {
+    return remark.role == "other-count" && remark.text != "-";
+}
+
 /// Sets RowRemark::text, and the outcome that the row has without an answer.
 void judge_row(const RawBook& book, const CatalogFileOptions& options, bool is_confirmed, RowRemark& into) {
     const bool is_delivery = options.purpose == Purpose::delivery;
@@ -202,7 +207,9 @@ void judge_row(const RawBook& book, const CatalogFileOptions& options, bool is_c
     const bool may_be_day = !is_confirmed && parse_count(book.text("stock"), 0) >= lowest_day_number;
     if ((book.lists_supplied || options.columns.contains("stock")) &&
         (!book.has("stock") || book.text("stock") == "-"))
-        into.outcome = is_delivery ? "not-delivered" : "left-out";
+        into.outcome = is_delivery                                         ? "not-delivered"
+                       : std::ranges::any_of(book.remarks, is_other_count) ? "asked"
+                                                                           : "left-out";
     else if (is_delivery && !book.lists_supplied && said.contains(Saying::missing))
         into.outcome = said.contains(Saying::came) ? "asked" : "not-delivered";
     else if (worst == Saying::other_paper || (book.lists_supplied && may_be_day) ||
@@ -232,6 +239,9 @@ void take_answer(RawBook& book, const CatalogFileOptions& options, Notes& notes)
         answer_for(row.outcome == "asked" && !options.rows.contains(line) ? "all" : line);
     if (!answer.empty() && answer != "ask") row.outcome = answer == "skip" || is_text ? "left-out" : "read";
     if (!answer.empty() && is_digit(answer.front())) book.cells["stock"] = {row.number = answer};
+    if (const auto other = std::ranges::find_if(book.remarks, is_other_count);
+        answer == "take" && other != book.remarks.end() && (row.number.empty() || row.number == "-"))
+        book.cells["stock"] = {row.number = other->text};
     if (answer == "take") book.keeps_cost = is_free && !options.rows.contains(line);
     book.left_out = row.outcome == "left-out";
     if (row.outcome == "not-delivered") {

@@ -165,6 +165,13 @@ TEST_CASE("a column is empty only if all its rows are", "[import]") {
     CHECK(numbers(prices, "ISBN,Price\n#,") == "no-number");
 }
 
+TEST_CASE("a book that has a count but no recount is a question", "[import]") {
+    const char* const file = "id,Count,Recount\n1,6,8\n2,5,\n3,,";
+    CHECK(numbers(count, file, {}, {{"stock", "Recount"}}) == "8 ? -");
+    CHECK(numbers(count, file, {{"3", "take"}}, {{"stock", "Recount"}}) == "8 5 -");
+    CHECK(numbers(count, file, {}, {{"stock", "Count"}}) == "6 5 -");
+}
+
 TEST_CASE("a price that may not be today's selling price needs an answer", "[import]") {
     for (const char* file :
          {"ISBN,Price,Discount\n#,11,40%", "EAN;Preis;Rabatt\n#;11;35", "ISBN,Price,Line total\n#,11,22",
