@@ -79,6 +79,8 @@ std::string effect_text(std::string_view type, std::int64_t total, std::int64_t 
 }
 
 std::string effect_text(const json::value& entry) {
+    // A correction has no key, so each attempt may have an entry; below feature level 12, none has.
+    if (entry.at("type").as_string() == "customer.changed" && entry.at("stock").as_array().empty()) return "";
     std::int64_t copies = 0;
     for (const json::value& change : entry.at("stock").as_array())
         copies += change.at("delta").as_int64();
