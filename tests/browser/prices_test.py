@@ -123,7 +123,8 @@ class Currencies(unittest.TestCase):
         return shop
 
     def test_dollars_and_copies(self):
-        accepted = {'12,50': 1250, '19.99': 1999, ' 7 ': 700, '$5': 500, '1,5': 150, '2.5000': 250, '0': 0, '100000000': 10 ** 10}
+        accepted = {'12,50': 1250, '19.99': 1999, ' 7 ': 700, '$5': 500, '1,5': 150, '2.5000': 250, '0': 0,
+                    '100000000': 10 ** 10}
         refused = ('1,250', '1.250', '1,250.00', '1 250', '1.0051', '1e3', '-1', '€5', '100000000.01')
         browser, shop = self.browser, self.check('USD', 'en-US', '$15.00', accepted, refused)
         for text in ('1,5', '1.000', '1e3', '10000000001'):

@@ -248,7 +248,7 @@ class NoSecondShop(unittest.TestCase):
         first = shop['catalog', 0]
         first.kill()
         shop.kill('frontend', 0)    # with the tie-breaker
-        wait_until(lambda: not shop['catalog', 1].ready(), what='the end of its term')      # a leader would take the first one in
+        wait_until(lambda: not shop['catalog', 1].ready())      # a leader would take the first one in
 
         self.start_anew(first)
         self.wait_for_detail(first, 'forming: the shop runs on other hosts')
