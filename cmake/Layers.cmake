@@ -75,13 +75,14 @@ endfunction()
 function(bookstore_embed layer file name)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
   file(READ ${file} content)
+  string(LENGTH "${content}" size) # the compiler needs seconds to count
   string(REGEX MATCH "^(.*)::([^:]*)$" _ "${name}")
   set(source ${CMAKE_BINARY_DIR}/embedded/${CMAKE_MATCH_2}.cpp)
   file(CONFIGURE OUTPUT ${source} @ONLY CONTENT [=[
 #include <string_view>
 namespace bookstore::@CMAKE_MATCH_1@ {
 extern const std::string_view @CMAKE_MATCH_2@;
-const std::string_view @CMAKE_MATCH_2@ = R"embedded(@content@)embedded";
+const std::string_view @CMAKE_MATCH_2@(R"embedded(@content@)embedded", @size@);
 } // namespace bookstore::@CMAKE_MATCH_1@
 ]=])
   embedded_source(${layer} ${source})
@@ -138,7 +139,7 @@ function(bookstore_embed_folder layer folder name)
   set(source ${CMAKE_BINARY_DIR}/embedded/${variable}.cpp)
   file(CONFIGURE OUTPUT ${source} @ONLY CONTENT [=[
 #include <span>
-#include <bookstore/http/static_files.hpp>
+#include <bookstore/http/static_file.hpp>
 namespace bookstore::@scope@ {
 extern const std::span<const http::StaticFile> @variable@;
 namespace {

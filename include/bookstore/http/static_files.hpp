@@ -8,14 +8,9 @@
 #include <vector>
 
 #include <bookstore/http/message.hpp>
+#include <bookstore/http/static_file.hpp>
 
 namespace bookstore::http {
-
-struct StaticFile {
-    std::string_view name;
-    std::string_view bytes;
-    std::string_view gzip; ///< the same, compressed
-};
 
 /// The contents of a file that must be there.
 std::string_view content_of(std::span<const StaticFile> files, std::string_view name);
