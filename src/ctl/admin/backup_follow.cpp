@@ -16,7 +16,7 @@
 
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
-#include "ctl/admin/plan.hpp"
+#include "ctl/hosts/plan.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 #include "net/connect.hpp"

@@ -2,7 +2,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
 
-#include "ctl/admin/entrance_check.hpp"
+#include "ctl/hosts/entrance_check.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 #include <bookstore/findings/findings.hpp>

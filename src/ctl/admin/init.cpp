@@ -15,8 +15,8 @@
 #include <bookstore/net/certificates.hpp>
 #include <bookstore/protocol/json.hpp>
 
-#include "ctl/admin/entrance.hpp"
-#include "ctl/admin/host_plans.hpp"
+#include "ctl/hosts/entrance.hpp"
+#include "ctl/hosts/host_plans.hpp"
 
 namespace bookstore::ctl {
 namespace {

@@ -23,7 +23,7 @@
 
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
-#include "ctl/admin/plan.hpp"
+#include "ctl/hosts/plan.hpp"
 #include "ctl/replicas.hpp"
 
 namespace bookstore::ctl {

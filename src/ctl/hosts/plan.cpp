@@ -1,4 +1,4 @@
-#include "ctl/admin/plan.hpp"
+#include "ctl/hosts/plan.hpp"
 
 #include <csignal>
 #include <map>

@@ -1,4 +1,4 @@
-#include "ctl/admin/host_plans.hpp"
+#include "ctl/hosts/host_plans.hpp"
 
 #include <algorithm>
 

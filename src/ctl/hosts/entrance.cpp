@@ -1,4 +1,4 @@
-#include "ctl/admin/entrance.hpp"
+#include "ctl/hosts/entrance.hpp"
 
 #include <algorithm>
 #include <set>

@@ -11,9 +11,9 @@
 
 #include "cluster/config_text.hpp"
 #include "ctl/admin/backup.hpp"
-#include "ctl/admin/entrance.hpp"
-#include "ctl/admin/host_plans.hpp"
 #include "ctl/admin/init.hpp"
+#include "ctl/hosts/entrance.hpp"
+#include "ctl/hosts/host_plans.hpp"
 #include "net/connect.hpp"
 
 namespace bookstore::ctl {

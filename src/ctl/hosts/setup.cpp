@@ -10,9 +10,9 @@
 #include <bookstore/base/text.hpp>
 
 #include "cluster/config_text.hpp"
-#include "ctl/admin/entrance_check.hpp"
 #include "ctl/admin/init.hpp"
-#include "ctl/admin/setup_files.hpp"
+#include "ctl/hosts/entrance_check.hpp"
+#include "ctl/hosts/setup_files.hpp"
 #include "ctl/shop/staff.hpp"
 
 namespace bookstore::ctl {

@@ -19,10 +19,10 @@
 #include <bookstore/protocol/heartbeat.hpp>
 
 #include "ctl/admin/backup.hpp"
-#include "ctl/admin/entrance_check.hpp"
-#include "ctl/admin/host_plans.hpp"
 #include "ctl/admin/init.hpp"
-#include "ctl/admin/setup_files.hpp"
+#include "ctl/hosts/entrance_check.hpp"
+#include "ctl/hosts/host_plans.hpp"
+#include "ctl/hosts/setup_files.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 

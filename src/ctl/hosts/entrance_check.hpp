@@ -10,8 +10,8 @@
 
 #include <bookstore/findings/findings.hpp>
 
-#include "ctl/admin/entrance.hpp"
 #include "ctl/command.hpp"
+#include "ctl/hosts/entrance.hpp"
 
 namespace bookstore::ctl {
 

@@ -1,11 +1,11 @@
-#include "ctl/admin/setup_files.hpp"
+#include "ctl/hosts/setup_files.hpp"
 
 #include <cstdlib>
 
 #include "cluster/config_text.hpp"
-#include "ctl/admin/entrance_check.hpp"
 #include "ctl/admin/init.hpp"
 #include "ctl/command.hpp"
+#include "ctl/hosts/entrance_check.hpp"
 
 namespace bookstore::ctl {
 namespace {

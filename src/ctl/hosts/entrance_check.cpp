@@ -1,4 +1,4 @@
-#include "ctl/admin/entrance_check.hpp"
+#include "ctl/hosts/entrance_check.hpp"
 
 #include <algorithm>
 #include <ifaddrs.h>
