@@ -15,7 +15,10 @@ file(WRITE ${BOOKSTORE_LAYERS_FILE} "")
 # a program that uses one of them then waits for both.
 function(bookstore_part part)
   if(BOOKSTORE_JOIN)
+    # A unity file has absolute paths, so ccache shares a part between checkouts only by its preprocessed text.
+    list(REMOVE_ITEM CMAKE_CXX_COMPILER_LAUNCHER CCACHE_DEPEND=1)
     add_library(bookstore_${part} STATIC)
+    target_compile_options(bookstore_${part} PRIVATE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
   endif()
   foreach(layer ${ARGN})
     string(REPLACE / _ library bookstore_${layer})
