@@ -124,6 +124,14 @@ class ThreeHostsTest(unittest.TestCase):
         self.drill('cut-link', rounds=1)
 
     @long_test
+    def test_slow_link(self):
+        self.drill('slow-link', rounds=2)
+
+    def test_slow_link_refuses_a_wrong_delay(self):
+        for arguments in (['0'], ['10000'], ['240ms'], ['500-100'], ['100', '200'], ['--layout=1+1+1']):
+            self.assertEqual(2, subprocess.run([FAULT / 'slow-link', *arguments], capture_output=True).returncode, arguments)
+
+    @long_test
     def test_close_port(self):
         self.drill('close-port', rounds=3)
 
@@ -141,15 +149,19 @@ class CustomersTest(unittest.TestCase):
     customers = runpy.run_path(str(FAULT / 'lib' / 'customers.py'))
     HEALTHY, SETTLED = ('checkout', 1, 1.01), ('checkout', 16, 16.015)
 
-    def report(self, faulty, *requests):
+    def report(self, faulty, *requests, may_slow_writes=''):
         """Host 1 has these requests; the others are served well."""
         hosts = [[self.customers['Request'](*one) for one in host] for host in ([self.HEALTHY, self.SETTLED], requests, [self.HEALTHY, self.SETTLED])]
-        _, row, *harm = self.customers['report']([self.customers['Round'].parse(f'it\t{faulty}\t0 3000 10000 20000 22000')], hosts)
+        _, row, *harm = self.customers['report']([self.customers['Round'].parse(f'it\t{faulty}\t0 3000 10000 20000 22000\t{may_slow_writes}')], hosts)
         return row, harm
 
     def test_one_wait_at_the_start_is_allowed(self):
         self.assertEqual(('| it | 0 / 0 / 1 | 0 / 0 / 0 | 15 / 15 / 4,000 | 15.0 / 15.0 / 15.0 | 10.0 / 10.0 / 10.0 |', []),
                          self.report('2', self.HEALTHY, ('checkout', 10, 14, [(13, '503')]), self.SETTLED))
+
+    def test_a_distant_host_may_slow_down_a_checkout_but_not_fail_it(self):
+        self.assertEqual([], self.report('0', self.HEALTHY, ('checkout', 16, 17), may_slow_writes='yes')[1])
+        self.assertEqual(1, len(self.report('0', self.HEALTHY, ('checkout', 16, 17, [(16.5, '503')]), may_slow_writes='yes')[1]))
 
     def test_harm_counts_at_healthy_hosts_and_at_the_ends_of_a_link(self):
         for requests, harm in (([self.SETTLED, ('page', 15, 16, [(15.5, '503')])], '1 requests failed after the first 5 s (503, after 5.5 s)'),

@@ -3,7 +3,8 @@
     customers.py ROUNDS BOUND_SECONDS ADDRESS...     until the file ROUNDS.stop exists
 
 Then the program prints a table with a row for each round, and a line for each broken promise. A line of ROUNDS has
-three fields with tabs between them: the name, the hosts with the fault, and the times of `Round` in ms of the uptime.
+these fields with tabs between them: the name, the hosts with the fault, the times of `Round` in ms of the uptime, and
+"yes" if the fault may slow down writes.
 """
 import http.client
 import json
@@ -24,6 +25,8 @@ GRACE_S = 5       # the one wait that a fault may cause at a healthy host
 SLOWDOWN_MAX = 2
 PUBLIC_PORT = 8080
 BOOK = 1
+CART = {'lines': [{'item': BOOK, 'quantity': 1}], 'delivery': 'pickup', 'payment': 'later',
+        'customer': {'name': 'A Reader', 'email': 'reader@mail.example'}}
 HEADING = (f'| fault | failed in the first {GRACE_S} s | failed later | longest wait, ms | median checkout, ms '
            '| in the healthy shop, ms |\n|---|---:|---:|---:|---:|---:|')
 
@@ -80,6 +83,7 @@ class Customer:
 class Round:
     name: str
     faulty: list[int]   # one host, or the two ends of a link
+    may_slow_writes: bool
     healthy_from: float
     healthy_until: float
     began: float
@@ -88,8 +92,9 @@ class Round:
 
     @staticmethod
     def parse(line: str) -> 'Round':
-        name, hosts, times = line.split('\t')
-        return Round(name, [int(host) for host in hosts.split()], *(int(ms) / 1000 for ms in times.split()))
+        name, hosts, times, *more = line.split('\t')
+        return Round(name, [int(host) for host in hosts.split()], more == ['yes'],
+                     *(int(ms) / 1000 for ms in times.split()))
 
 
 def median_checkout(requests: list[Request], since: float, until: float) -> float:
@@ -102,6 +107,7 @@ class Felt:
     """What the customers of one host felt in one round. Failures and waits count until the shop is whole again."""
 
     def __init__(self, requests: list[Request], fault: Round) -> None:
+        self.may_be_slower = fault.may_slow_writes
         settled = fault.began + GRACE_S
         failures = [failure for request in requests for failure in request.failures]
         self.failed_early = [why for at, why in failures if fault.began <= at < settled]
@@ -123,7 +129,7 @@ class Felt:
             yield f'a customer waited for more than {GRACE_S} s'
         if math.inf in (self.median, self.healthy_median):
             yield 'no checkout was answered'
-        elif self.median > SLOWDOWN_MAX * self.healthy_median:
+        elif self.median > SLOWDOWN_MAX * self.healthy_median and not self.may_be_slower:
             yield f'a checkout takes {milliseconds(self.median)} ms instead of {milliseconds(self.healthy_median)} ms'
 
 
@@ -136,11 +142,11 @@ def report(rounds: list[Round], hosts: list[list[Request]]) -> list[str]:
     rows, harm = [HEADING], []
     for fault in rounds:
         order = fault.faulty + [host for host in range(len(hosts)) if host not in fault.faulty]
-        felt = {host: Felt(hosts[host], fault) for host in order}
+        felt = {host: Felt(hosts[host], fault) for host in order if host < len(hosts)}  # others have no frontend
         columns = zip(*(one.cells() for one in felt.values()))
         rows.append(f'| {fault.name} | ' + ' | '.join(' / '.join(column) for column in columns) + ' |')
         harm += [f'{fault.name}: at host {host}, {what}'
-                 for host in order if [host] != fault.faulty for what in felt[host].harm()]
+                 for host in felt if [host] != fault.faulty for what in felt[host].harm()]
     return rows + harm
 
 
@@ -168,10 +174,8 @@ def run(port: int, visit: Callable[[Customer], None]) -> list[Customer]:
 
 def buy(customer: Customer) -> None:
     key = str(uuid.uuid4())
-    cart = {'lines': [{'item': BOOK, 'quantity': 1}], 'delivery': 'pickup', 'payment': 'later',
-            'customer': {'name': 'A Reader', 'email': 'reader@mail.example'}}
     customer.ask('page', f'/?book={BOOK}')
-    customer.orders[key] = json.loads(customer.ask('checkout', '/v1/checkouts', cart, key))['order']
+    customer.orders[key] = json.loads(customer.ask('checkout', '/v1/checkouts', CART, key))['order']
     customer.ask('order', f'/v1/orders/{customer.orders[key]}', key=key)
 
 

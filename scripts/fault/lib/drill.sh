@@ -22,11 +22,14 @@
 
 SHOP_TOP=${SHOP_TOP:-$(cd "$(dirname "$0")/../.." && pwd)}
 export SHOP_TOP
-more_help="This fault drill takes no arguments. docs/design/testing.md says on which cluster it runs.
+more_help="docs/design/testing.md says on which cluster a fault drill runs.
 $(sed -n '/^# Exit status/,/^$/s/^# \{0,1\}//p' "$SHOP_TOP/scripts/fault/lib/drill.sh")"
 # shellcheck source=scripts/lib/cluster.sh
 . "$SHOP_TOP/scripts/lib/cluster.sh"
-[ $# -eq 0 ] || usage "unknown argument $1"
+# A drill that has arguments defines take_argument, which fails for a wrong one.
+for argument; do
+    { type take_argument >/dev/null 2>&1 && take_argument "$argument"; } || usage "unknown argument $argument"
+done
 # shellcheck source=scripts/fault/lib/hosts.sh
 . "$SHOP_TOP/scripts/fault/lib/hosts.sh"
 

@@ -22,7 +22,7 @@ export FAULT_HOSTS=local FAULT_ITEM=1
 if [ -z "${FAULT_INSIDE:-}" ]; then
     for program in ${needs:-}; do command -v "$program" >/dev/null || skip "$program is not installed"; done
     status=0
-    "$SHOP_TOP/scripts/fault/lib/hosts-here" "$SHOP_TOP/scripts/fault/lib/three-hosts.conf" "$0" "$@" || status=$?
+    "$SHOP_TOP/scripts/fault/lib/hosts-here" "$SHOP_TOP/scripts/fault/lib/${hosts_config:-three-hosts.conf}" "$0" "$@" || status=$?
     [ $status -ne 77 ] || skip 'no network namespaces here: that needs root'
     exit $status
 fi
@@ -33,9 +33,14 @@ processes_of() {
     echo "catalog-$1 order-$1 frontend-$1"
 }
 
+# host_number NAME
+host_number() {
+    host_of "$1" | sed 's/.*\.1//'
+}
+
 # leading ROLE: the host of that group's leader.
 leading() {
-    wait_leader "$1" | sed 's/.*-//'
+    host_number "$(wait_leader "$1")"
 }
 
 # hosts_but HOST...: the other hosts, a line each.
@@ -43,9 +48,9 @@ hosts_but() {
     seq 0 2 | grep -v "[$*]"
 }
 
-# following: a host that leads no group.
+# following: a host with servers that lead no group.
 following() {
-    hosts_but "$(leading catalog)" "$(leading order)" | tail -n 1
+    for _process in $(members catalog); do host_number "$_process"; done | grep -v "[$(leading catalog)$(leading order)]" | tail -n 1
 }
 
 # each ACTION NAME...
@@ -66,9 +71,14 @@ crash_together() {
     each wait_down "$@"
 }
 
+# network_of HOST: its namespace.
+network_of() {
+    cat "$run/$(sed -n "s/ 1$1\$//p" "$run/members" | head -n 1)/netns"
+}
+
 # at HOST COMMAND...: in the network of that host.
 at() {
-    _namespace=$(cat "$run/frontend-$1/netns")
+    _namespace=$(network_of "$1")
     shift
     nsenter --net="$_namespace" "$@"
 }
@@ -82,6 +92,32 @@ cut_between() {
 mend_between() {
     mend_link "frontend-$1" "frontend-$2"
     mend_link "frontend-$2" "frontend-$1"
+}
+
+# start_delay_lines LEAST_MS MOST_MS: prepares delay_host with this range of round trips.
+start_delay_lines() {
+    [ -c /dev/net/tun ] || skip 'there is no /dev/net/tun'
+    for _host in 0 1 2; do
+        nsenter --net="$(network_of $_host)" python3 -B "$SHOP_TOP/scripts/fault/lib/delay_line.py" "$1" "$2" &
+        until at $_host ip link set slow0 up 2>/dev/null; do
+            kill -0 $! 2>/dev/null || fail 'the delay line does not start'
+            sleep 0.05
+        done
+        # Packets leave by slow0, and their answers come by eth0.
+        at $_host sh -c 'echo 2 >/proc/sys/net/ipv4/conf/eth0/rp_filter'
+    done
+}
+
+# delay_host HOST: delays its links to the other hosts in both directions, but not that to its customers.
+delay_host() {
+    for _other in $(hosts_but "$1"); do
+        at "$1" ip route replace "10.99.0.1$_other" dev slow0 src "10.99.0.1$1"
+        at "$_other" ip route replace "10.99.0.1$1" dev slow0 src "10.99.0.1$_other"
+    done
+}
+
+end_delays() {
+    for _host in 0 1 2; do at $_host ip route flush dev slow0; done
 }
 
 # close_ports HOST PORTS: its firewall refuses the other hosts, also on open connections. The host still calls out, and its
@@ -116,8 +152,9 @@ decided() (
 start_customers() {
     : >"$work/rounds"
     rm -f "$work/rounds.stop"
+    # shellcheck disable=SC2046  # addresses, a word each
     PYTHONPATH=$SHOP_TOP/scripts/fault/lib python3 -B "${1:-$SHOP_TOP/scripts/fault/lib/customers.py}" "$work/rounds" "$bound" \
-        "$(host_of frontend-0)" "$(host_of frontend-1)" "$(host_of frontend-2)" >"$work/felt" &
+        $(each host_of $(members frontend)) >"$work/felt" &
     clients=$!
     pass 1 # their first requests open connections and fill caches
 }
@@ -147,7 +184,7 @@ fault_ends() {
     _ended=$(now_ms)
     "$@"
     whole_again
-    printf '%s\t%s\t%s\n' "$_round" "$_faulty" "$_healthy $fault_began $_ended $(now_ms)" >>"$work/rounds"
+    printf '%s\t%s\t%s\t%s\n' "$_round" "$_faulty" "$_healthy $fault_began $_ended $(now_ms)" "${may_slow_writes:-}" >>"$work/rounds"
 }
 
 # end_customers: their table is then in $work/felt, followed by a line for each broken promise.
