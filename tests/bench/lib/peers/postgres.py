@@ -126,11 +126,11 @@ class Postgres(Peer):
         script, log = self.folder / 'buy.sql', self.folder / 'times'
         script.write_text(f'\\set item random(1, {items})\n\\set a random(1, 9000000000000000000)\n\\set b random(1, 9000000000000000000)\n'
                           'select buy(:item, to_hex(:a::bigint) || to_hex(:b::bigint));\n')
-        before = len(family(self.pids()))
+        before = set(family(self.pids()))   # backends of the last run may still be ending
         bench = subprocess.Popen(['pgbench', *self.at, '-n', '-M', 'prepared', '-f', script, '-c', str(clients), '-T', str(round(seconds + warm_up + 2)),
                                   '-l', '--log-prefix', log, 'postgres'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, cwd=self.folder)
         try:
-            self.until(lambda: len(family(self.pids())) >= before + clients, 'its clients do not connect', 30)
+            self.until(lambda: len(set(family(self.pids())) - before) >= clients, 'its clients do not connect', 30)
             time.sleep(warm_up)
             begin, cpu = time.time(), cpu_seconds(self.pids())
             time.sleep(seconds)
