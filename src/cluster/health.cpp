@@ -13,12 +13,28 @@ std::string_view to_string(ReplicaState state) {
     return std::array{"down", "resyncing", "up"}.at(static_cast<std::size_t>(state));
 }
 
+bool ReplicaView::is_nearer_than(const ReplicaView& other) const {
+    constexpr base::Duration noise = base::milliseconds(2);
+    return usually_within < other.quickest / 2 - noise;
+}
+
 ReplicaHealth::ReplicaHealth(unsigned rise, unsigned fall, ReplicaView replica)
     : rise_(rise), fall_(fall), view_(std::move(replica)) {
     INVARIANT(rise > 0 && fall > 0);
 }
 
+void ReplicaHealth::note_round_trip(base::Duration time) {
+    std::array<base::Duration, 8> sorted{};
+    round_trips_.push_back(time);
+    if (round_trips_.size() < sorted.size()) return;
+    std::ranges::partial_sort_copy(round_trips_, sorted);
+    round_trips_.erase(round_trips_.begin());
+    view_.quickest = sorted.front();
+    view_.usually_within = sorted[sorted.size() - 2];
+}
+
 void ReplicaHealth::answered(const Heartbeat& heartbeat, base::WallTime at) {
+    note_round_trip(heartbeat.round_trip);
     // Until a replica has caught up, it may report an earlier level or none, and no checkout.
     const bool knows_level = heartbeat.ready && heartbeat.group_feature_level != 0;
     const std::uint64_t level = (knows_level ? heartbeat : view_.last).group_feature_level;
@@ -62,6 +78,8 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
         bool retired = false;
         bool polling = false;                 ///< a heartbeat is pending
         std::unique_ptr<base::Timer> timer{}; ///< for the next one
+        /// In time-outs. A late answer counts as none, but leaves a connection for the next heartbeat.
+        int patience = 1;
     };
 
     Impl(boost::asio::any_io_executor on, base::Scheduler& s, const Config& config, Probe p)
@@ -113,7 +131,13 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
         const base::TimePoint started = scheduler.now();
         auto task = [self = shared_from_this(), &replica, started]() -> boost::asio::awaitable<void> {
             const net::Endpoint& endpoint = replica.health.view().endpoint;
-            const auto answer = co_await self->probe(endpoint, started + self->settings.timeout);
+            constexpr int patience_max = 4;
+            const base::Duration timeout = self->settings.timeout;
+            auto answer = co_await self->probe(endpoint, started + replica.patience * timeout);
+            const bool is_late = self->scheduler.now() >= started + timeout;
+            if (answer && is_late && replica.patience > 1) answer = base::Errc::timed_out;
+            const bool grows = is_late && !answer && replica.health.view().state == ReplicaState::down;
+            replica.patience = grows ? std::min(2 * replica.patience, patience_max) : 1;
             self->finish(replica, answer, started);
         };
         net::spawn(executor, "heartbeat", std::move(task));

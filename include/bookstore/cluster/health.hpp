@@ -54,6 +54,11 @@ struct ReplicaView {
     std::optional<base::WallTime> last_seen{};
     bool crashed = false;      ///< seen down since it last resynchronised (GET /crashed)
     bool unresponsive = false; ///< does not answer; false before the first heartbeat has ended
+    /// The least and the second greatest round trip of the last heartbeats, once there are enough of them.
+    base::Duration quickest{}, usually_within = base::Duration::max();
+
+    /// Distance delays every heartbeat, and a busy machine only some. So replicas on one machine are equal.
+    bool is_nearer_than(const ReplicaView& other) const;
 };
 
 /// Rise and fall of one replica, as HAProxy counts them. Pure.
@@ -67,9 +72,12 @@ public:
     const ReplicaView& view() const { return view_; }
 
 private:
+    void note_round_trip(base::Duration time);
+
     unsigned rise_, fall_;
     unsigned answered_ = 0, missed_ = 0; ///< in a row
     bool ever_up_ = false;
+    std::vector<base::Duration> round_trips_; ///< of the last heartbeats, the oldest first
     ReplicaView view_;
 };
 

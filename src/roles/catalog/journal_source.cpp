@@ -106,11 +106,14 @@ awaitable<base::result<FetchJournalAnswer>> JournalSource::answer(FetchJournal r
         auto answer = co_await read(request.after->number, deadline);
         if (!answer || (answer->page.after == *request.after && !answer->waiting)) co_return answer;
     }
+    const auto end_gathering = [this] {
+        awaited_ = replica_.state().journal().head.number;
+        if (gathering_) gathering_->set(true);
+    };
+    if (!request.after) end_gathering(); // the reader's entries travel while the leadership is confirmed
     CO_CHECK(co_await replica_.read_barrier(deadline));
     if (request.after) co_return co_await read(request.after->number, deadline);
-
-    awaited_ = replica_.state().journal().head.number;
-    if (gathering_) gathering_->set(true);
+    end_gathering();
     co_return status();
 }
 

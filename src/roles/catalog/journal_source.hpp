@@ -20,7 +20,7 @@ public:
     static constexpr base::Duration idle_time = base::milliseconds(250);
     /// Entries gather this long unless somebody reads: each page costs every order replica a sync, which
     /// would delay the syncs of purchases.
-    static constexpr base::Duration gather_time = base::milliseconds(20);
+    static constexpr base::Duration gather_time = base::milliseconds(50);
 
     /// A catalog that has lost entries skips more terms than the lost ones can have had.
     static constexpr std::uint64_t terms_skipped = 1'000'000;

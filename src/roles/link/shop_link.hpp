@@ -66,6 +66,9 @@ public:
     /// Errors as propose(), except for NotReady. The outcome is never AlreadySold.
     Call<PricedOutcome> reserve(shop::Reserve command, base::TimePoint deadline);
     Call<shop::OrderOutcome> store(const shop::StoreCustomer& command, base::TimePoint deadline);
+    /// So many more checkouts may store their customer before the catalog has agreed. Only a checkout that is
+    /// made adds to it, so that refused ones cannot fill the order group.
+    std::uint64_t unasked_allowance = 0;
 
     Call<std::vector<shop::Reservation>> find(FindReservations wanted, base::TimePoint deadline);
     /// Returns the reservation as it is afterwards; not_found when the catalog has forgotten it.

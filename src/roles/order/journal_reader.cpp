@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/net/loop.hpp>
+#include <bookstore/net/promise.hpp>
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/customers.hpp>
 
@@ -64,9 +66,21 @@ awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint d
 }
 
 awaitable<base::result<std::uint64_t>> JournalReader::catch_up_with_customers(base::TimePoint deadline) {
-    const auto reached = co_await catch_up(deadline);
-    if (!reached || replica_.state().customers().empty() || MUTANT("reads-stale-customer")) co_return reached;
-    co_return co_await replica_.read_barrier(deadline);
+    const auto has_customers = [this] { return !replica_.state().customers().empty(); };
+    if (MUTANT("reads-stale-customer")) co_return co_await catch_up(deadline);
+    if (!has_customers()) {
+        const auto reached = co_await catch_up(deadline);
+        if (!reached || !has_customers()) co_return reached;
+    }
+    // Both leaders are asked at once: each answer covers all that its group has decided before this call.
+    net::Promise<base::result<std::uint64_t>> customers;
+    auto ask = [this, customers, deadline]() -> awaitable<void> {
+        customers.set(co_await replica_.read_barrier(deadline));
+    };
+    net::spawn(context_.executor, "read barrier", std::move(ask));
+    CO_CHECK(co_await catch_up(deadline));
+    CO_CHECK(co_await std::move(customers).wait());
+    co_return replica_.applied();
 }
 
 awaitable<base::result<std::uint64_t>> JournalReader::wait_for(shop::EntryNumber entry,

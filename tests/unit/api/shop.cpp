@@ -107,12 +107,14 @@ public:
     }
 
     awaitable<outside::Reply> call(outside::HttpCall request, base::TimePoint /*deadline*/) override {
+        if (is_unconnected()) co_return co_await fail_to_connect();
         co_await net::sleep_until(loop_, loop_.now() + latency);
         co_return world_.outside.answer(request, world_.clock.wall(world_.schedule.now()));
     }
 
     awaitable<outside::Reply> send(cluster::MailSettings /*server*/, outside::Mail mail,
                                    base::TimePoint deadline) override {
+        if (is_unconnected()) co_return co_await fail_to_connect();
         auto reply = world_.outside.answer(mail);
         const base::TimePoint replied = loop_.now() + latency + world_.outside.mail_time;
         if (replied > deadline) reply.reset();
@@ -122,6 +124,12 @@ public:
     }
 
 private:
+    bool is_unconnected() const { return world_.outside.unconnected.contains(config_.name()); }
+    awaitable<outside::Reply> fail_to_connect() {
+        co_await net::sleep_until(loop_, loop_.now() + latency + world_.outside.connect_time);
+        co_return outside::Reply{.problem = "cannot connect", .cannot_connect = true};
+    }
+
     roles::NodeContext context() {
         *self_ = {world_.hosts.at(config_.self()), &loop_, &transport_};
         const auto fatal = [](const std::string& reason) {
@@ -336,6 +344,13 @@ void Shop::set_round_trip(const std::string& process, base::Duration time) {
         impl_->world.network.set_extra_delay(distant, host.in_network, time / 2);
         impl_->world.network.set_extra_delay(host.in_network, distant, time / 2);
     }
+}
+
+void Shop::spread_hosts(base::Duration round_trip) {
+    for (const auto& [name, from] : impl_->hosts)
+        for (const auto& [other, to] : impl_->hosts)
+            if (from.id != to.id)
+                impl_->world.network.set_extra_delay(from.in_network, to.in_network, round_trip / 2);
 }
 
 void Shop::cut(const std::string& process, const std::string& other) {

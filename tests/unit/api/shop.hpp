@@ -73,6 +73,8 @@ public:
     void start(const std::string& process);
     /// Delays all messages between `process` and the others.
     void set_round_trip(const std::string& process, base::Duration time);
+    /// Processes with the same id share a host. Delays all messages between different hosts.
+    void spread_hosts(base::Duration round_trip);
     /// Drops all messages between two processes. They soon find a detour, if there is one.
     void cut(const std::string& process, const std::string& other);
     /// The same between `process` and all others.

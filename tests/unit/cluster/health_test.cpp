@@ -16,6 +16,28 @@ using base::milliseconds;
 const Heartbeat ready{.ready = true, .leader = false, .version = 7, .digest = 9};
 const Heartbeat behind{.ready = false, .leader = false, .version = 3, .digest = 1};
 
+ReplicaView after_round_trips(std::initializer_list<int> times_ms) {
+    ReplicaHealth health(1, 1);
+    for (const int time : times_ms)
+        health.answered({.round_trip = milliseconds(time)}, {});
+    return health.view();
+}
+
+TEST_CASE("only a steady difference makes a replica nearer", "[cluster][health]") {
+    const auto local = after_round_trips({1, 1, 90, 1, 1, 1, 1, 1});
+    const auto distant = after_round_trips({1, 40, 40, 41, 40, 45, 40, 40, 40});
+    CHECK(local.is_nearer_than(distant));
+    CHECK_FALSE(distant.is_nearer_than(local));
+    CHECK_FALSE(after_round_trips({25, 25, 25, 25, 25, 25, 25, 25}).is_nearer_than(distant));
+    CHECK_FALSE(local.is_nearer_than(after_round_trips({5, 5, 5, 5, 5, 5, 5, 5})));
+    // A busy machine
+    CHECK_FALSE(local.is_nearer_than(after_round_trips({30, 80, 20, 3, 60, 40, 90, 25})));
+    CHECK_FALSE(after_round_trips({1, 1, 30, 1, 1, 50, 1, 1}).is_nearer_than(distant));
+    // Too few heartbeats
+    CHECK_FALSE(after_round_trips({1, 1, 1}).is_nearer_than(distant));
+    CHECK_FALSE(local.is_nearer_than(after_round_trips({40, 40, 40})));
+}
+
 TEST_CASE("rise good answers in a row make a replica up", "[cluster][health]") {
     ReplicaHealth health(2, 3);
     CHECK(health.view().state == ReplicaState::down);

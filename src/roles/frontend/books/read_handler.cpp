@@ -11,6 +11,7 @@
 #include <bookstore/http/router.hpp>
 #include <bookstore/http/server.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/routes.hpp"
 #include "roles/group/debug_log.hpp"
@@ -72,6 +73,13 @@ Handling ReadHandler::answer(const http::Request& request, Query query) {
         response_head(found, found.replica ? "replica " + std::to_string(*found.replica) : cache_source);
     response.body = std::move(found.body);
     co_return unless_known(with_times(std::move(response), request, found.times), request);
+}
+
+bool ReadHandler::shows_copies(const shop::Line& line) const {
+    const auto* cached = cache_.peek(Query::of(Query::Shape::book, number(line.item)).cache_key());
+    if (cached == nullptr || cached->status != 200) return false;
+    const auto book = record::own_json<shop::Book>(cached->body);
+    return book.listed && book.stock >= line.quantity;
 }
 
 Checking<ReadHandler::Found> ReadHandler::find(const Query& query, base::TimePoint deadline,

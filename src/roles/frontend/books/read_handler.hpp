@@ -35,6 +35,8 @@ public:
     Checking<Found> find(const Query& query, base::TimePoint deadline, std::string_view target = {});
     /// Answers a request that reads the catalogue.
     Handling answer(const http::Request& request, Query query);
+    /// Whether the cache has the book with these copies on sale. Only a hint: it checks no lease.
+    bool shows_copies(const shop::Line& line) const;
 
 private:
     struct Fetched {

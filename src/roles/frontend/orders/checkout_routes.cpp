@@ -20,6 +20,7 @@ namespace {
 
 /// The key opens personal data.
 constexpr std::size_t checkout_key_bytes_min = 20;
+constexpr std::uint64_t unasked_checkouts_max = 32; ///< at once, at one frontend
 
 /// `checkout` has its terms.
 json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
@@ -283,13 +284,20 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
 }
 
 /// The first call only asks whether the checkout can be made, so a refused one stores no personal data.
+/// A checkout whose copies the cache shows needs no such call.
 Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve command,
                          shop::StoreCustomer customer, base::TimePoint deadline) {
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
     shop::NewCheckout& terms = command.checkout.value();
+    std::uint64_t& allowance = context.link.unasked_allowance;
+    if (allowance > 0 && !terms.anonymous &&
+        std::ranges::all_of(command.lines, std::bind_front(&ReadHandler::shows_copies, &context.reads))) {
+        --allowance;
+        const auto id = co_await store_customer(context, customer, deadline);
+        if (id) terms.customer = *id; // a refusal must not hide a checkout that exists
+    }
     auto priced = co_await context.link.reserve(command, deadline);
-    const bool is_new = priced && std::holds_alternative<shop::CustomerNeeded>(priced->outcome);
-    if (is_new) {
+    if (priced && std::holds_alternative<shop::CustomerNeeded>(priced->outcome)) {
         CO_TRY(id, co_await store_customer(context, customer, deadline));
         terms.customer = id;
         priced = co_await context.link.reserve(command, deadline);
@@ -299,6 +307,7 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     if (priced->other_settings) co_return Attempt(base::Errc::not_ready, true);
     const shop::CatalogOutcome& outcome = priced->outcome;
     const auto* reserved = std::get_if<shop::Reserved>(&outcome);
+    if (reserved == nullptr) allowance = 0;
     // A request without a delivery or a payment gets the shop's only one, which may differ between attempts.
     if (std::holds_alternative<shop::KeyReused>(outcome) &&
         (wanted.delivery.empty() || wanted.payment.empty())) {
@@ -307,8 +316,12 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
             co_return co_await repeat_checkout(context, wanted, *earlier, std::move(customer), deadline);
     }
     if (reserved == nullptr) co_return reservation_refusal(outcome, terms.tariff);
-    if (is_new)
+    if (terms.customer != 0) {
+        const bool uses_data =
+            reserved->reservation.checkout && reserved->reservation.checkout->customer == terms.customer;
+        if (uses_data) allowance = std::min(allowance + 1, unasked_checkouts_max);
         co_return co_await open_checkout(context, reserved->reservation, customer.customer.email, deadline);
+    }
     co_return co_await reopen_checkout(context, reserved->reservation, std::move(customer), terms.anonymous,
                                        deadline);
 }

@@ -1,0 +1,144 @@
+/// \file
+/// What requests cost between distant hosts, and the shortcuts that keep this low.
+#include <cmath>
+#include <map>
+#include <set>
+
+#include <catch2/catch.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::round_trips_test {
+namespace {
+
+constexpr int round_trip_ms = 40;
+constexpr base::Duration learning_time = base::seconds(10); ///< of enough heartbeats
+
+/// The mean time of each request of a visit, over three hosts.
+std::map<std::string, double> visit_ms(Shop& shop) {
+    std::map<std::string, double> means;
+    for (const char* frontend : {"frontend-0", "frontend-1", "frontend-2"}) {
+        for (const bool counts : {false, true}) { // the first visit opens streams
+            const Client customer = shop.guest.at(frontend).in_public().new_key();
+            const auto timed = [&](const char* name, const auto& request) {
+                const auto began = static_cast<std::int64_t>(shop.now());
+                Answer answer = request();
+                if (counts)
+                    means[name] += static_cast<double>(static_cast<std::int64_t>(shop.now()) - began) / 3;
+                return answer;
+            };
+            const Answer made = timed("checkout", [&] { return customer.post("/v1/checkouts", cart()); });
+            const std::string order = filled("/v1/orders/$", made.expect(201).number("/order"));
+            timed("page", [&] { return customer.get("/?book=1"); }).expect(200);
+            shop.run_for(base::milliseconds(300));
+            timed("order", [&] { return customer.get(order); }).expect(200);
+        }
+    }
+    return means;
+}
+
+/// The replicas that answer six searches which no cache has.
+std::set<std::string> sources(Shop& shop) {
+    std::set<std::string> found;
+    for (int i = 0; i < 6; ++i) {
+        const std::string search = filled("/v1/books?q=$", static_cast<std::int64_t>(shop.now()));
+        found.insert(shop.guest.get(search).expect(200).header("Bookstore-Source"));
+    }
+    return found;
+}
+
+/// Rises by the same amount with each customer that the order group stores.
+double stored_customers(Shop& shop) {
+    shop.run_for(base::seconds(16));
+    const std::string metrics = shop.peer.at("order-0").get("/metrics").response.body;
+    const std::string name = R"(bookstored_limit_used_ratio{limit="checkout_keys"} )";
+    return std::stod(metrics.substr(metrics.find(name) + name.size()));
+}
+
+void set_stock(Shop& shop, int copies) {
+    shop.staff.patch("/v1/books/1", filled(R"({"stock": $})", copies)).expect(200);
+}
+
+} // namespace
+
+TEST_CASE("requests take few round trips between three hosts", "[api][round_trips]") {
+    const bool one_host_leads = GENERATE(true, false);
+    CAPTURE(one_host_leads);
+    Shop shop({.catalogs = 3, .orders = 3, .frontends = 3, .settings = pay_later});
+    shop.run_until([&] {
+        const std::string leader = shop.leader("order");
+        const bool is_placed = (leader.back() == shop.leader("catalog").back()) == one_host_leads;
+        if (!is_placed) shop.restart(leader);
+        return is_placed;
+    });
+    set_stock(shop, 100);
+    const auto together = visit_ms(shop);
+    shop.spread_hosts(base::milliseconds(round_trip_ms));
+    shop.run_for(learning_time);
+    const auto apart = visit_ms(shop);
+    const auto trips = [&](const char* name) { return (apart.at(name) - together.at(name)) / round_trip_ms; };
+    // The way to a leader costs 2/3 on average, its majority 1, and the invalidation 1.
+    CHECK(trips("checkout") == Approx(13.0 / 3).margin(0.2));
+    CHECK(trips("order") == Approx(one_host_leads ? 5.0 / 3 : 2).margin(0.2));
+    CHECK(trips("page") < 1);
+}
+
+TEST_CASE("a frontend asks the near replica, and equally near ones in turn", "[api][round_trips]") {
+    using Names = std::set<std::string>;
+    Shop shop({.catalogs = 3});
+    shop.run_for(learning_time);
+    CHECK(sources(shop) == Names{"replica 0", "replica 1", "replica 2"});
+    shop.spread_hosts(base::milliseconds(round_trip_ms));
+    shop.run_for(learning_time);
+    CHECK(sources(shop) == Names{"replica 0"});
+    shop.kill("catalog-0");
+    shop.run_for(base::seconds(3));
+    CHECK(sources(shop) == Names{"replica 1", "replica 2"});
+}
+
+TEST_CASE("refused checkouts store few customers, and these are erased", "[api][round_trips]") {
+    Shop shop({.settings = pay_later + "unpaid-per-client-max = 40\nmails-per-address-max = 0\n"
+                                       "erase-within-seconds = 60\n"});
+    set_stock(shop, 50);
+    for (int i = 0; i < 40; ++i)
+        check_out(shop).expect(201);
+    const double one = stored_customers(shop) / 40;
+    shop.guest.get("/v1/books/1").expect(200);
+    long unused = 0;
+    SECTION("the cache shows too few copies") {
+        check_out(shop, cart(copies_of(1, 11))).expect(409);
+    }
+    SECTION("a client over its limit tries again and again") {
+        for (int i = 0; i < 5; ++i) {
+            check_out(shop).expect(429);
+            shop.guest.get("/v1/books/1").expect(200);
+        }
+        unused = 1;
+    }
+    SECTION("it sends many at once") {
+        std::vector<Pending> all(50);
+        for (Pending& sent : all)
+            sent = shop.guest.in_public().new_key().begin("POST", "/v1/checkouts", cart());
+        for (const Pending& sent : all)
+            shop.wait(sent).expect(429);
+        unused = 32;
+    }
+    CHECK(std::lround(stored_customers(shop) / one) == 40 + unused);
+    shop.run_until([&] { return stored_customers(shop) == 0; });
+}
+
+TEST_CASE("a repeated checkout of a cached book gets its order", "[api][round_trips]") {
+    Shop shop({.settings = pay_later + "mails-per-address-max = 1\n"});
+    set_stock(shop, 10);
+    const Client customer = shop.guest.in_public().new_key();
+    const auto send = [&](const std::string& body) {
+        customer.get("/v1/books/1").expect(200);
+        return customer.post("/v1/checkouts", body);
+    };
+    const Json first = send(cart()).expect(201).json();
+    CHECK(send(cart()).expect(201).json() == first);
+    send(cart("{}", "other@mail.example")).expect(422);
+    customer.get("/v1/books/1").expect(200, R"({"stock": 9})");
+}
+
+} // namespace bookstore::api::round_trips_test
