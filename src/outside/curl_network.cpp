@@ -65,6 +65,8 @@ public:
         set(CURLOPT_NOPROGRESS, 0L);
         set(CURLOPT_XFERINFOFUNCTION, &CurlTransfer::on_progress);
         set(CURLOPT_XFERINFODATA, this);
+        set(CURLOPT_PREREQFUNCTION, &CurlTransfer::on_request);
+        set(CURLOPT_PREREQDATA, this);
     }
     CurlTransfer(const CurlTransfer&) = delete;
     CurlTransfer& operator=(const CurlTransfer&) = delete;
@@ -113,6 +115,8 @@ public:
     CURL* handle() const { return easy_.get(); }
     /// Why it must not be started; empty: it may.
     const std::string& problem() const { return problem_; }
+    /// True once the request begins, or the mail server has greeted. For any thread.
+    std::shared_ptr<const std::atomic<bool>> connected() const { return connected_; }
     void abort_when(const std::atomic<bool>& stopping) { stopping_ = &stopping; }
     /// `sockets` has those of a mail's connections while they are open, and outlives them.
     void list_sockets_in(Sockets& sockets) {
@@ -130,7 +134,8 @@ public:
             return false;
         uploaded_ = 0;
         set(CURLOPT_FORBID_REUSE, 0L);
-        may_reuse_ = false;
+        *connected_ = may_reuse_ = false;
+        connect_end_ = std::chrono::steady_clock::now() + connect_time;
         upload_end_ = std::chrono::steady_clock::now() + mail_upload_time;
         smtp_refusal_.clear();
         set(CURLOPT_FRESH_CONNECT, 1L);
@@ -142,6 +147,9 @@ public:
         long status = 0;
         curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &status);
         const std::string error = error_.front() != '\0' ? error_.data() : curl_easy_strerror(code);
+        if (code != CURLE_OK && !*connected_)
+            return {.problem = code == CURLE_ABORTED_BY_CALLBACK ? "cannot connect in time" : error,
+                    .cannot_connect = true};
         if (is_mail_) return finish_mail(code, static_cast<int>(status), error);
         if (code != CURLE_OK) return {.problem = problem_.empty() ? error : problem_};
         curl_off_t wait_s = 0;
@@ -155,7 +163,14 @@ private:
     static constexpr std::size_t smtp_refusal_bytes_max = 2'048;
     static constexpr base::Duration mail_upload_time = base::seconds(60);
     static constexpr base::Duration used_connection_time = base::seconds(3); ///< until it takes the message
+    /// libcurl's own limit would include the greeting, which mail servers may delay.
+    static constexpr base::Duration connect_time = base::seconds(10);
 
+    bool has_tcp_connection() const {
+        curl_off_t connected_us = 0;
+        curl_easy_getinfo(handle(), CURLINFO_CONNECT_TIME_T, &connected_us);
+        return *connected_ || connected_us > 0;
+    }
     bool is_on_used_connection() const {
         long connects = 0;
         curl_easy_getinfo(easy_.get(), CURLINFO_NUM_CONNECTS, &connects);
@@ -184,6 +199,10 @@ private:
         if (!list_) list_.reset(longer);
     }
 
+    static int on_request(void* transfer, char*, char*, int, int) {
+        *static_cast<CurlTransfer*>(transfer)->connected_ = true;
+        return CURL_PREREQFUNC_OK;
+    }
     static int on_open(void* sockets, curl_socket_t socket, curlsocktype) {
         static_cast<Sockets*>(sockets)->insert(socket);
         return CURL_SOCKOPT_OK;
@@ -210,6 +229,7 @@ private:
     static std::size_t on_smtp_line(char* data, std::size_t /*one*/, std::size_t size, void* transfer) {
         auto& self = *static_cast<CurlTransfer*>(transfer);
         const std::string_view line(data, size);
+        *self.connected_ = true;
         if (line.starts_with('4') || line.starts_with('5'))
             self.smtp_refusal_ += line.substr(0, smtp_refusal_bytes_max - self.smtp_refusal_.size());
         else if (line.starts_with("250"))
@@ -226,6 +246,7 @@ private:
     static int on_progress(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
         const auto& self = *static_cast<CurlTransfer*>(transfer);
         const auto now = std::chrono::steady_clock::now();
+        if (now > self.connect_end_ && !self.has_tcp_connection()) return 1;
         if (self.is_mail_ && self.uploaded_ < self.upload_.size() && now > self.upload_end_) return 1;
         const auto start = self.upload_end_ - mail_upload_time;
         if (self.uploaded_ == 0 && now > start + used_connection_time && self.is_on_used_connection())
@@ -234,6 +255,8 @@ private:
     }
 
     std::chrono::steady_clock::time_point end_, upload_end_;
+    std::chrono::steady_clock::time_point connect_end_ = std::chrono::steady_clock::now() + connect_time;
+    std::shared_ptr<std::atomic<bool>> connected_ = std::make_shared<std::atomic<bool>>();
     const std::atomic<bool>* stopping_ = nullptr;
     bool is_mail_ = false, may_reuse_ = false;
     std::string upload_, body_, smtp_refusal_, problem_;
@@ -305,7 +328,9 @@ private:
 
     void submit(std::unique_ptr<CurlTransfer> transfer, const net::Promise<Reply>& reply,
                 base::TimePoint deadline) {
-        auto timer = scheduler_.at(deadline, [reply] { reply.set({.problem = "no answer in time"}); });
+        auto timer = scheduler_.at(deadline, [reply, connected = transfer->connected()] {
+            reply.set({.problem = "no answer in time", .cannot_connect = !*connected});
+        });
         callers_->emplace(++last_id_, Caller{reply, std::move(timer)});
         transfer->abort_when(stopping_);
         const std::scoped_lock lock(mutex_);

@@ -54,19 +54,39 @@ std::string enhanced_code(const Reply& reply) {
     return (code.starts_with("4.") || code.starts_with("5.")) && !code.ends_with(".0.0") ? code : "";
 }
 
-/// Servers often refuse the sender only when they see the recipient, and with the recipient's codes.
-bool refuses_sender(const Reply& reply) {
+bool answer_has(const Reply& reply, std::initializer_list<std::string_view> phrases) {
     std::string text;
     std::istringstream words(base::lower_ascii(reply.body));
     for (std::string word; words >> word;)
         if (word.find('@') == std::string::npos) text += word + " "; // customers choose their addresses
-    const auto says = [&](const char* phrase) { return text.find(phrase) != std::string::npos; };
+    return std::ranges::any_of(phrases, [&](auto phrase) { return text.find(phrase) != std::string::npos; });
+}
+
+/// Servers often refuse the sender only when they see the recipient, and with the recipient's codes.
+bool refuses_sender(const Reply& reply) {
     const std::string code = enhanced_code(reply);
-    if (code.ends_with(".1.7") || code.ends_with(".1.8") || (code == "5.1.0" && !says("recipient")))
-        return true;
-    return std::ranges::any_of(std::array{"sender", "from address", "relay not", "relay access", "to relay",
-                                          "relaying", "authenticat", "helo ", "client host", "spf "},
-                               says);
+    return code.ends_with(".1.7") || code.ends_with(".1.8") ||
+           (code == "5.1.0" && !answer_has(reply, {"recipient"})) ||
+           answer_has(reply, {"sender", "from address", "relay not", "relay access", "to relay", "relaying",
+                              "authenticat", "helo ", "client host", "spf "});
+}
+
+/// A full mailbox (x.2.2) is over its own quota.
+bool names_quota(const Reply& reply) {
+    return !enhanced_code(reply).ends_with(".2.2") &&
+           answer_has(reply, {"quota", "limit", " rate ", "too many", "too much", "exceeded"});
+}
+
+/// 550 and 450 alone do not, nor does their standard text "mailbox unavailable": quotas use them, too.
+bool names_bad_mailbox(const Reply& reply) {
+    if (reply.body.empty() || reply.status == 421 || refuses_sender(reply) || names_quota(reply))
+        return false;
+    const std::string code = enhanced_code(reply);
+    if (code == "5.4.1") return answer_has(reply, {"recipient address rejected"}); // Exchange Online
+    return code.find(".1.") == 1 || code.ends_with(".2.1") || code.ends_with(".2.2") || reply.status == 501 ||
+           reply.status == 556 ||
+           answer_has(reply, {"no such ", "user unknown", "unknown user", "unknown recipient", "not exist",
+                              "not found", "invalid recipient", "unrouteable", "greylist"});
 }
 
 } // namespace
@@ -82,6 +102,7 @@ bool may_concern_customer(const shop::Entry& entry) {
         return entry.refund > 0 || (entry.booking && std::reduce(entry.booking->charges.begin(),
                                                                  entry.booking->charges.end()) < 0);
     if (entry.invoice) return entry.invoice->whole;
+    if (entry.type == refund_undone) return entry.reason.empty(); // otherwise order.undone follows
     if (entry.undone) return entry.undone->step != shop::step_kind::write_off;
     if (entry.type == customer_changed) return std::ranges::count(entry.changed, "email") > 0;
     if (entry.adjustment) return !entry.adjustment->write_off;
@@ -133,21 +154,18 @@ Mail make_mail(const Envelope& envelope, const Letter& letter) {
 
 MailResult result_of_mail(const Reply& reply) {
     if (reply.status == 250) return MailResult::sent;
-    if (reply.body.empty() || reply.status == 421 || refuses_sender(reply)) return MailResult::failed;
-    if (reply.status < 500) return MailResult::deferred;
-    const std::string code = enhanced_code(reply);
-    const bool of_mailbox = code.empty() ? reply.status == 501 || reply.status == 556 ||
-                                               (reply.status >= 550 && reply.status <= 553)
-                                         : code.starts_with("5.1.") || code.starts_with("5.2.");
-    return of_mailbox ? MailResult::refused : MailResult::failed;
+    if (!names_bad_mailbox(reply)) return MailResult::failed;
+    return reply.status < 500 ? MailResult::deferred : MailResult::refused;
 }
 
 std::string describe_mail_failure(const Reply& reply) {
     if (reply.status == 0) return reply.problem.empty() ? "the mail server does not answer" : reply.problem;
     std::string text = "the mail server answers " + std::to_string(reply.status);
     if (const std::string code = enhanced_code(reply); !code.empty()) text += " " + code;
+    if (names_quota(reply)) return text + " and names a limit; check the quota at your provider";
     if (refuses_sender(reply)) return text + " to the sender; check that [mail] user may send as [mail] from";
-    if (!reply.body.empty()) return text + " to the recipient";
+    if (names_bad_mailbox(reply)) return text + " to the recipient";
+    if (!reply.body.empty()) return text + " to the recipient; check the address, and your provider's quota";
     if (reply.status == 534 || reply.status == 535)
         return text +
                " to the login; check [mail] user and password-file, and that the provider takes passwords";

@@ -89,7 +89,7 @@ class Mail(unittest.TestCase):
         checkout = self.check_out('reader@mail.example', 'Zoë "Z" <other@mail.example>, {}')
         self.wait_stuck('connect')
         self.assertIn('mail is stuck', ctl(self.shop, 'status'))
-        self.assertRegex(ctl(self.shop, 'doctor'), 'error +stuck work +order-0 .*mail is stuck')
+        self.assertRegex(ctl(self.shop, 'doctor'), 'error +stuck work +order group: mail is stuck')
         self.assertRegex(order.get('/metrics').text, r'bookstored_stuck_seconds\{work="mail"\} [1-9]')
         self.server.start()
         self.check_confirmation(self.wait_mails('reader@mail.example')[0], checkout)
@@ -122,7 +122,7 @@ class Mail(unittest.TestCase):
         self.assertEqual(0, order.stop())
         order.start(*self.settings)
         self.wait_mails('reader@mail.example')
-        wait_until(lambda: 'mails that were not sent: 2' in ctl(self.shop, 'doctor'), what='the warning')
+        wait_until(lambda: 'mails that were not sent: 1' in ctl(self.shop, 'doctor'), what='the warning')
         listed = r'1 +order.placed +customer +failed .*556.*\n +2 .*waiting .*451'
         wait_until(lambda: re.search(listed, ctl(self.shop, 'mails')), what='the reasons')
         self.assertRegex(ctl(self.shop, 'order', '1'), 'not sent +order.placed to the customer')

@@ -35,6 +35,7 @@ struct Reply {
     std::string problem = {};        ///< for the log, when there was no answer or a mail was refused
     base::Duration retry_after = {}; ///< of HTTP
     bool has_message = false;        ///< the mail server has answered after it received the message
+    bool cannot_connect = false; ///< no TCP connection within 10 s, no TLS, or no greeting of a mail server
 };
 
 /// Thread: the loop. Calls end by their deadline. Redirects are not followed.

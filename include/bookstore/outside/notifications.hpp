@@ -42,9 +42,9 @@ Mail make_mail(const cluster::Config& config, const std::string& shop_name, cons
 
 enum class MailResult {
     sent,
-    refused,  ///< the recipient, for good
-    deferred, ///< the recipient, for now; some servers say this of a misspelt domain
-    failed,   ///< for a reason that other mails may share: no connection, a wrong password, the sender
+    refused,  ///< the answer names a bad mailbox
+    deferred, ///< the same, but for now; some servers say this of a misspelt domain
+    failed,   ///< for any other reason, which all mails may share: a quota, no connection, a wrong password
 };
 MailResult result_of_mail(const Reply& reply);
 /// For the staff and the log. It has the codes of the server, but not its words, which may name the customer.

@@ -41,6 +41,7 @@ public:
         std::string outcome = {}; ///< for bookstored_mails_total, if the mail ends with this attempt
         int status = 0;           ///< of the server
         bool has_message = false; ///< see outside::Reply
+        bool is_held = false;     ///< the server was not asked
 
         bool is_last() const { return result == MailResult::sent || result == MailResult::refused; }
     };
@@ -54,23 +55,25 @@ public:
     }
 
     /// A mail that nobody needs any more counts as sent. One that is not in the outbox never expires, because
-    /// the staff would not learn of that.
-    awaitable<Attempt> send(UnsentMail mail, bool is_in_outbox = true) {
+    /// the staff would not learn of that. With a `hold`, a mail that is needed fails for that reason.
+    awaitable<Attempt> send(UnsentMail mail, bool is_in_outbox, std::string hold) {
         EditCustomer former;
-        const Attempt attempt = co_await deliver(std::move(mail), is_in_outbox, former.id);
+        const Attempt attempt = co_await deliver(std::move(mail), is_in_outbox, std::move(hold), former.id);
         const base::TimePoint deadline = context_.node.scheduler.now() + JournalFollower::handle_time;
-        if (former.id != 0 && attempt.is_last()) // after a failure, ForgetCustomers erases the address
+        if (former.id != 0 && attempt.result == MailResult::sent) // or else ForgetCustomers erases it
             static_cast<void>(co_await context_.link.ask(method::edit_customer, former, deadline));
         co_return attempt;
     }
 
 private:
     /// A notice to a former e-mail address sets `former` to the id of that address.
-    awaitable<Attempt> deliver(UnsentMail mail, bool is_in_outbox, std::uint64_t& former) {
+    awaitable<Attempt> deliver(UnsentMail mail, bool is_in_outbox, std::string hold, std::uint64_t& former) {
         const NodeContext& node = context_.node;
         auto written = co_await write(mail, former, node.scheduler.now() + JournalFollower::handle_time);
         if (!written && written.error() == base::Errc::not_found)
             co_return Attempt{MailResult::refused, "a restore has lost the order", "lost_order"};
+        if (!written && written.error() == boost::system::errc::bad_address)
+            co_return Attempt{MailResult::refused, "the address is erased", "expired"};
         if (!written)
             co_return Attempt{MailResult::failed, "cannot read the order: " + written.error().message()};
         // No such domain can exist (RFC 6761, 6.4).
@@ -83,6 +86,7 @@ private:
         if (is_in_outbox && shop::later_by(mail.since, age_seconds_max) < node.time->wall_now())
             co_return Attempt{MailResult::deferred,
                               "seems older than a week, but the hosts disagree on the time"};
+        if (!hold.empty()) co_return Attempt{.reason = std::move(hold), .is_held = true};
         const outside::Reply reply = co_await node.outside->send(node.config.mail, std::move(*written),
                                                                  node.scheduler.now() + send_time);
         const MailResult result = outside::result_of_mail(reply);
@@ -104,7 +108,8 @@ private:
         co_return std::move(stored.entries.front().entry);
     }
 
-    /// Without a recipient when the order has no e-mail address, or there is nothing to tell.
+    /// Without a recipient when the order has no e-mail address, or there is nothing to tell. bad_address:
+    /// a former address was erased after its notice had failed.
     Call<outside::Mail> write(UnsentMail mail, std::uint64_t& former, base::TimePoint deadline) {
         if (mail.entry == shop::EntryNumber{}) co_return write_about_account(mail);
         CO_TRY(entry, co_await entry_from(mail.entry, deadline));
@@ -140,6 +145,8 @@ private:
         if (entry.type == shop::entry_type::customer_changed) {
             former = context_.replica.state().customers().id_of(shop::Customers::former_email_key(entry.key));
             CO_TRY(address, co_await read_customer(context_.replica, former, deadline));
+            if (found.customer && !address && (!mail.reason.empty() || mail.since != entry.at))
+                co_return make_error_code(boost::system::errc::bad_address);
             if (found.customer) found.customer = shop::Customer{"", address.value_or(shop::Customer()).email};
         }
         if (!found.order || !found.customer) co_return outside::Mail();
@@ -205,7 +212,7 @@ public:
                         .wants = [this](const shop::Entry& entry) { return !mails_of(entry).empty(); },
                         .handle = std::bind_front(&Mailer::take, this),
                         .commit = std::bind_front(&Mailer::add_taken, this),
-                        .queued = &server_})),
+                        .queued = &outage_})),
           task_(node_, replica_,
                 {.name = "outbox",
                  .pause = [this] { return base::milliseconds(sends_ ? 100 : 1'000); },
@@ -226,7 +233,7 @@ public:
 
     std::vector<std::string> stuck() const override {
         std::vector<std::string> all = follower_->stuck();
-        if (server_.is_stuck() && leads()) all.push_back("mail is stuck in the outbox: " + server_reason_);
+        if (outage_.is_stuck() && leads()) all.push_back("mail is stuck in the outbox: " + server_reason_);
         return all;
     }
 
@@ -239,8 +246,9 @@ private:
     /// only this long for a slow one.
     static constexpr base::Duration slow_after = base::seconds(3);
     static constexpr std::size_t lane_mails_max = outside::mails_at_once_max / 2;
-    /// A mail that the server singles out fails after this time. Below shop::release_0_2_level so does a
-    /// deferred one, because it holds up all others.
+    /// After this many different mails have failed in a row, new ones wait for `server_`, too.
+    static constexpr unsigned new_failures_max = 3;
+    /// Below shop::release_0_2_level a deferred mail fails after this time, because it holds up all others.
     static constexpr std::int64_t blocking_seconds_max = 900;
     /// Sent mails leave the outbox together. A crash repeats those that have not left yet.
     static constexpr base::Duration removal_pause = base::milliseconds(50);
@@ -314,7 +322,7 @@ private:
     /// During the upgrade from a release without an outbox.
     awaitable<Failure> send_directly(std::vector<UnsentMail> mails) {
         for (const UnsentMail& mail : mails) {
-            Attempt attempt = co_await sender_.send(mail, false);
+            Attempt attempt = co_await sender_.send(mail, false, std::string());
             const bool is_own_fault =
                 attempt.result == MailResult::deferred || (attempt.has_message && attempt.status >= 500);
             // The time of day alone could give a mail up at once, after a jump of the clocks.
@@ -342,7 +350,7 @@ private:
         std::erase_if(retries_,
                       [this](const auto& one) { return !leads() || outbox().find(one.first) == nullptr; });
         if (std::ranges::none_of(retries_, [](const auto& one) { return one.second.blames_server; }))
-            server_ = {};
+            end_outage({});
         double waiting = 0, failed = 0;
         if (leads())
             for (const UnsentMail& mail : outbox().mails())
@@ -402,17 +410,17 @@ private:
         if (const UnsentMail* found = outbox().find(id);
             current && leads() && found != nullptr && found->is_waiting()) {
             const UnsentMail mail = *found;
+            const std::string hold = !repeated && new_failures_ >= new_failures_max ? server_reason_ : "";
             Attempt attempt;
             try {
-                attempt = co_await sender_.send(mail);
+                attempt = co_await sender_.send(mail, true, hold);
             } catch (const std::exception& error) {
                 attempt.reason = std::string("cannot write the mail: ") + error.what();
             }
-            if (is_singled_out(mail, attempt)) attempt.result = MailResult::refused;
             // The texts of failures have durations, so only another status is worth a command.
             const bool is_news =
                 attempt.is_last() || mail.reason.empty() || retries_[id].status != attempt.status;
-            plan_retry(id, attempt);
+            if (!attempt.is_held) plan_retry(id, attempt);
             if (is_news) {
                 report(mail, attempt);
                 co_await store(mail, attempt);
@@ -423,22 +431,15 @@ private:
         if (current) fill_lane(repeated);
     }
 
-    /// The server keeps refusing this mail for good, although it takes others.
-    bool is_singled_out(const UnsentMail& mail, const Attempt& attempt) const {
-        const auto retry = retries_.find(mail.id);
-        return attempt.status >= 500 && retry != retries_.end() && retry->second.status == attempt.status &&
-               last_taken_ > retry->second.backoff.since && sender_.is_older(mail, blocking_seconds_max);
+    void end_outage(base::Duration pause) {
+        server_ = {.pause = pause};
+        outage_ = {};
+        new_failures_ = 0;
     }
 
-    /// Mails that fail because of the server take turns, so a wrong password costs one login a minute.
+    /// Mails that may fail because of the server take turns, so a used quota costs one connection a minute.
     void plan_retry(std::uint64_t id, const Attempt& attempt) {
-        if (attempt.status == 250) {
-            last_taken_ = now();
-            server_ = {};
-            if (retries_.contains(id) && retries_[id].blames_server) // an outage has ended
-                for (auto& [other, retry] : retries_)
-                    if (retry.blames_server) retry.backoff.next_attempt = {};
-        }
+        if (attempt.status == 250) end_outage(server_.pause / 2); // a rolling quota may refuse the next one
         if (attempt.is_last()) {
             retries_.erase(id);
             return;
@@ -449,19 +450,20 @@ private:
         retry.blames_server = attempt.result == MailResult::failed;
         if (!retry.blames_server) return;
         server_reason_ = attempt.reason;
-        if (now() >= server_.next_attempt) server_.fail(now(), node_.random);
+        if (retry.backoff.failures == 1) ++new_failures_;
+        if (now() < server_.next_attempt) return;
+        server_.fail(now(), node_.random);
+        outage_.count(new_failures_ > 0, now());
     }
 
     /// Tries for as long as this replica leads.
     awaitable<void> store(UnsentMail mail, Attempt attempt) {
         const bool refused = attempt.result == MailResult::refused;
         if (refused) mail.status = shop::mail_status::failed;
+        if (mail.about == shop::entry_type::customer_changed) attempt.reason.insert(0, "former address: ");
         mail.reason = attempt.reason.substr(0, shop::failure_bytes_max);
         std::ranges::replace_if(mail.reason, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
-        // A former address has often been corrected because it does not exist.
-        const bool may_fail =
-            mail.about == shop::entry_type::customer_changed || MUTANT("drops-refused-mail");
-        const bool leaves = attempt.result == MailResult::sent || (refused && may_fail);
+        const bool leaves = attempt.result == MailResult::sent || (refused && MUTANT("drops-refused-mail"));
         shop::ChangeMails command{leaves ? Action::remove : Action::update};
         command.mails.push_back(mail);
         if (leaves) {
@@ -553,8 +555,9 @@ private:
     JournalReader& journal_;
     const bool sends_ = node_.outside != nullptr && !node_.config.mail.server.empty();
     MailSender sender_;
-    Backoff server_; ///< of the failures that all mails may share
-    base::TimePoint last_taken_{};
+    Backoff server_;            ///< of the failures that all mails may share
+    unsigned new_failures_ = 0; ///< mails that have had their first failure since the server took one
+    Backoff outage_; ///< counts from the first of those, so one old mail does not make all mail stuck
     std::string server_reason_;
     std::unique_ptr<Service> follower_;
     prometheus::Gauge& waiting_ = unsent_gauge(shop::mail_status::waiting);

@@ -40,14 +40,27 @@ void SimMailServer::send(const outside::Mail& mail, const std::function<void(out
     schedule_.after(time, [answer, reply] { answer(reply); });
 }
 
+/// The quota grows each time, so that all mails can leave soon after the faults.
+bool SimMailServer::is_over_quota() {
+    if (taken_.size() >= quota_) {
+        quota_ *= 4;
+        refuses_until_ = schedule_.now() + base::milliseconds(random_.below(2'000));
+    }
+    return schedule_.now() < refuses_until_;
+}
+
 outside::Reply SimMailServer::reply_to(const Key& key) {
+    if (is_over_quota()) {
+        const int status = sim::pick(random_, {450, 550});
+        return {status, std::to_string(status)};
+    }
     const Fate drawn =
         sim::one_in(random_, 4) ? sim::pick(random_, {Fate::refused, Fate::deferred}) : Fate::taken;
     const auto [fate, is_first] = fates_.try_emplace(key, drawn);
     if (fate->second == Fate::refused) return {556, "556 domain does not accept mail"};
-    if (fate->second == Fate::deferred) return {451, "451 local error"};
+    if (fate->second == Fate::deferred) return {450, "450 4.1.2 Domain not found"};
     if (is_first && sim::one_in(random_, 20)) return {550, "550 5.1.0 Sender address rejected"};
-    if (is_first && sim::one_in(random_, 20)) return {.problem = "cannot connect"};
+    if (is_first && sim::one_in(random_, 20)) return {.problem = "cannot connect", .cannot_connect = true};
     taken_.insert(key);
     return {is_first && sim::one_in(random_, 20) ? 0 : 250};
 }
@@ -60,6 +73,9 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
     for (const shop::UnsentMail& mail : outbox) {
         const Key key{number(mail.entry), !mail.is_for_staff()};
         known.insert(key);
+        if (!mail.is_waiting() && mail.reason.starts_with("the mail server") &&
+            (!fates_.contains(key) || fates_.at(key) != Fate::refused))
+            return "a mail of entry " + std::to_string(key.first) + " has failed, but its mailbox is good";
         if (!mail.is_waiting() || deferred.contains({mail.order, mail.recipient})) continue;
         if (mail.reason.empty() || !fates_.contains(key) || fates_.at(key) != Fate::deferred)
             return "a mail of entry " + std::to_string(key.first) + " waits without a cause";
@@ -90,9 +106,14 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
         const bool undoes_in_silence =
             entry.undone && !entry.queue &&
             !outside::may_concern_customer(entries.at(number(entry.undone->entry)));
-        // A former address gets no notice while its confirmation is unsent, which the journal does not tell.
-        const bool is_notice = entry.type == shop::entry_type::customer_changed;
-        const bool tells_customer = !pays_all && !undoes_in_silence && !is_notice &&
+        // A former address gets no notice if its confirmation has failed to reach it. It is kept for a day.
+        const auto is_unreachable = [&] {
+            const Key key{number(ledger.orders.at(number(entry.order)).placed->number), true};
+            return fates_.contains(key) && fates_.at(key) != Fate::taken;
+        };
+        const bool is_excused_notice = entry.type == shop::entry_type::customer_changed &&
+                                       (seen.day_passed || seen.clocks_jump || is_unreachable());
+        const bool tells_customer = !pays_all && !undoes_in_silence && !is_excused_notice &&
                                     outside::may_concern_customer(entry) &&
                                     with_customer.contains(entry.order);
         if ((outside::concerns_staff(entry) && !known.contains({id, false})) ||

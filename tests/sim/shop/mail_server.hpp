@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// A mail server that refuses some mails, defers others for ever, and has passing troubles.
+/// A mail server that refuses some mails, defers others for ever, and has a quota and passing troubles.
 
 #include <bookstore/outside/network.hpp>
 #include <bookstore/shop/mail.hpp>
@@ -36,6 +36,7 @@ private:
     enum class Fate : std::uint8_t { taken, refused, deferred };
 
     outside::Reply reply_to(const Key& key);
+    bool is_over_quota();
 
     sim::Schedule& schedule_;
     base::Random& random_;
@@ -43,6 +44,8 @@ private:
     std::set<Key> taken_;
     std::map<std::string, std::string> codes_;
     std::set<std::uint64_t> dismissed_;
+    std::size_t quota_ = 10; ///< of all mails so far
+    base::TimePoint refuses_until_{};
 };
 
 } // namespace bookstore::shopsim

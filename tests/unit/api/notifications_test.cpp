@@ -209,10 +209,12 @@ TEST_CASE("one recipient delays no other, and its order shows the failure to the
     shop.staff.post("/v1/mails/retry?order=1").expect(200);
     shop.run_for(base::seconds(5));
     CHECK(shop.outside.mails_to("right@mail.example").size() == 1);
-    shop.staff.get("/v1/mails").expect(200, R"({"total": 0})");
+    shop.staff.get("/v1/mails")
+        .expect(200,
+                status == "failed" ? R"({"total": 0})" : R"({"mails": [{"about": "customer.changed"}]})");
 }
 
-TEST_CASE("a mail that a filter refuses fails once the server has taken another", "[api][mail]") {
+TEST_CASE("a mail that a filter refuses waits, and is no outage while others leave", "[api][mail]") {
     Shop shop({.settings = with_mail});
     answer_with(shop, "blocked@", "554 5.7.1 blocked");
     order_for(shop, "blocked@mail.example");
@@ -220,9 +222,69 @@ TEST_CASE("a mail that a filter refuses fails once the server has taken another"
     order_for(shop, "customer@any.Invalid");
     shop.skip(std::chrono::minutes(16));
     shop.run_for(base::seconds(20));
-    CHECK(shop.staff.get("/v1/orders/1").text("/unsent_mails/0/status") == "failed");
+    CHECK(shop.staff.get("/v1/orders/1").text("/unsent_mails/0/status") == "waiting");
     CHECK(stuck(shop).empty());
     CHECK(shop.outside.mails_to("customer@any.Invalid").empty());
+}
+
+TEST_CASE("mails beyond a quota wait, and share one back-off", "[api][mail][limits]") {
+    const int status = GENERATE(550, 450);
+    Shop shop({.settings = with_mail + "\nalerts = alerts@books.example",
+               .books = "id,title,topic,price,stock\n1,Emma,novels,9.99,100"});
+    int quota = 10, refusals = 0;
+    shop.outside.mail_server = [&](const std::string& to) {
+        if (to.starts_with("alerts@")) return outside::Reply{status}; // a frontend sends these
+        if (std::ssize(shop.outside.mails) < quota) return outside::Reply{250};
+        ++refusals;
+        return outside::Reply{status, std::to_string(status)};
+    };
+    for (int order = 0; order < 20; ++order)
+        order_for(shop, "reader@mail.example");
+    shop.run_for(base::seconds(65));
+    CHECK(refusals <= 10); // three new mails, and one after each pause
+    CHECK_THAT(stuck(shop), Catch::Contains("quota"));
+    shop.skip(std::chrono::hours(1));
+    shop.staff.remove("/v1/mails").expect(200, R"({"total": 30})"); // none has failed
+
+    refusals = 0;
+    for (const int more : {1, 9, 10, 10}) {
+        quota += more;
+        shop.run_until([&] { return std::ssize(shop.outside.mails) == quota; });
+        shop.run_for(base::seconds(2));
+    }
+    CHECK(refusals <= 7);
+    CHECK(stuck(shop).empty());
+    shop.staff.get("/v1/mails").expect(200, R"({"total": 0})");
+}
+
+TEST_CASE("a new mail has its turn before those that the server keeps refusing", "[api][mail]") {
+    Shop shop({.settings = with_mail.substr(0, with_mail.find("staff ="))});
+    answer_with(shop, "blocked@", "550");
+    for (int order = 0; order < 4; ++order)
+        order_for(shop, "blocked@mail.example");
+    shop.run_for(base::seconds(4));
+    order_for(shop, "other@mail.example");
+    shop.run_for(base::seconds(5));
+    CHECK(shop.outside.mails.size() == 1);
+}
+
+TEST_CASE("a refused notice to a former address is shown until it is sent or dismissed", "[api][mail]") {
+    Shop shop({.settings = with_mail + "\n[checkout]\nerase-within-seconds = 20"});
+    order_for(shop, "former@mail.example");
+    shop.run_for(base::seconds(1));
+    answer_with(shop, "former@", "550 5.1.1 no such user");
+    shop.staff.patch("/v1/orders/1/customer", R"({"email": "new@mail.example"})").expect(200);
+    shop.run_for(base::seconds(1));
+    const char* failed = R"({"mails": [{"about": "customer.changed", "status": "failed"}]})";
+    shop.staff.get("/v1/mails").expect(200, failed);
+
+    const bool is_erased = GENERATE(false, true);
+    if (is_erased) shop.run_for(base::seconds(40));
+    answer_with(shop, "", "250 OK");
+    shop.staff.post("/v1/mails/retry").expect(200);
+    shop.run_for(base::seconds(1));
+    shop.staff.get("/v1/mails").expect(200, is_erased ? failed : R"({"total": 0})");
+    CHECK(shop.outside.mails_to("former@mail.example").size() == (is_erased ? 1 : 2));
 }
 
 TEST_CASE("wrong clocks drop no mail", "[api][mail][time]") {

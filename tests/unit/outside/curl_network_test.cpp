@@ -89,6 +89,23 @@ TEST_CASE_METHOD(CurlFixture, "a call without an answer ends at its deadline", "
     CHECK(call({.url = url("/echo")}, {}).problem == "no time is left for the call");
 }
 
+TEST_CASE_METHOD(CurlFixture, "a reply says whether a connection came about", "[outside][curl][limits]") {
+    const cluster::MailSettings mail_server = silent_server();
+    const HttpCall request{.url = "http" + mail_server.server.substr(4)};
+    const auto both = [&](base::Duration time) {
+        begin(network->call(request, in(time)));
+        begin(network->send(mail_server, {"a@books.example", "text"}, in(time)));
+        run_until([this] { return replies.size() == 2; });
+        return std::ranges::count_if(std::exchange(replies, {}), &Reply::cannot_connect);
+    };
+    CHECK(both(base::seconds(3)) == 1); // no greeting
+    silent.listen(0);                   // the queue is full now, so the kernel drops further attempts
+    CHECK(both(base::milliseconds(20)) == 2);
+    if (std::getenv("TEST_ALL") != nullptr) CHECK(both(std::chrono::hours(1)) == 2);
+    silent.close();
+    CHECK(both(base::seconds(50)) == 2);
+}
+
 TEST_CASE_METHOD(CurlFixture, "pending calls have a limit, and delay no others", "[outside][curl][limits]") {
     begin(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(50))));
     for (std::size_t i = 1; i < calls_max; ++i)

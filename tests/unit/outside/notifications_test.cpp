@@ -12,9 +12,11 @@ TEST_CASE("a mail is given up only when its recipient is the cause", "[outside][
     CHECK(result_of_mail({.status = 250}) == MailResult::sent);
     for (const int status : {0, 421, 535, 550, 554})
         CHECK(result_of_mail({.status = status}) == MailResult::failed);
-    for (const char* line : {"550 5.1.1 no such user", "552-5.2.2 full", "556 5.1.10 no MX", "550 unknown",
-                             "550", "556-domain does not accept mail\r\n556 invalid DNS MX",
-                             "550 5.1.1 <sender@mail.example>: unknown in relay recipient table"})
+    for (const char* line :
+         {"550 5.1.1 no such user", "552-5.2.2 full", "556 5.1.10 no MX", "550 Unknown user",
+          "550 5.4.1 Recipient address rejected: Access denied", "550 Unrouteable address",
+          "552 5.2.2 over quota", "556-domain does not accept mail\r\n556 invalid DNS MX",
+          "550 5.1.1 <sender@mail.example>: unknown in relay recipient table"})
         CHECK(at_recipient(line) == MailResult::refused);
     for (const char* line :
          {"554 5.7.1 Relay access denied", "550 5.1.8 bad sender", "550 Relay not permitted",
@@ -22,8 +24,12 @@ TEST_CASE("a mail is given up only when its recipient is the cause", "[outside][
           "550 5.1.0 <shop@books.example>: Sender address rejected: User unknown", "550 5.1.0 rejected",
           "550-Sender verify failed\r\n550 mailbox unavailable", "504 5.5.2 <vm>: Helo command rejected"})
         CHECK(at_recipient(line) == MailResult::failed);
-    for (const char* line : {"450 4.1.2 Domain not found", "451 4.3.0 try later", "451 local error"})
+    for (const char* line : {"450 4.1.2 Domain not found", "452 4.2.2 over quota", "450 4.2.0 Greylisted"})
         CHECK(at_recipient(line) == MailResult::deferred);
+    for (const char* line :
+         {"550", "450", "451 local error", "550 mailbox unavailable", "550 5.4.5 Daily quota",
+          "550 5.2.1 too many mails", "450 4.7.1 <greylist@mail.example>: Recipient address rejected"})
+        CHECK(at_recipient(line) == MailResult::failed);
     CHECK(result_of_mail({.status = 554, .has_message = true}) == MailResult::failed);
     CHECK(result_of_mail({.status = 451, .has_message = true}) == MailResult::failed);
 }
