@@ -47,6 +47,42 @@ Staff::iterator employee_for(Staff& staff, const ChangeStaff& command, base::Wal
     return staff.insert(place, {command.name, command.role});
 }
 
+/// The owner who invites. Owners who invite themselves pass the sponsor of their device on.
+std::string sponsor_of(const Staff& staff, const ChangeStaff& command) {
+    const Employee* author = find_by_token(staff, command.device);
+    if (author == nullptr) return "";
+    if (author->name != command.name) return author->name;
+    return std::ranges::find(author->tokens, command.device, &StaffSecret::hash)->sponsor;
+}
+
+/// Ends the access that a former owner may have under other names. The device that sends the command stays,
+/// or the shop might have no owner left.
+void end_sponsorships(Staff& staff, const ChangeStaff& command) {
+    const auto ends = [&](const StaffSecret& secret) {
+        return secret.sponsor == command.name && secret.hash != command.device;
+    };
+    for (Employee& other : staff) {
+        for (auto* secrets : {&other.codes, &other.tokens})
+            std::erase_if(*secrets, ends);
+        if (other.email_sponsor != command.name) continue;
+        other.email = other.email_sponsor = "";
+        other.mailed.clear();
+    }
+}
+
+/// A first device has no sponsor, so that people stay when the owner who has hired them leaves.
+void exchange_code(Employee& employee, const ChangeStaff& command, base::WallTime now) {
+    StaffSecret token{command.token, now};
+    for (auto* codes : {&employee.codes, &employee.mailed})
+        for (StaffSecret& code : *codes) {
+            if (code.hash != command.code) continue;
+            if (!employee.tokens.empty()) token.sponsor = code.sponsor;
+            code.hash.clear();
+        }
+    std::erase_if(employee.codes, [](const StaffSecret& code) { return code.hash.empty(); });
+    add_staff_secret(employee.tokens, std::move(token), Employee::tokens_max);
+}
+
 } // namespace
 
 const Employee* find_by_token(const Staff& staff, std::string_view hash) {
@@ -97,6 +133,10 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
     if (!catalog.shop.journal) return NotReady{};
     if (record::check(command) || !has_its_arguments(command)) return InvalidCommand{};
     Staff staff = catalog.staff();
+    if (const Employee* author = find_by_token(staff, command.device); // a removal may have come between
+        !command.device.empty() && (author == nullptr || author->role != staff_role::owner))
+        return Denied{Denied::Reason::unknown_employee};
+    const std::string sponsor = sponsor_of(staff, command);
     const auto employee = employee_for(staff, command, entry.at);
     if (employee == staff.end()) {
         if (command.action == Action::invite) return Denied{Denied::Reason::too_many_employees};
@@ -108,7 +148,10 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
     case Action::invite:
         entry.type = entry_type::staff_invited;
         details.role = employee->role = command.role;
-        add_staff_secret(employee->codes, {command.code, entry.at}, Employee::codes_max);
+        add_staff_secret(employee->codes, {command.code, entry.at, sponsor}, Employee::codes_max);
+        if (command.role != staff_role::owner) end_sponsorships(staff, command);
+        if (command.email && (command.email != employee->email || !employee->email_sponsor.empty()))
+            employee->email_sponsor = sponsor;
         if (!command.email || command.email == employee->email) break;
         if (find_by_email(staff, *command.email) != nullptr) return Denied{Denied::Reason::email_in_use};
         employee->email = *command.email;
@@ -116,15 +159,13 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
         break;
     case Action::mail_link:
         entry.type = entry_type::staff_invited;
-        add_staff_secret(employee->mailed, {command.code, entry.at}, Employee::mails_per_hour_max);
+        add_staff_secret(employee->mailed, {command.code, entry.at, employee->email_sponsor},
+                         Employee::mails_per_hour_max);
         break;
     case Action::sign_in:
         entry.type = entry_type::staff_signed_in;
         entry.by = employee->name;
-        std::erase_if(employee->codes, [&](const StaffSecret& code) { return code.hash == command.code; });
-        for (StaffSecret& code : employee->mailed)
-            if (code.hash == command.code) code.hash.clear();
-        add_staff_secret(employee->tokens, {command.token, entry.at}, Employee::tokens_max);
+        exchange_code(*employee, command, entry.at);
         break;
     case Action::sign_out:
         entry.type = entry_type::staff_signed_out;
@@ -134,6 +175,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
     case Action::remove:
         entry.type = entry_type::staff_removed;
         staff.erase(employee);
+        end_sponsorships(staff, command);
         break;
     }
     details.all = std::move(staff);

@@ -376,9 +376,13 @@ struct PackOrders {
 
     std::optional<Tariff> plain_tariff = {}; ///< of the leader's file; it counts until settings are saved
     bool release_0_4 = false; ///< both groups have release_0_4_level, whose rules apply from now on
+    /// A page of the open orders. With `release_0_4`, the outcome is Outdated until the last page has come.
+    std::vector<AwaitedCopies> awaited = {};
+    bool is_last_page = false;
     static constexpr auto fields() {
         return list(field("plain_tariff", &PackOrders::plain_tariff),
-                    field(&PackOrders::release_0_4, rules_0_4));
+                    field(&PackOrders::release_0_4, rules_0_4), field(&PackOrders::awaited, rules_0_4),
+                    field(&PackOrders::is_last_page, rules_0_4));
     }
 
     bool operator==(const PackOrders&) const = default;
@@ -518,6 +522,7 @@ struct ChangeStaff {
     std::string code = {}, token = {}; ///< hashes
     ChangeTerms terms = {};
     std::optional<std::string> email = {}; ///< a hash; an invitation sets it, or removes it if it is empty
+    std::string device = {};               ///< the hash of the token with which an owner invites or removes
     static constexpr auto fields() {
         using C = ChangeStaff;
         return list(
@@ -525,7 +530,8 @@ struct ChangeStaff {
             field("role", &C::role, {.level_of = record::level_in<staff_role::words>}),
             field("code", &C::code, StaffSecret::hash_rules),
             field("token", &C::token, StaffSecret::hash_rules), &C::terms,
-            field("email", &C::email, {.max = StaffSecret::hash_rules.max, .since = release_0_3_level}));
+            field("email", &C::email, {.max = StaffSecret::hash_rules.max, .since = release_0_3_level}),
+            field(&C::device, {.since = release_0_4_level, .read_only = true}));
     }
     bool operator==(const ChangeStaff&) const = default;
 };

@@ -229,9 +229,11 @@ struct StaffSecret {
     static constexpr record::Rules hash_rules{.max = 64};
 
     std::string hash;
-    base::WallTime at{}; ///< of the invitation or the sign-in
+    base::WallTime at{};      ///< of the invitation or the sign-in
+    std::string sponsor = {}; ///< another owner who may know the secret; it ends with that owner's rights
     static constexpr auto fields() {
-        return list(field("hash", &StaffSecret::hash, hash_rules), field("at", &StaffSecret::at));
+        return list(field("hash", &StaffSecret::hash, hash_rules), field("at", &StaffSecret::at),
+                    field("sponsor", &StaffSecret::sponsor, hidden_rules_0_4));
     }
     bool operator==(const StaffSecret&) const = default;
 };
@@ -249,12 +251,14 @@ struct Employee {
     /// The codes of the last mails, apart from `codes` so that strangers cannot displace an invitation. A
     /// used one has no hash.
     std::vector<StaffSecret> mailed = {};
+    std::string email_sponsor = {}; ///< see StaffSecret::sponsor
     static constexpr auto fields() {
         constexpr record::Rules hidden{.optional = true, .hidden = true};
         return list(field("name", &Employee::name, name_rules), field("role", &Employee::role),
                     field("codes", &Employee::codes, hidden), field("tokens", &Employee::tokens, hidden),
                     field("email", &Employee::email, hidden_rules_0_3),
-                    field("mailed", &Employee::mailed, hidden_rules_0_3));
+                    field("mailed", &Employee::mailed, hidden_rules_0_3),
+                    field("email_sponsor", &Employee::email_sponsor, hidden_rules_0_4));
     }
     bool operator==(const Employee&) const = default;
     bool may_get_mail(base::WallTime now) const;

@@ -20,7 +20,9 @@ boost::asio::awaitable<void> remove_person(Context& context, const std::string& 
     if (context.json())
         context.print_json({{"removed", name}});
     else
-        context.out << printable(name) << " is removed, and signed out on all devices.\n";
+        context.out << printable(name) << " is removed, and signed out on all devices.\n"
+                    << "Unused links, e-mail addresses and further devices that this person has given others "
+                       "have ended.\n";
 }
 
 boost::asio::awaitable<int> keep_staff(Context& context) {

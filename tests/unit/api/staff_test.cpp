@@ -261,6 +261,66 @@ TEST_CASE("a mailed link ends with its address, its person or its day", "[api][s
     CHECK(ask_for_link(shop, shop.guest, "packer@books.example").size() == (end == "day" ? 2 : 1));
 }
 
+TEST_CASE("the newest link is mailed again until it is taken or has ended", "[api][staff][mail]") {
+    Shop shop({.settings = with_mail});
+    const std::string email = "packer@books.example", end = GENERATE("", "removal", "day", "bad mailbox");
+    set_email(shop, "packer", email);
+    outside::Reply reply{550, end == "bad mailbox" ? "550 5.1.1" : "550"};
+    shop.outside.mail_server = [&](const std::string&) { return reply; };
+    ask_for_link(shop, shop.guest, email);
+    ask_for_link(shop, shop.guest, email);
+    if (end == "removal") shop.staff.remove("/v1/staff/packer").expect(204);
+    if (end == "day") shop.skip(std::chrono::hours(25));
+    reply = {250};
+    shop.run_for(base::seconds(10));
+    CHECK(shop.outside.mails_to(email).size() == (end.empty() ? 1 : 0));
+}
+
+TEST_CASE("a former owner keeps no access under another name", "[api][staff]") {
+    Shop shop({.settings = with_mail});
+    const auto link = [](const Client& owner, const char* body) {
+        return code_in(owner.post("/v1/staff", body));
+    };
+    const auto use = [&](const std::string& code) {
+        return shop.guest.with("Authorization",
+                               "Bearer " + sign_in(shop.guest, code).expect(201).text("/token"));
+    };
+    const Client eve = device_of(shop, "eve", "owner"), ann = device_of(shop, "ann", "owner");
+    const Client hired = use(link(eve, R"({"name": "bob", "email": "bob@books.example"})"));
+    const std::string of_ann = link(ann, R"({"name": "bob"})");
+    set_email(shop, "bob", "bob@books.example");
+    link(eve, R"({"name": "bob", "email": "bob@books.example"})");
+    const Client remover = use(link(eve, R"({"name": "ann"})"));
+
+    const Client invited = use(link(eve, R"({"name": "ann", "email": "eve@books.example"})"));
+    const Client mailed = use(ask_for_link(shop, shop.guest, "eve@books.example").at(0));
+    const std::array unused{link(eve, R"({"name": "ann"})"), link(eve, R"({"name": "new", "role": "owner"})"),
+                            link(invited, R"({"name": "ann"})"),
+                            ask_for_link(shop, shop.guest, "eve@books.example").at(1)};
+    shop.back_up();
+    shop.restore();
+    if (GENERATE(false, true))
+        remover.remove("/v1/staff/eve").expect(204);
+    else
+        link(remover, R"({"name": "eve", "role": "staff"})");
+
+    for (const std::string& code : unused)
+        sign_in(shop.guest, code).expect(403);
+    CHECK(ask_for_link(shop, shop.guest, "eve@books.example").size() == 2);
+    for (const Client& device : {invited, mailed})
+        device.get("/v1/orders").expect(403);
+    for (const Client& device : {ann, remover, hired, use(of_ann)})
+        device.get("/v1/orders").expect(200);
+    CHECK(ask_for_link(shop, shop.guest, "bob@books.example").size() == 1);
+}
+
+TEST_CASE("of two owners who remove each other at once, one stays", "[api][staff]") {
+    Shop shop;
+    const Client eve = device_of(shop, "eve", "owner"), ann = device_of(shop, "ann", "owner");
+    const Pending first = ann.begin("DELETE", "/v1/staff/eve"), second = eve.begin("DELETE", "/v1/staff/ann");
+    CHECK((shop.wait(first).status() == 204) != (shop.wait(second).status() == 204));
+}
+
 TEST_CASE("an employee works under a name, also on routes that are open to all", "[api][staff]") {
     Shop shop({.settings = with_office});
     const Client packer = device_of(shop, "Jörg M").in_public();

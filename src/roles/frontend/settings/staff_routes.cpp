@@ -65,6 +65,8 @@ Checking<void> change_staff(const RouteContext& context, const http::Request& re
     // The key of a sign-in is not stored: with the used link, it would yield the token.
     if (change.action == StaffAction::sign_in) terms.key = "sign-in-" + change.token;
     change.terms = keyed_terms(context.node, request, std::move(terms));
+    if (request.person && !change.name.empty() && context.levels.has(shop::release_0_4_level))
+        change.device = stored_hash_of(http::bearer(request.headers).value_or(""));
 
     shop::CatalogCommand command = std::move(change);
     const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
@@ -205,11 +207,30 @@ private:
                                  {{"name", sender.name},
                                   {"person", person->name},
                                   {"link", invitation_link(node.config, code)}}));
-        const outside::Reply reply = co_await node.outside->send(node.config.mail, std::move(mail),
-                                                                 node.scheduler.now() + base::seconds(60));
-        if (outside::result_of_mail(reply) != outside::MailResult::sent)
+        co_await deliver(std::move(mail), person->name, stored_hash_of(code));
+    }
+
+    /// Repeats the mail for as long as its link works and is the person's newest.
+    awaitable<void> deliver(outside::Mail mail, std::string person, std::string code_hash) {
+        constexpr base::Duration minute = base::seconds(60);
+        const NodeContext& node = context_.node;
+        base::Scheduler& clock = node.scheduler;
+        const base::TimePoint end = clock.now() + base::seconds(shop::Employee::code_seconds);
+        for (base::Duration pause = base::seconds(1); clock.now() < end;
+             pause = std::min(2 * pause, minute)) {
+            const outside::Reply reply =
+                co_await node.outside->send(node.config.mail, mail, clock.now() + minute);
+            const outside::MailResult result = outside::result_of_mail(reply);
+            if (result == outside::MailResult::sent) co_return;
             base::log::error("cannot mail a link to sign in",
-                             {{"person", person->name}, {"reason", outside::describe_mail_failure(reply)}});
+                             {{"person", person}, {"reason", outside::describe_mail_failure(reply)}});
+            if (result == outside::MailResult::refused) co_return;
+            co_await net::sleep_until(clock, clock.now() + pause);
+            const auto view = co_await context_.settings.read(clock.now() + minute);
+            if (!view) continue;
+            const shop::Employee* holder = shop::find_by_code((*view)->staff, code_hash, clock.wall_now());
+            if (holder == nullptr || holder->mailed.back().hash != code_hash) co_return;
+        }
     }
 
     const RouteContext& context_;
