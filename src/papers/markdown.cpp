@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <cstring>
 #include <memory>
+#include <sstream>
 #include <vector>
 
 #include <boost/algorithm/string/replace.hpp>
@@ -114,17 +116,63 @@ MarkdownTree parse_markdown(const std::string& text) {
     return {cmark_parser_finish(parser.get()), &cmark_node_free};
 }
 
-/// Its texts still have their masks.
+std::uint64_t count_signs(std::string_view text, std::string_view signs) {
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(text, [&](char c) { return signs.find(c) != std::string_view::npos; }));
+}
+
+/// At least the number of lists and quotations around one that begins in this line.
+std::uint64_t nesting_of(std::string_view line) {
+    line = line.substr(0, line.find_first_not_of(" \t>-+*.)0123456789"));
+    return count_signs(line, ">-+*.)") == 0 ? 0 : count_signs(line, " >") + 2 * count_signs(line, "\t");
+}
+
+/// Estimates the work of cmark-gfm 0.29.0.gfm.6 that grows faster than the text, because nothing can
+/// interrupt the parser. A step is a few nanoseconds, or two bytes.
+std::uint64_t parsing_steps(const std::string& text) {
+    std::uint64_t steps = 0, depth = 0, definition_most = 0;
+    std::uint64_t bytes = 0, openers = 0, cell_steps = 0, definition = 0; // since the last empty line
+    std::istringstream words(text), lines(text);
+    for (std::string word; words >> word;) // each sign may begin or end a bare link
+        steps += count_signs(word, "._:;)") * word.size();
+    for (std::string line; std::getline(lines, line);) {
+        if (count_signs(line, " \t") == line.size()) bytes = openers = cell_steps = definition = 0;
+        bytes += line.size();
+        depth = std::max(depth, nesting_of(line));
+        const std::uint64_t bars = count_signs(line, "|");
+        cell_steps += bars * bars;
+        steps += bars * bars + 4 * count_signs(line, "@") * line.size();
+        if (count_signs(line, "|:") > 0 && count_signs(line, "|:-> \t") == line.size())
+            steps += 30 * bytes + cell_steps; // the paragraph is tried as the head of a table
+        if (definition > 0 || line.find("]:") != std::string::npos) definition += line.size() + 1;
+        definition_most = std::max(definition_most, definition);
+        for (std::size_t at = 0; at < line.size(); ++at) {
+            const char c = line[at], next = line[at + 1];
+            if (c == '[' || ((c == '*' || c == '_') && next != c)) steps += ++openers;
+            if (c == '<' && (next == '!' || next == '?')) steps += text.size(); // a search for its end
+        }
+    }
+    // Each node walks up to the root, and each use of a link copies its definition.
+    return steps + 12 * depth * count_signs(text, "\n*_`[]<&\\!:w|") +
+           definition_most * count_signs(text, "]") / 2;
+}
+
+/// Its texts still have their masks. Null if the text is too complex.
 MarkdownTree tree_as_typed(std::string_view markdown) {
+    constexpr std::uint64_t steps_max = 10'000'000, link_bytes_max = 200'000;
     std::string text = boost::replace_all_copy(std::string(markdown), "\r\n", "\n");
     std::ranges::replace(text, '\r', '\n');
     boost::replace_all(text, "\uf0b7", "•"); // Word's bullet, which only its own font has
+    if (parsing_steps(text) > steps_max) return {nullptr, &cmark_node_free};
     mask_asterisks(text);
     mask_uneven_lists(text, parse_markdown(text).get());
     MarkdownTree tree = parse_markdown(text);
+    std::size_t link_bytes = 0;
     for (cmark_node* node : nodes_in(tree.get())) {
         if (cmark_node_get_url(node) == nullptr) continue;
         const std::string url = unmasked(cmark_node_get_url(node));
+        link_bytes += url.size() + std::strlen(cmark_node_get_title(node));
+        if (link_bytes > link_bytes_max) return {nullptr, &cmark_node_free};
         cmark_node_set_url(node,
                            (cmark_node_get_type(node) == CMARK_NODE_LINK ? with_scheme(url) : url).c_str());
     }
@@ -149,8 +197,16 @@ std::string absolute_link(const std::string& link, const std::string& shop_url) 
 
 } // namespace
 
+bool is_too_complex(std::string_view markdown) {
+    return tree_as_typed(markdown) == nullptr;
+}
+
 std::string markdown_html(std::string_view markdown) {
-    const MarkdownTree document = tree_as_typed(markdown);
+    MarkdownTree document = tree_as_typed(markdown);
+    if (!document) {
+        document.reset(cmark_node_new(CMARK_NODE_CODE_BLOCK));
+        cmark_node_set_literal(document.get(), std::string(markdown).c_str());
+    }
     std::vector<int> outline; // the written levels of the current heading and of those that contain it
     for (cmark_node* node : nodes_in(document.get())) {
         const cmark_node_type type = cmark_node_get_type(node);
@@ -172,6 +228,7 @@ std::string markdown_html(std::string_view markdown) {
 std::string plain_text_of(std::string_view markdown, const std::string& shop_url) {
     constexpr std::size_t indents_max = 4;
     const MarkdownTree document = tree_as_typed(markdown);
+    if (!document) return std::string(markdown) + "\n\n";
     const std::unique_ptr<cmark_iter, void (*)(cmark_iter*)> walk(cmark_iter_new(document.get()),
                                                                   &cmark_iter_free);
     std::string text;

@@ -9,6 +9,11 @@
 
 namespace bookstore::papers {
 
+/// Whether formatting would take too much time or memory. The functions below show such a text unformatted.
+bool is_too_complex(std::string_view markdown);
+inline constexpr const char* too_complex_advice =
+    "is too complex to format: shorten long words and links, nest lists less deeply, and add empty lines";
+
 /// Links to scripts lose their address. Headings begin at h2 and skip no level.
 std::string markdown_html(std::string_view markdown);
 

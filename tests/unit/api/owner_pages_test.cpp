@@ -10,6 +10,16 @@ Answer put(const Client& client, const std::string& name, std::string_view markd
     return client.send("PUT", "/v1/pages/" + name, filled(R"({"title": "Title", "markdown": $})", markdown));
 }
 
+TEST_CASE("a text that is costly to format is not saved", "[api][pages][limits]") {
+    Shop shop;
+    const std::string text = "www.a" + std::string(3'900, ')');
+    const char* refusal = R"({"type": "urn:bookstored:too-complex"})";
+    put(shop.staff, "about", text).expect(400, refusal);
+    shop.staff.post("/v1/page-previews", filled(R"({"markdown": $})", text)).expect(400, refusal);
+    shop.staff.patch("/v1/settings", filled(R"({"welcome": $})", text))
+        .expect(400, R"({"errors": [{"field": "welcome", "code": "too-complex"}]})");
+}
+
 TEST_CASE("the owner's pages follow keys and conditions, and outlast a restore", "[api][pages]") {
     Shop shop({.frontends = 2});
     const Client reader = shop.guest.at("frontend-1").in_public();

@@ -48,4 +48,36 @@ TEST_CASE("a table has rows and cells, up to a limit", "[papers][markdown][limit
     CHECK_THAT(markdown_html(table + std::string(34'000, '\n')), Contains("| DE | 3.90 |"));
 }
 
+std::string times(int count, const std::string& part) {
+    std::string text;
+    while (count-- > 0)
+        text += part;
+    return text;
+}
+
+TEST_CASE("a stored text that is costly to format is shown as it is", "[papers][markdown][limits]") {
+    for (const std::string& text :
+         {times(9'900, "www._"), times(8'000, "[a]") + "\n\n[a]: /" + times(25'000, "x"),
+          times(300, "[a] ") + "\n\n[a]: / '" + times(500, "x\n") + "'", times(2'000, "a\r-|-\r"),
+          times(3'000, "- ") + "a" + times(6'000, "\n"), times(9'000, "a <? "), times(7'000, "![[]() "),
+          times(8'000, "a@b.c "), times(20'000, "|a") + "\n|-"}) {
+        CAPTURE(text.substr(0, 20));
+        REQUIRE(is_too_complex(text));
+        CHECK(plain_text_of(text, "") == text + "\n\n");
+        CHECK_THAT(markdown_html("<b>\n\n" + text), Catch::StartsWith("<pre><code>&lt;b&gt;"));
+    }
+}
+
+TEST_CASE("long ordinary texts are formatted", "[papers][markdown][limits]") {
+    for (const std::string& text :
+         {times(600, "(1) We (*) deliver **within** 3 days; see www.example.org, or ask a@example.org.\n"),
+          times(900, "- [*Emma*, by Jane Austen](../?book=12)\n    - new\n"),
+          "a|b|c\n-|-|-\n" + times(2'000, "| DE | 3.90 | 2 days |\n"),
+          times(200, "Name: " + times(70, "_") + "\n"),
+          times(150, "![A cover][1]\n\n") + times(150, "[1]: images/" + times(64, "a") + "\n")}) {
+        CAPTURE(text.substr(0, 20));
+        CHECK_FALSE(is_too_complex(text));
+    }
+}
+
 } // namespace bookstore::papers::markdown_test

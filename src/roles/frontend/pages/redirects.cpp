@@ -48,7 +48,8 @@ public:
         const http::Request request = readable_request(target);
         if (is_served_by_shop(request)) return nullptr;
         const std::string path = comparable_path(request.path), as_folder = path + "/";
-        const auto is_given = [&](const auto& pair) { return std::ranges::count(request.query, pair) > 0; };
+        const std::set given(request.query.begin(), request.query.end());
+        const auto is_given = [&](const auto& pair) { return given.contains(pair); };
         const auto rank = [](const Line& line) { return std::pair(line.is_exact, line.given->from.size()); };
         const Line* best = nullptr;
         for (const Line& line : lines_) {

@@ -151,6 +151,9 @@ void ShopPages::add_routes(Routes& routes) {
     route(post, "/v1/page-previews",
           {.access = owner, .body = BodyType::any, .body_bytes_max = shop::OwnerPage::json_bytes_max},
           [](const http::Request&, const MarkdownPreview& body) {
+              if (papers::is_too_complex(body.markdown))
+                  return http::problem(400, std::string("markdown ") + papers::too_complex_advice,
+                                       "too-complex");
               return http::json_response(
                   "{\"html\":" + record::to_json(papers::markdown_html(body.markdown)) + "}");
           });

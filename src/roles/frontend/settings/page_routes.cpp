@@ -1,5 +1,6 @@
 // /v1/pages: the owner's pages as data. pages/shop_pages.cpp renders them.
 
+#include "papers/markdown.hpp"
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
@@ -54,6 +55,8 @@ Handling save_page(const RouteContext& context, http::Request& request, PagePath
                                          std::to_string(shop::OwnerPage::name_bytes_max) +
                                          " of the characters a to z, 0 to 9 and -, such as about-us.");
     if (!page) co_return page.error();
+    if (papers::is_too_complex(page->markdown))
+        co_return http::problem(400, std::string("markdown ") + papers::too_complex_advice, "too-complex");
     shop::ChangePage change{path.name, false, std::move(page->title), std::move(page->markdown)};
     co_return co_await change_owner_page(context, request, std::move(change));
 }

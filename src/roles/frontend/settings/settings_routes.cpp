@@ -10,6 +10,7 @@
 #include <bookstore/papers/papers.hpp>
 #include <bookstore/protocol/json.hpp>
 
+#include "papers/markdown.hpp"
 #include "roles/frontend/pages/redirects.hpp"
 #include "roles/frontend/routes.hpp"
 
@@ -122,6 +123,8 @@ std::optional<http::Response> patch_into(shop::SaveSettings& command, const shop
     shop::Settings patched = before;
     auto errors = shop::patch_settings(patched, request.body, configured_services(config).stripe);
     if (errors.empty()) errors = check_new_redirects(patched, config.checkout.url, before);
+    if (errors.empty() && patched.welcome != before.welcome && papers::is_too_complex(patched.welcome))
+        errors.push_back({"welcome", "too-complex", std::string("welcome ") + papers::too_complex_advice});
     if (!errors.empty())
         return http::problem(400, errors.front().detail + "; nothing was changed.", "invalid-settings",
                              R"("errors":)" + record::to_json(errors));
