@@ -57,6 +57,8 @@ namespace {
 /// After this time without a message the client does not connect again.
 constexpr base::Duration unused_time = base::seconds(60);
 constexpr base::Duration address_check_interval = base::seconds(1);
+/// TCP repeats its first packet ever more rarely, so a longer attempt would notice a repaired link later.
+constexpr int connect_factor_max = 8;
 
 /// The time to `deadline`, rounded up: 0 only when it has passed.
 std::uint64_t milliseconds_left(base::TimePoint now, base::TimePoint deadline) {
@@ -119,7 +121,7 @@ std::optional<std::uint64_t> Client::append(const Frame& frame) {
 }
 
 void Client::connect() {
-    state_ = State::connecting;
+    state_ = connect_factor_ == 1 ? State::connecting : State::connecting_longer;
     INVARIANT(queued_.empty());
     greeted_ = 0;
     if (!context_->fingerprint.empty())
@@ -130,10 +132,12 @@ void Client::connect() {
 
 asio::awaitable<void> Client::open(std::shared_ptr<Client> self) {
     auto& context = *self->context_;
-    const auto deadline = context.scheduler.now() + context.limits.connect_time;
+    const auto deadline = context.scheduler.now() + self->connect_factor_ * context.limits.connect_time;
     auto stream = co_await open_stream(context.loop, context.scheduler, context.connect, self->peer_,
                                        context.credential, deadline);
     if (self->state_ == State::closed) co_return;
+    const bool has_expired = !stream && context.scheduler.now() >= deadline;
+    self->connect_factor_ = has_expired ? std::min(2 * self->connect_factor_, connect_factor_max) : 1;
     if (stream) {
         self->on_opened(std::move(*stream));
     } else {
@@ -195,6 +199,7 @@ void Client::retry_later() {
     const auto now = context_->scheduler.now();
     if (now - last_used_ > unused_time) {
         state_ = State::unused;
+        connect_factor_ = 1;
         return;
     }
     state_ = State::backing_off;

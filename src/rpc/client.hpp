@@ -55,7 +55,7 @@ private:
 
 /// Loop thread only. Connects when first used, and again whenever the stream breaks, until nothing has been
 /// sent for a while. Frames queue while a connection is being made; they fail at once between a failed
-/// attempt and the next.
+/// attempt and the next, and during an attempt with a prolonged time limit.
 class Client : public std::enable_shared_from_this<Client> {
 public:
     /// The stream for urgent methods leaves the log and the state handlers to the other one.
@@ -74,7 +74,7 @@ public:
     void close();
 
 private:
-    enum class State { unused, connecting, up, backing_off, closed };
+    enum class State { unused, connecting, connecting_longer, up, backing_off, closed };
 
     std::optional<std::uint64_t> send(const Frame& frame);
     std::optional<std::uint64_t> append(const Frame& frame);
@@ -98,6 +98,7 @@ private:
     std::uint64_t next_id_ = 1;
     std::uint64_t greeted_ = 0; ///< the last greeting on the present stream
     base::Duration back_off_;
+    int connect_factor_ = 1; ///< of Limits::connect_time
     base::TimePoint last_used_;
     std::unique_ptr<base::Timer> retry_timer_;
     std::unique_ptr<base::Timer> address_timer_; ///< while the stream is up

@@ -24,6 +24,7 @@ namespace bookstore::rpc {
 inline constexpr std::string_view upgrade_protocol = "bookstored-peer/1";
 
 struct Limits {
+    /// For the first attempt. It doubles after each one that expires, up to eight times this value.
     base::Duration connect_time = base::milliseconds(500);
     /// The pause between attempts to connect; it doubles up to the maximum. An incoming stream ends it early.
     base::Duration reconnect_min = base::milliseconds(20);
