@@ -156,8 +156,13 @@ void check_start(const cluster::Config& config, const storage::DataDirectory& di
                                      " replica, which " + config.name() + " is not; name another directory");
         const auto options = replica_options(config, config.replicas, role, 0);
         const auto found = replication::inspect_disk(options, folder.string());
-        if (role == config.role && role == Role::catalog && found == replication::OnDisk::nothing)
+        if (config.role != Role::catalog) continue;
+        if (found == replication::OnDisk::nothing)
             check_first_catalogue(config);
+        else if (!config.catalog_file.empty())
+            base::log::info("the catalogue file is not read once the shop has its books; to add some, use "
+                            "bookstorectl import",
+                            {{"file", config.catalog_file.string()}});
     }
 }
 

@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <bookstore/base/hash.hpp>
+#include <bookstore/protocol/settings.hpp>
 #include <bookstore/storage/corruption.hpp>
 
 #include "replication/disk_monitor.hpp"
@@ -127,6 +129,10 @@ public:
             show_kept_damage("catalog");
             show_kept_damage("order");
             show_readiness();
+            const cluster::StripeSettings& stripe = context_.config.stripe;
+            show_secret(stripe.secret_key, "bookstored_stripe_key_info",
+                        roles::is_test_mode(context_.config) ? "test key" : "live key");
+            show_secret(stripe.webhook_secret, "bookstored_stripe_webhook_info", "webhook secret");
         });
     }
     boost::asio::awaitable<void> stop(base::TimePoint /*deadline*/) override {
@@ -136,6 +142,13 @@ public:
     }
 
 private:
+    /// Only for random secrets: the hash would help to guess a password.
+    void show_secret(const std::string& secret, const char* metric, const std::string& kind) const {
+        if (secret.empty()) return;
+        const base::Metrics::Labels labels{{"kind", kind + " #" + base::sha256_hex(secret).substr(0, 6)}};
+        context_.metrics.gauge(metric, "Always 1. The label has a short hash of the secret.", labels).Set(1);
+    }
+
     void show_readiness() {
         ready_.Set(readiness().ready ? 1 : 0);
         timer_ = context_.scheduler.after(gauge_interval, [this] { show_readiness(); });

@@ -17,6 +17,7 @@
 #include <bookstore/base/log.hpp>
 #include <bookstore/cluster/description.hpp>
 #include <bookstore/net/promise.hpp>
+#include <bookstore/protocol/settings.hpp>
 #include <bookstore/shop/commands.hpp>
 #include <bookstore/storage/file.hpp>
 
@@ -164,6 +165,8 @@ void BackupSource::show(FollowerReport report) {
         .Set(report.ahead ? 1 : 0);
     context_.metrics.gauge("bookstored_backup_follower_cannot_mail", "1 if it cannot mail the owner")
         .Set(report.cannot_mail ? 1 : 0);
+    context_.metrics.gauge("bookstored_backup_follower_locked_out", "1 if the public address fails for it")
+        .Set(report.locked_out ? 1 : 0);
 }
 
 void BackupSource::serve_follower(const shop::OrderState& state, cluster::LeaderClient& group) {
@@ -188,9 +191,11 @@ awaitable<base::result<std::string>> BackupSource::describe(base::TimePoint dead
         cluster::describe(context_.config, context_.directory->replicas()));
     const shop::Settings* saved = orders_->settings();
     const shop::Settings& settings = saved != nullptr ? *saved : context_.config.settings;
+    described->values["about.feature-level"] = {std::to_string(base::feature_level)};
     described->values["about.name"] = {settings.name};
     described->values["about.locale"] = {settings.locale};
     described->values["about.time-zone"] = {settings.time_zone};
+    if (is_test_mode(context_.config)) described->values["about.stripe-mode"] = {"test"};
     std::function<void()> job = [described, file = context_.config.file] {
         described->add_files_beside(file);
     };

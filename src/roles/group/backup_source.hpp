@@ -86,9 +86,11 @@ public:
     struct FollowerReport {
         bool ahead = false;       ///< it has changes that the shop has lost
         bool cannot_mail = false; ///< the owner
+        bool locked_out = false;  ///< the shop does not answer it at its public address
         void read(http::Parameters& given) {
             given.flag("ahead", ahead);
             given.flag("cannot_mail", cannot_mail);
+            given.flag("locked_out", locked_out);
         }
     };
     void show(FollowerReport report);
