@@ -48,7 +48,8 @@ DiskSpaceMonitor::DiskSpaceMonitor(std::string group, storage::SpaceProbe probe,
 
 DiskSpaceMonitor::~DiskSpaceMonitor() = default;
 
-void DiskSpaceMonitor::start() {
+void DiskSpaceMonitor::start(Files files) {
+    files_ = std::move(files);
     if (!probe_) return;
     try {
         update(probe_());
@@ -69,12 +70,16 @@ void DiskSpaceMonitor::look_later() {
 
 void DiskSpaceMonitor::look() {
     auto space = std::make_shared<storage::DiskSpace>();
-    worker_.submit([probe = probe_, space] { *space = probe(); },
-                   guard_.wrap([this, space](const std::exception_ptr& failure) {
-                       look_later();
-                       if (failure) return probe_failed(base::describe(failure));
-                       update(*space);
-                   }));
+    const auto job = [require = files_.require, probe = probe_, space] {
+        require();
+        *space = probe();
+    };
+    worker_.submit(job, guard_.wrap([this, space](const std::exception_ptr& failure) {
+        if (failure && is_a<storage::FileLost>(failure)) return files_.lost(base::describe(failure));
+        look_later();
+        if (failure) return probe_failed(base::describe(failure));
+        update(*space);
+    }));
 }
 
 void DiskSpaceMonitor::probe_failed(const std::string& cause) {

@@ -35,8 +35,13 @@ public:
                      base::Worker& worker, base::Scheduler& scheduler, base::Metrics& metrics);
     ~DiskSpaceMonitor();
 
+    /// Each look also checks that the files are still there.
+    struct Files {
+        std::function<void()> require; ///< runs on the worker; throws storage::FileLost
+        std::function<void(const std::string& cause)> lost;
+    };
     /// Blocks for the first look.
-    void start();
+    void start(Files files);
     void halt();
 
     Level level() const { return level_; }
@@ -60,6 +65,7 @@ private:
     base::Scheduler& scheduler_;
     std::unique_ptr<Metrics> metrics_; ///< none without a probe
 
+    Files files_;
     Level level_ = Level::enough;
     std::uint64_t free_ = 0;
     std::uint64_t reserve_ = 0;

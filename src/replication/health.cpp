@@ -8,6 +8,7 @@
 #include <prometheus/gauge.h>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
 
 #include "replication/node.hpp"
@@ -30,6 +31,8 @@ constexpr base::Duration slow_report_lifetime = base::seconds(3);
 
 constexpr base::Duration offline_request_interval = base::seconds(2);
 constexpr base::Duration offline_request_timeout = base::seconds(1);
+/// Replicas that have lost their files at the same time notice it within this time.
+constexpr base::Duration lost_file_pause = base::seconds(5);
 
 long long in_ms(base::Duration time) {
     return std::chrono::duration_cast<base::milliseconds>(time).count();
@@ -56,8 +59,11 @@ bool Readiness::silent(base::TimePoint now) const {
 void Readiness::heard(consensus::NodeId leader, consensus::Term term, std::uint64_t commit,
                       base::TimePoint now) {
     if (silent(now) || contact_->leader != leader || contact_->term != term)
-        contact_ = Contact{leader, term, commit, now};
+        contact_ = Contact{leader, term, commit, now, commit, now};
     contact_->last_heard = now;
+    if (now < contact_->next_target_at || MUTANT("ready-while-behind")) return;
+    contact_->target = std::exchange(contact_->next_target, commit);
+    contact_->next_target_at = now + target_interval;
 }
 
 void Readiness::lead(consensus::NodeId self, consensus::Term term, std::uint64_t commit) {
@@ -110,7 +116,11 @@ void Health::listen() {
 }
 
 void Health::start() {
-    space.start();
+    const auto require_files = [&log = node_.env.log, &state = node_.env.state] {
+        log.require_file();
+        state.require_file();
+    };
+    space.start({require_files, std::bind_front(&Health::file_lost, this)});
     state_scrubber.start();
     log_scrubber.start();
 }
@@ -183,6 +193,7 @@ base::Duration Health::transfer_interval(StepDownReason reason) const {
         return full_disk_transfer_interval;
     case StepDownReason::disk_damaged:
     case StepDownReason::blocked:
+    case StepDownReason::asked:
         return bad_disk_transfer_interval;
     case StepDownReason::disk_slow:
         return node_.log.latency().stuck(node_.env.scheduler.now()) ? stuck_disk_transfer_interval
@@ -199,29 +210,40 @@ void Health::step_down_if_needed() {
     if (*reason == StepDownReason::disk_full && !node_.batcher.idle()) return;
     if (*reason == StepDownReason::stopping && !node_.batcher.idle() && now < node_.drain_until) return;
     if (*reason == StepDownReason::disk_full) tried_to_transfer_ = true;
-    const auto next = successor(*reason);
+    transfer(*reason);
+}
+
+bool Health::transfer(StepDownReason reason) {
+    const auto now = node_.env.scheduler.now();
+    const auto next = successor(reason);
     // Without a name the core takes any voter that answers, even the tie-breaker.
-    const bool urgent = *reason == StepDownReason::stopping || *reason == StepDownReason::quarantined;
-    if (next == consensus::no_node && !urgent) return;
+    const bool urgent = reason == StepDownReason::stopping || reason == StepDownReason::quarantined;
+    if (next == consensus::no_node && !urgent) return false;
     last_transfer_at_ = now;
     asked_to_lead_at_[next] = now;
-    if (*reason == StepDownReason::disk_slow)
+    if (reason == StepDownReason::disk_slow)
         base::log::warning("transferring leadership: the disk is slow",
                            {{"group", node_.options.group},
                             {"to", slot_in(next)},
                             {"ms_of_a_write", in_ms(node_.log.latency().typical(now))}});
     node_.driver.step(consensus::TransferRequested{next});
+    return true;
 }
 
 /// Of the voters that answer and are no tie-breaker: one that was not asked lately, then one with a fast
-/// disk, then the one with the longest log.
+/// disk, then the one with the longest log. For hand_over() they take turns instead, so that two hosts with
+/// the same trouble do not keep choosing each other.
 consensus::NodeId Health::successor(StepDownReason reason) const {
     const auto now = node_.env.scheduler.now();
+    const bool in_turn = reason == StepDownReason::asked;
     const auto rank = [&](const consensus::Raft::Peer& peer) {
         const auto asked = asked_to_lead_at_.find(peer.node);
-        const bool lately = asked != asked_to_lead_at_.end() && now < asked->second + asked_memory;
+        const bool lately =
+            asked != asked_to_lead_at_.end() && (in_turn || now < asked->second + asked_memory);
+        const unsigned turn =
+            slot_in(node_.options, peer.node) - node_.options.slot; // lower slots wrap around
         return std::tuple(lately ? asked->second : base::TimePoint{}, is_slow(peer.node),
-                          ~number(peer.match));
+                          in_turn ? turn : ~number(peer.match));
     };
     const auto peers = node_.raft()->peers();
     const consensus::Raft::Peer* best = nullptr;
@@ -232,6 +254,35 @@ consensus::NodeId Health::successor(StepDownReason reason) const {
         if (best == nullptr || rank(peer) < rank(*best)) best = &peer;
     }
     return best == nullptr ? consensus::no_node : best->node;
+}
+
+/// Writes to a removed file succeed, but the next start would lack them.
+void Health::file_lost(const std::string& cause) {
+    node_.env.metrics
+        .gauge("bookstored_files_lost", "1 if files have left the data directory",
+               {{"group", node_.options.group}})
+        .Set(1);
+    node_.applier.store(); // for an operator who copies the open file
+    node_.fail(cause + "; keep this process running, because it may have the last copy");
+    auto task = [node = node_.shared_from_this()] { return node->health.end_when_group_continues(); };
+    net::spawn(node_.env.executor, "lost files", std::move(task));
+}
+
+/// A leader that confirms a read has a majority without this replica, and so all committed data.
+boost::asio::awaitable<void> Health::end_when_group_continues() {
+    const auto waits = [this] { return node_.state == Node::State::failed; };
+    while (waits()) {
+        co_await net::sleep_until(node_.env.scheduler, node_.env.scheduler.now() + lost_file_pause);
+        for (unsigned slot = 0; waits() && slot < node_.options.members.size(); ++slot) {
+            const auto deadline = node_.env.scheduler.now() + lost_file_pause;
+            const auto read =
+                co_await node_.peers.call(slot, GroupMethod::read_index, std::string{}, deadline);
+            if (!read || !waits()) continue;
+            node_.fail_fatally(
+                "its files were removed: it gets the data from its group when it is started again");
+            co_return;
+        }
+    }
 }
 
 /// A leader applies only what is durable on its own disk, so every write waits for that disk. Followers

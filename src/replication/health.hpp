@@ -26,10 +26,13 @@ struct Node;
 /// Whether this replica is as new as its group, as far as it can tell. This is for load balancing and for
 /// people; reads are correct whatever it says. Pure.
 ///
-/// A follower is ready when it has applied what its leader had committed at first contact, and stays ready
-/// while it hears from that leader.
+/// A follower is ready when it has applied what its leader had committed at first contact. It stays ready
+/// while it hears from that leader and keeps up: the target follows the leader's commit index at a distance.
 class Readiness {
 public:
+    /// The target is the commit index of one to two such intervals ago.
+    static constexpr base::Duration target_interval = base::seconds(2);
+
     /// A leader that is silent for longer than `timeout` is lost.
     explicit Readiness(base::Duration timeout) : timeout_(timeout) {}
 
@@ -51,6 +54,8 @@ private:
         consensus::Term term{};
         std::uint64_t target = 0;
         std::optional<base::TimePoint> last_heard; ///< nothing: this replica leads
+        std::uint64_t next_target = 0;
+        base::TimePoint next_target_at{};
     };
     bool silent(base::TimePoint now) const;
 
@@ -69,6 +74,7 @@ public:
 
     /// Transfers leadership if necessary, or reports a bad disk to the leader.
     void check();
+    bool hand_over() { return transfer(StepDownReason::asked); }
     void heard_leader(consensus::NodeId leader, consensus::Term term, std::uint64_t commit);
 
     /// Why proposals are refused although this replica leads.
@@ -95,11 +101,16 @@ private:
         disk_slow,    ///< every write waits for the leader's disk
         blocked,      ///< its state cannot be written, so it will soon stop applying entries
         retired,      ///< the next leader removes it
+        asked,        ///< by RaftNode::hand_over()
     };
     std::optional<StepDownReason> step_down_reason() const;
     base::Duration transfer_interval(StepDownReason reason) const;
     void step_down_if_needed();
+    bool transfer(StepDownReason reason);
     consensus::NodeId successor(StepDownReason reason) const;
+
+    void file_lost(const std::string& cause);
+    boost::asio::awaitable<void> end_when_group_continues();
 
     void check_latency();
     bool is_slow(consensus::NodeId node) const;

@@ -83,6 +83,8 @@ public:
     void answered(const consensus::ReadResult& answer);
     /// Leadership ended.
     void leadership_lost();
+    /// Readers stop waiting for the former leader, which may hang.
+    void leader_changed() { from_leader_.fail(base::Errc::not_leader); }
     void fail(base::Errc failure);
     /// The contents must not be read any more.
     void quarantined();

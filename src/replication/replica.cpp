@@ -190,6 +190,10 @@ std::uint64_t RaftNode::keep_shop_id(std::uint64_t in_state) {
     return identity.shop_id;
 }
 
+bool RaftNode::hand_over() {
+    return node_->leading() && node_->health.hand_over();
+}
+
 void RaftNode::fail(const std::string& cause) {
     node_->fail(cause);
 }

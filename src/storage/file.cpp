@@ -192,6 +192,14 @@ void remove_stepwise(const std::filesystem::path& path, Env& env) {
     if (std::filesystem::remove(path) && file) file->free_stepwise();
 }
 
+std::uint64_t require_inode(const std::filesystem::path& path, std::uint64_t expected) {
+    struct stat info{};
+    const int error = ::stat(path.c_str(), &info) == 0 ? 0 : errno;
+    if (error != 0 && error != ENOENT && error != ENOTDIR) throw_errno(error, path, "stat");
+    if (error == 0 && (expected == 0 || info.st_ino == expected)) return info.st_ino;
+    throw FileLost(path.string() + " was removed, moved or replaced");
+}
+
 void sync_directory(const std::filesystem::path& directory) {
     sync_directory(directory, Env::posix());
 }

@@ -58,6 +58,7 @@ public:
     void write(const LogWrite& write) override;
     std::size_t preallocated_bytes() override;
     ScrubProgress scrub(std::size_t max_bytes) override;
+    void require_file() override;
     std::string preserve_corrupt() override;
 
 private:
@@ -72,6 +73,7 @@ private:
     void write_record(const LogWrite& write);
     EncodedRecord place_record(const LogWrite& write, std::uint64_t compact_term);
     Lsn end() const;
+    void open_segment(std::uint64_t number);
     bool begin_segment();
     void allocate_and_compact();
     void publish_segments(std::size_t skip = 0);
@@ -94,6 +96,10 @@ private:
     std::optional<File> file_;         ///< of the last segment
     std::uint64_t allocate_again_ = 0; ///< after a failure: the end of the log at which to try again
     SegmentAllocator allocator_;
+
+    std::mutex opened_mutex_;
+    std::filesystem::path opened_; ///< the path of file_, for require_file()
+    std::uint64_t inode_ = 0;
 
     std::mutex published_mutex_;
     std::vector<SegmentInfo> published_; ///< what is durable, for scrub()
@@ -152,7 +158,7 @@ void SegmentedLog::continue_behind(RecoveredLog found) {
     allocate_again_ = 0;
     allocator_.set_ready(found.preallocated);
     if (!segments_.empty()) {
-        file_.emplace(segment_path(folder_, segments_.back().number), File::Mode::update, env_);
+        open_segment(segments_.back().number);
     } else if (!found.preallocated) {
         create_segment(folder_, 1, segment_bytes_, env_);
         allocator_.set_ready(1);
@@ -213,15 +219,29 @@ Lsn SegmentedLog::end() const {
     return {segments_.back().number, segments_.back().end};
 }
 
+void SegmentedLog::open_segment(std::uint64_t number) {
+    const std::lock_guard lock(opened_mutex_);
+    opened_ = segment_path(folder_, number);
+    file_.emplace(opened_, File::Mode::update, env_);
+    inode_ = require_inode(opened_); // on overlayfs, opening may change it
+}
+
+void SegmentedLog::require_file() {
+    const std::lock_guard lock(opened_mutex_);
+    if (inode_ != 0) require_inode(opened_, inode_);
+}
+
 /// Continues in the preallocated segment. False if it is not ready: then the current one grows, because a
 /// write must not wait until the disk has taken a whole segment.
 bool SegmentedLog::begin_segment() {
     if (allocator_.busy() || !allocator_.ready()) return false;
     const auto number = *allocator_.ready();
-    file_.emplace(segment_path(folder_, number), File::Mode::update, env_);
-    segments_.push_back({number});
     allocate_again_ = 0;
     allocator_.set_ready(std::nullopt);
+    // A failed write may end the process, whose open files are the last copy of a removed directory.
+    if (file_ && !std::filesystem::exists(segment_path(folder_, number))) return false;
+    open_segment(number);
+    segments_.push_back({number});
     return true;
 }
 
@@ -324,6 +344,8 @@ std::string SegmentedLog::preserve_corrupt() {
     allocator_.wait();
     file_.reset();
     loaded_ = false;
+    const std::lock_guard lock(opened_mutex_);
+    inode_ = 0;
     auto kept = corrupt_copy_of(folder_);
     if (kept && !contains_entries(folder_))
         std::filesystem::remove_all(folder_);

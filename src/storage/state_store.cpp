@@ -451,6 +451,7 @@ public:
     }
     Position checkpoint() override { return writable_file().checkpoint(); }
     ScrubProgress scrub(std::size_t max_bytes) override { return writable_file().scrub(max_bytes); }
+    void require_file() override { require_inode(files_.current, inode_); }
     Position install() override {
         files_.stage_install();
         close();
@@ -475,6 +476,7 @@ private:
     }
     void open() {
         file_ = std::make_unique<StateFile>(files_.current, tables_);
+        inode_ = require_inode(files_.current);
         const bool known = std::exchange(closed_for_space_, false);
         if (file_->is_read_only() && !known)
             base::log::warning("the disk is full: the state can only be read until there is room",
@@ -483,6 +485,7 @@ private:
     void close() {
         if (file_) file_->close_without_checkpoint();
         file_.reset();
+        inode_ = 0;
     }
     /// An open read-only file would lock others out.
     void close_for_space() {
@@ -498,6 +501,7 @@ private:
     const StateFiles files_;
     const std::span<const base::Table> tables_;
     std::unique_ptr<StateFile> file_; ///< null after a failed replacement, and while closed_for_space_
+    std::uint64_t inode_ = 0;         ///< of file_
     bool closed_for_space_ = false;   ///< the disk was full; the next call tries again
 };
 

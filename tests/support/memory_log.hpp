@@ -7,6 +7,7 @@
 #include <string>
 
 #include <bookstore/base/error.hpp>
+#include <bookstore/storage/file.hpp>
 #include <bookstore/storage/log_store.hpp>
 #include <bookstore/storage/write_blocked.hpp>
 
@@ -21,6 +22,7 @@ struct LogDisk {
     bool full = false;                        ///< writes are blocked
     std::size_t preallocated_bytes = 0;       ///< decreases with each write
     std::string damage;                       ///< reported by every read; empty: none
+    bool removed = false;                     ///< from its directory; writes still succeed
 
     std::uint64_t last_index() const { return content.base_index + content.entries.size(); }
 };
@@ -38,6 +40,9 @@ public:
     storage::ScrubProgress scrub(std::size_t) override {
         verify();
         return {disk_.content.entries.size(), true};
+    }
+    void require_file() override {
+        if (disk_.removed) throw storage::FileLost("the log was removed");
     }
     std::string preserve_corrupt() override {
         disk_.content = {};

@@ -32,6 +32,8 @@ public:
     /// From now on nothing passes between the two, in either direction.
     void cut(const net::Endpoint& a, const net::Endpoint& b) { cuts_.insert(std::minmax(a, b)); }
     void mend(const net::Endpoint& a, const net::Endpoint& b) { cuts_.erase(std::minmax(a, b)); }
+    /// Drops all that `process` sends, while it still receives. An empty endpoint ends that.
+    void mute(const net::Endpoint& process) { muted_ = process; }
     void mend_all() { cuts_.clear(); }
     bool connected(const net::Endpoint& a, const net::Endpoint& b) const {
         return !cuts_.contains(std::minmax(a, b));
@@ -58,6 +60,7 @@ private:
     std::set<std::pair<net::Endpoint, net::Endpoint>> cuts_;
     std::map<std::uint64_t, std::unique_ptr<base::Timer>> on_the_way_;
     std::uint64_t sent_ = 0;
+    net::Endpoint muted_;
 };
 
 /// The transport of one process.
@@ -115,7 +118,7 @@ private:
 inline void VirtualNetwork::carry(const net::Endpoint& from, const net::Endpoint& to,
                                   std::function<void()> arrive) {
     const auto id = sent_++;
-    if (!connected(from, to)) return;
+    if (!connected(from, to) || from == muted_) return;
     on_the_way_[id] = scheduler_.after(delay_, [this, id, from, to, arrive = std::move(arrive)] {
         const auto timer = on_the_way_.extract(id);
         if (connected(from, to)) arrive();

@@ -284,6 +284,8 @@ public:
     std::uint64_t keep_shop_id(std::uint64_t in_state);
     /// As leader: starts an election in a term that is higher by more than `terms`.
     void skip_terms(std::uint64_t terms);
+    /// As leader: asks the next replica in turn to lead. False if none can.
+    bool hand_over();
     /// Stops taking part until the next start, as after a failure of the disk.
     void fail(const std::string& cause);
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -88,6 +89,15 @@ private:
 /// Removes a file, and frees its space as File::free_stepwise() does. A missing file is no error.
 void remove_stepwise(const std::filesystem::path& path);
 void remove_stepwise(const std::filesystem::path& path, Env& env);
+
+class FileLost : public std::runtime_error {
+public:
+    using std::runtime_error::runtime_error;
+};
+
+/// Returns the inode number of `path`. Throws FileLost if there is no such file, or if it has another number
+/// than `expected`. 0 accepts any.
+std::uint64_t require_inode(const std::filesystem::path& path, std::uint64_t expected = 0);
 
 /// Makes the names in `directory` durable.
 void sync_directory(const std::filesystem::path& directory);

@@ -56,7 +56,7 @@ struct LoadedLog {
 };
 
 /// Thread: any one at a time; in production the log's worker, except for load() before it starts. Only
-/// scrub() may run on a second thread meanwhile.
+/// scrub() and require_file() may run on other threads meanwhile.
 ///
 /// Failures throw std::runtime_error (or derived) that names the file and the cause. CorruptionError means
 /// that bytes have changed or are missing. A read error (std::system_error) or a log that a newer program
@@ -78,6 +78,8 @@ public:
     /// Reads the next `max_bytes` (or a little more) of the durable log from the disk and verifies them.
     /// Throws CorruptionError as load() does. After load(), on any one thread, also during a write().
     virtual ScrubProgress scrub(std::size_t max_bytes) = 0;
+    /// Throws FileLost (file.hpp) if the file that write() uses has left its directory.
+    virtual void require_file() {}
 
     /// After load() has thrown CorruptionError, or when the log is known to lack entries: keeps it under
     /// another name for an operator, and begins an empty one; load() comes next. Only the latest log that

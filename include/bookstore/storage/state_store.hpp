@@ -47,6 +47,8 @@ public:
     /// with the stored digest. Changes may be applied between the calls. Throws CorruptionError when the rows
     /// are not those that were stored; the next call then begins another pass.
     virtual ScrubProgress scrub(std::size_t max_bytes) = 0;
+    /// Throws FileLost (file.hpp) if the open file has left its directory.
+    virtual void require_file() {}
 
     /// Makes all applied changes durable and returns their position: the log can be compacted up to there.
     /// Empties SQLite's write-ahead log, unless somebody reads the state (an operator's sqlite3,

@@ -22,6 +22,7 @@
 #include "roles/order/order_reader.hpp"
 #include "roles/order/order_service.hpp"
 #include "roles/order/services.hpp"
+#include "roles/order/watched_network.hpp"
 
 namespace bookstore::roles {
 namespace {
@@ -98,6 +99,7 @@ private:
     shop::OrderState state_;
     GroupDisk disk_;
     OrderReplica replica_;
+    order::WatchedNetwork outside_{context_, replica_};
     cluster::LeaderClient catalog_;
     order::Reconciler reconciler_{{context_.scheduler, replica_, catalog_}};
     order::Follower follower_;
@@ -119,7 +121,7 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
       follower_(context, replica_, catalog_, [this] { return reconciler_.reconcile(); }),
       own_group_(context.transport, context.scheduler, context.directory->group(cluster::Role::order)),
       link_(
-          context, catalog_,
+          context_, catalog_,
           [this](rpc::Method method, std::string request, base::TimePoint deadline) {
               return own_group_.call(method, std::move(request), deadline, cluster::Repeat::always);
           },

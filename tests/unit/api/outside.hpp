@@ -3,6 +3,7 @@
 /// The servers that a Shop calls: Stripe, the mail server and a receiver of webhooks.
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,9 @@ struct Outside {
     base::Duration mail_time{};      ///< until the reply
     std::vector<ReceivedMail> mails; ///< those that the server has taken
     std::vector<ReceivedMail> mails_to(std::string_view address) const;
+
+    std::set<std::string> unconnected; ///< these processes can connect to none of the servers
+    base::Duration connect_time{};     ///< until they know it
 
     int webhook_status = 204;
     std::vector<outside::HttpCall> webhooks; ///< every attempt

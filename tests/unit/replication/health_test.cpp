@@ -38,6 +38,60 @@ TEST_CASE("a follower is ready when it has what its leader had committed at firs
     CHECK(readiness.not_ready_reason(131, now) == "the disk is full");
 }
 
+TEST_CASE("a follower that hears its leader is ready only while it keeps up") {
+    ServingGroup group;
+    const unsigned follower = (group.first + 1) % 3;
+    for (int i = 0; i < 1'000; ++i) {
+        REQUIRE(group.add(group.first, "a"));
+        group.scheduler.run_for(milliseconds(5));
+        REQUIRE(group.replica(follower).phase() == Phase::serving);
+    }
+    group.network.mute(group.endpoint(follower));
+    for (int i = 0; i < 100; ++i)
+        REQUIRE(group.add(group.first, "a"));
+    group.scheduler.run_for(base::seconds(5));
+    CHECK_THAT(group.replica(follower).status().reason, Contains("catching up"));
+    CHECK_FALSE(group.run_until_serving(follower));
+    group.network.mute({});
+    REQUIRE(group.run_until_serving(follower));
+    CHECK(group.machine(follower).value("a") == group.machine(group.first).value("a"));
+}
+
+TEST_CASE("replicas without their files confirm nothing, and end only if the group continues") {
+    const unsigned count = GENERATE(1u, 3u, 5u);
+    const unsigned removed = GENERATE_COPY(range(1u, count + 1));
+    CAPTURE(count, removed);
+    ServingGroup group(count);
+    REQUIRE(group.add(group.first, "a"));
+    for (unsigned i = 0; i < removed; ++i) {
+        group[(group.first + i) % count].disks.log.removed = true;
+        group.scheduler.run_for(milliseconds(700));
+    }
+    group.scheduler.run_for(base::seconds(1));
+    CHECK_FALSE(group.add(group.first, "a"));
+    group.scheduler.run_for(base::seconds(60));
+    const bool continues = 2 * removed < count;
+    CHECK(group.leader().has_value() == continues);
+    for (unsigned i = 0; i < count; ++i) {
+        const unsigned slot = (group.first + i) % count;
+        CHECK((group.replica(slot).phase() == Phase::failed) == (i < removed));
+        CHECK(group[slot].fatal.has_value() == (i < removed && continues));
+    }
+}
+
+TEST_CASE("leaders that hand over give every replica a turn") {
+    ServingGroup group(5);
+    group.scheduler.run_for(base::seconds(1)); // until all have answered the leader
+    for (unsigned i = 0; i < 5; ++i) {
+        const unsigned slot = (group.first + i) % 5, next = (slot + 1) % 5;
+        CHECK_FALSE(group.replica(next).hand_over());
+        REQUIRE(group.replica(slot).hand_over());
+        group.scheduler.run_for(base::seconds(1));
+        REQUIRE(group.leader() == next);
+    }
+    CHECK_FALSE(ServingGroup(1).replica(0).hand_over());
+}
+
 namespace {
 
 struct Disks : ServingGroup {

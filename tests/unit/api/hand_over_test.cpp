@@ -1,0 +1,144 @@
+/// \file
+/// The order group's leader hands over when it cannot connect to the outside.
+#include <catch2/catch.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::hand_over_test {
+
+using std::chrono::minutes;
+
+const std::string paying =
+    "[checkout]\npayment = later, stripe\nurl = https://books.example\ndelivery = post 3.90 DE\n";
+const std::string calling_out =
+    paying + "[mail]\nserver = smtp://127.0.0.1:2525\nfrom = shop@books.example\n";
+const std::string calm_timers =
+    "[health]\ninterval-ms = 2000\n[consensus]\nelection-ms = 1000\nheartbeat-ms = 400\n";
+const std::string slow_timers =
+    "[health]\ninterval-ms = 15000\n[consensus]\nelection-ms = 10000\nheartbeat-ms = 4000\n"
+    "[cache]\nlease-ms = 20000\nlease-renewal-ms = 8000\n[http]\nrequest-ms = 30000\n";
+const std::string one_book = R"({"id": 1, "title": "Emma", "topic": "t", "cost": 1200, "stock": 1000})";
+
+std::int64_t term(const Shop& shop, const std::string& group = "order") {
+    return shop.peer.at(group + "-0").get("/heartbeat").number("/term");
+}
+
+/// Returns Stripe's session.
+std::string begin_by_card(Shop& shop) {
+    const std::string url =
+        check_out(shop, cart(R"({"payment": "stripe"})")).expect(201).text("/payment_url");
+    return url.substr(url.rfind('/') + 1);
+}
+
+void buy_on_invoice(Shop& shop, int buyer) {
+    check_out(shop, cart("{}", "reader" + std::to_string(buyer) + "@mail.example")).expect(201);
+}
+
+TEST_CASE("within a minute another host does the work that the leader cannot", "[api][hand-over]") {
+    const std::string work = GENERATE("mail", "refund", "abandoned", "webhook");
+    const int connect_seconds = GENERATE(0, 10);
+    CAPTURE(work, connect_seconds);
+    std::string settings = paying;
+    if (work == "mail") settings = calling_out;
+    if (work == "abandoned") settings += "hold-seconds = 10\n";
+    Shop shop(
+        {.orders = 3, .settings = settings + calm_timers, .books = one_book, .webhook = work == "webhook"});
+    Outside& outside = shop.outside;
+    const std::string session = begin_by_card(shop);
+    if (work != "abandoned") REQUIRE(outside.stripe.pay(session, shop.now()));
+    shop.run_for(base::seconds(5));
+    outside.mails.clear();
+    outside.webhooks.clear();
+
+    const std::int64_t before = term(shop);
+    outside.unconnected = {shop.leader("order")};
+    outside.connect_time = base::seconds(connect_seconds);
+    if (work == "refund") shop.staff.post("/v1/orders/1/cancellation").expect(200);
+    if (work == "mail" || work == "webhook") buy_on_invoice(shop, 1);
+    shop.run_for(minutes(1));
+    CHECK(term(shop) == before + 1);
+    if (work == "mail") CHECK(outside.mails.size() == 1);
+    if (work == "refund") CHECK(outside.stripe.find(session).value().refunds.size() == 1);
+    if (work == "abandoned") shop.guest.get("/v1/books/1").expect(200, R"({"stock": 1000})");
+    if (work == "webhook") CHECK_FALSE(outside.webhooks.empty());
+    CHECK_THAT(shop.staff.get("/v1/findings").response.body, Catch::Contains("cannot-connect"));
+}
+
+TEST_CASE("refusals and short outages cause no hand-over", "[api][hand-over]") {
+    Shop shop({.orders = 3, .settings = calling_out + calm_timers, .books = one_book});
+    const std::int64_t before = term(shop);
+    for (int i = 0; i < 3; ++i) {
+        shop.outside.unconnected = {shop.leader("order")};
+        buy_on_invoice(shop, i);
+        shop.run_for(base::seconds(8));
+        shop.outside.unconnected.clear();
+        shop.run_for(base::seconds(10));
+    }
+    begin_by_card(shop);
+    shop.outside.stripe_failure = outside::Reply{503};
+    shop.outside.mail_server = [](const std::string&) { return outside::Reply{450}; };
+    buy_on_invoice(shop, 3);
+    shop.run_for(minutes(2));
+    CHECK(term(shop) == before);
+}
+
+/// The hand-overs in each period, while no host reaches Stripe or the mail server. All sales must succeed.
+std::vector<std::int64_t> hand_overs_in_outage(int periods, base::Duration period) {
+    constexpr int sales_per_period = 12;
+    Shop shop({.orders = 3, .settings = calling_out + slow_timers, .books = one_book});
+    begin_by_card(shop);
+    shop.outside.unconnected = {"order-0", "order-1", "order-2", "frontend-0"};
+    shop.set_timer_slack(base::seconds(5));
+    std::vector<std::int64_t> counts;
+    int sales = 0;
+    while (std::ssize(counts) < periods) {
+        const std::int64_t before = term(shop);
+        for (int i = 0; i < sales_per_period; ++i) {
+            buy_on_invoice(shop, sales++);
+            shop.staff.post(filled("/v1/orders/$/payment", sales), "{}").expect(200);
+            shop.run_for(period / sales_per_period);
+        }
+        counts.push_back(term(shop) - before);
+    }
+    shop.outside.unconnected.clear();
+    shop.run_for(minutes(10));
+    std::set<std::string> told;
+    for (const ReceivedMail& mail : shop.outside.mails)
+        told.insert(mail.to);
+    CHECK(std::ssize(told) == sales);
+    return counts;
+}
+
+TEST_CASE("in an outage for all hosts, sales go on and hand-overs become rare", "[api][hand-over][heavy]") {
+    const auto hourly = hand_overs_in_outage(3, minutes(60));
+    CAPTURE(hourly);
+    CHECK(hourly[0] >= 3);
+    CHECK(hourly[2] <= 3);
+}
+
+TEST_CASE("the pause between hand-overs has a limit", "[.][week]") {
+    const auto daily = hand_overs_in_outage(2, std::chrono::hours(24));
+    CAPTURE(daily);
+    CHECK(daily[1] >= 7);
+    CHECK(daily[1] <= 9);
+}
+
+TEST_CASE("a healthy week has no hand-over", "[.][week]") {
+    Shop shop({.catalogs = 3,
+               .orders = 3,
+               .settings = calling_out + slow_timers,
+               .books = one_book,
+               .webhook = true});
+    const std::int64_t before = term(shop) + term(shop, "catalog");
+    shop.set_timer_slack(base::seconds(5));
+    constexpr int hours = 7 * 24;
+    for (int hour = 0; hour < hours; ++hour) {
+        REQUIRE(shop.outside.stripe.pay(begin_by_card(shop), shop.now()));
+        begin_by_card(shop); // abandoned
+        shop.run_for(minutes(60));
+    }
+    CHECK(std::ssize(shop.outside.mails) == hours);
+    CHECK(term(shop) + term(shop, "catalog") == before);
+}
+
+} // namespace bookstore::api::hand_over_test
