@@ -76,7 +76,7 @@ groups:
         expr: code:bookstored_finding:max{code=~"mail-stuck|stripe-refuses|work-stuck"}
         annotations: *finding
       - alert: BookstoredMailNotSent
-        expr: code:bookstored_finding:max{code="mails-unsent"}
+        expr: code:bookstored_finding:max{code=~"mails-unsent|mails-waiting"}
         annotations: *finding
       - alert: BookstoredDataDamaged
         expr: code:bookstored_finding:max{code=~"data-damaged|data-repaired"}

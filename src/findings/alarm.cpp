@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <sstream>
 
+#include <boost/algorithm/string/join.hpp>
+
 #include <bookstore/base/hash.hpp>
 
 #include "findings/rules.hpp"
@@ -35,31 +37,58 @@ std::string owners_text(const std::string& locale, const std::string& name,
     return fallback;
 }
 
-/// The values for the template. Findings with one code share a paragraph, and the worst comes first.
-boost::json::object letter_values(const papers::Shop& shop, std::vector<Finding> found) {
+/// The machine that a finding is about; empty if it names no process.
+std::string host_of(const Finding& finding, const std::string& own_host) {
+    const std::string& where = finding.where;
+    const std::size_t start = where.find('(') + 1;
+    const auto address = net::parse_endpoint(where.substr(start, where.find(')') - start));
+    if (start == 0 || !address) return "";
+    return net::is_loopback(*address) ? own_host : address->host;
+}
+
+/// Findings with one code share a paragraph. Sorts `found`: errors come first, and among them the causes.
+boost::json::array paragraphs_about(std::vector<Finding>& found, const std::string& locale,
+                                    const std::string& own_host) {
     std::ranges::stable_sort(found, {}, [](const Finding& one) {
-        return std::tuple(-static_cast<int>(effect_of(one)), one.severity, one.code);
+        return std::tuple(one.severity,
+                          std::ranges::find(all_kinds(), one.code, &Kind::code) - all_kinds().begin());
     });
-    boost::json::array paragraphs, details;
-    const Finding* previous = nullptr;
-    for (const Finding& finding : found) {
-        const std::string name = "codes." + finding.code;
-        if (previous == nullptr || previous->code != finding.code)
-            paragraphs.push_back(
-                boost::json::object{{"problem", owners_text(shop.locale, name + ".problem", finding.problem)},
-                                    {"remedy", owners_text(shop.locale, name + ".remedy",
-                                                           owners_text(shop.locale, "ask_operator"))}});
-        if (details.size() < details_max) details.push_back(to_json(finding));
-        previous = &finding;
+    boost::json::array paragraphs;
+    for (auto next = found.begin(); next != found.end();) {
+        const Finding& first = *next;
+        std::set<std::string> hosts;
+        for (; next != found.end() && next->code == first.code; ++next)
+            hosts.insert(host_of(*next, own_host));
+        hosts.erase("");
+        const std::string name = "codes." + first.code;
+        paragraphs.push_back(boost::json::object{
+            {"problem", owners_text(locale, name + ".problem", first.code)},
+            {"hosts", boost::join(hosts, ", ")},
+            {"remedy", owners_text(locale, name + ".remedy", owners_text(locale, "ask_operator"))}});
     }
-    boost::json::object values{{"name", shop.name}, {"url", shop.url}};
-    if (found.empty()) return values;
-    values["title"] = paragraphs.front().at("problem");
-    values["since"] = base::to_iso8601(std::ranges::min(found, {}, &Finding::since).since);
-    values["effect"] =
-        owners_text(shop.locale, "effects." + std::string(to_string(effect_of(found.front()))));
-    values["paragraphs"] = std::move(paragraphs);
-    values["details"] = std::move(details);
+    return paragraphs;
+}
+
+/// The values for the template.
+boost::json::object letter_values(const papers::Shop& shop, AlarmReport report) {
+    boost::json::object values{
+        {"name", shop.name}, {"url", shop.url}, {"sender", report.sender + " (" + report.host + ")"}};
+    values["has_ended"] = !report.ended.empty();
+    values["ended"] = paragraphs_about(report.ended, shop.locale, report.host);
+    if (report.found.empty()) return values;
+    const boost::json::array paragraphs = paragraphs_about(report.found, shop.locale, report.host);
+    const std::string effect(to_string(report.effect)), first = text(paragraphs.front(), "problem");
+    const bool has_error = report.found.front().severity == Severity::error;
+    values["title"] = has_error ? owners_text(shop.locale, "subjects." + effect, first) : first;
+    values["since"] = base::to_iso8601(std::ranges::min(report.found, {}, &Finding::since).since);
+    values["effect"] = owners_text(shop.locale, "effects." + effect);
+    values["from_inside"] = report.effect == Effect::none;
+    values["from_outside"] = report.effect == Effect::closed &&
+                             std::ranges::count(report.found, "shop-unreachable", &Finding::code) > 0;
+    values["paragraphs"] = paragraphs;
+    boost::json::array& details = values["details"].emplace_array();
+    for (const Finding& finding : report.found)
+        if (details.size() < details_max) details.push_back(to_json(finding, report.effect));
     return values;
 }
 
@@ -94,6 +123,7 @@ void Alarm::observe(std::vector<Finding> found, base::TimePoint now, base::WallT
     std::erase_if(tracked_, [&](const auto& one) {
         const bool is_over = one.second.absent_for >= (one.second.is_told ? calm_ : calm_min);
         if (is_over && one.second.is_told) has_ended_ = true;
+        if (is_over && one.second.is_told && ended_.size() < details_max) ended_.insert(one.first);
         return is_over;
     });
 }
@@ -134,7 +164,22 @@ std::optional<std::vector<Finding>> Alarm::due(base::TimePoint now) const {
     return is_due && !mail.empty() ? std::optional(mail) : std::nullopt;
 }
 
+std::vector<Finding> Alarm::ended(const std::vector<Finding>& mail) const {
+    std::vector<Finding> all;
+    if (std::ranges::count(mail, Severity::error, &Finding::severity) > 0) return all;
+    for (const std::string& key : ended_) {
+        const std::size_t code = key.find(' ') + 1, place = key.find(' ', code) + 1;
+        Finding one{key.substr(code, place - 1 - code), is_error(key) ? Severity::error : Severity::warning,
+                    key.substr(place), "", ""};
+        if (std::ranges::count(mail, one.code, &Finding::code) == 0) all.push_back(std::move(one));
+    }
+    return all;
+}
+
 void Alarm::mailed(const std::vector<Finding>& mail, base::TimePoint now) {
+    for (const Finding& finding : ended(mail))
+        ended_.erase(key_of(finding));
+    retry_pause_ = retry_pause;
     for (const Finding& finding : mail)
         tracked_[key_of(finding)].is_told = true;
     told_error_ = std::ranges::any_of(
@@ -149,15 +194,17 @@ void Alarm::mailed(const std::vector<Finding>& mail, base::TimePoint now) {
     not_before_ = now + mail_gap_min;
 }
 
-void Alarm::mail_failed(base::TimePoint now) {
+void Alarm::mail_failed(base::TimePoint now, bool is_refused) {
     owed_ = due(now).value_or(owed_);
-    not_before_ = now + retry_pause;
+    not_before_ = now + retry_pause_;
+    if (is_refused) retry_pause_ = std::min(2 * retry_pause_, retry_pause_max);
 }
 
 void Alarm::hand_over() {
     if (told_error_) return;
     for (auto& [key, one] : tracked_)
         one.is_told = false;
+    ended_.clear();
     is_open_ = false;
 }
 
@@ -165,13 +212,15 @@ std::string Alarm::memo() const {
     std::string keys;
     for (const auto& [key, one] : tracked_)
         if (one.is_told) keys += key + "\n";
+    for (const std::string& key : ended_)
+        keys += key + "\n";
     return keys;
 }
 
-outside::Mail alarm_mail(const cluster::MailSettings& settings, const papers::Shop& shop,
-                         const std::vector<Finding>& found, const std::string& sender, base::WallTime now) {
-    boost::json::object values = letter_values(shop, found);
-    values["sender"] = sender;
+outside::Mail alarm_mail(const cluster::MailSettings& settings, const papers::Shop& shop, AlarmReport report,
+                         base::WallTime now) {
+    const std::string sender = report.sender + report.host;
+    const boost::json::object values = letter_values(shop, std::move(report));
     const outside::Letter letter = papers::write_letter(shop, "mail_about_findings.txt", values);
     return outside::make_mail(
         {settings.from, shop.name, settings.alerts, "", now,

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include <bookstore/findings/alarm.hpp>
+
 #include "findings/rules.hpp"
 
 namespace bookstore::findings {
@@ -37,17 +39,23 @@ void check_last_backup(const Facts& facts, Check& check) {
         check.warning("backup-failed", "shop", "the last backup was begun, but not completed", remedy);
 }
 
-void check_follower(const Facts& facts, Check& check) {
-    const std::string remedy = "on its machine, journalctl -u bookstored-follow says why";
-    const std::string or_end = "; if it is to stay off, run bookstorectl backup --unfollow";
+/// The process that has the follower's last report, or null, and the age of that report.
+std::pair<const Process*, double> last_follower_report(const Facts& facts) {
     double delay = INFINITY;
-    const Process* informed = nullptr; // has the follower's last report
+    const Process* informed = nullptr;
     for (const Process& process : facts.processes)
         if (const double at = total(process, "bookstored_backup_followed_timestamp_seconds");
             at > 0 && facts.now + process.ahead - at < delay) {
             delay = facts.now + process.ahead - at;
             informed = &process;
         }
+    return {informed, delay};
+}
+
+void check_follower(const Facts& facts, Check& check) {
+    const std::string remedy = "on its machine, journalctl -u bookstored-follow says why";
+    const std::string or_end = "; if it is to stay off, run bookstorectl backup --unfollow";
+    const auto [informed, delay] = last_follower_report(facts);
     if (informed == nullptr) {
         if (highest(facts, "bookstored_backup_followed") > 0)
             check.warning("follower-behind", "shop", "the following backup has stopped", remedy + or_end);
@@ -64,9 +72,18 @@ void check_follower(const Facts& facts, Check& check) {
         check.warning("follower-cannot-mail", "shop",
                       "the following backup cannot mail the owner if the shop goes silent",
                       remedy + "; then restart that unit");
+    if (is_follower_locked_out(facts))
+        check.error("entrance-unreachable", key_in_force(*informed, "checkout.url"),
+                    "the following backup does not reach the shop at its public address", Visit::remedy);
 }
 
 } // namespace
+
+bool is_follower_locked_out(const Facts& facts) {
+    const auto [informed, delay] = last_follower_report(facts);
+    return informed != nullptr && delay <= following_delay_max &&
+           total(*informed, "bookstored_backup_follower_locked_out") > 0;
+}
 
 double last_backup(const Facts& facts) {
     return std::min(highest(facts, "bookstored_backup_timestamp_seconds", "catalog"),

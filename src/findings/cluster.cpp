@@ -39,7 +39,7 @@ std::optional<Finding> failed_handshake(const Process& process, bool reachable) 
     Finding finding{"handshake-fails", Severity::error, place_of(process),
                     "runs, but the TLS handshake fails: " + failure, ""};
     if (failure.ends_with("certificate has expired")) {
-        finding.remedy = "bookstorectl init --renew HOST..., and copy the files to the hosts";
+        finding.remedy = "bookstorectl host tls --run";
     } else if (failure.ends_with("certificate is not yet valid")) {
         finding.remedy = "compare the clocks of the hosts with the dates of its certificate";
     } else {
@@ -72,12 +72,19 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process) {
                        "on its host, systemctl start " + unit_of(process) +
                            (net::is_loopback(process.endpoint)
                                 ? ""
-                                : "; if the host is lost or reinstalled, bookstorectl host replace " +
+                                : "; if it runs, open TCP port " + std::to_string(process.endpoint.port) +
+                                      " in the firewall; if the host is lost or reinstalled, bookstorectl "
+                                      "host replace " +
                                       process.endpoint.host + " [NEW] --run")};
     // A frontend sees a process only at its next heartbeat.
     if (!down.empty() &&
         facts.now + process.ahead - total(process, "process_start_time_seconds") > start_time_max)
         return Finding{"replica-unreachable", error, where, "cannot be reached by " + down, repair_link};
+    if (total(process, "bookstored_files_lost") > 0)
+        return Finding{"files-lost", error, where,
+                       "has lost files of its data directory, and confirms no writes",
+                       "do not stop or restart it, because it may have the last copy; see "
+                       "docs/operate/recover.md#files-were-removed-while-the-shop-ran"};
     if (total(process, "bookstored_raft_failed") > 0)
         return Finding{"replica-failed", error, where, "has failed: " + process.unready,
                        log + "; remove the cause, and restart it"};
@@ -144,6 +151,19 @@ void check_reloads_and_warnings(const Facts& facts, Check& check) {
         for (const auto& [warning, where] : places_by_label(facts, metric, "warning"))
             check.warning("config-warning", where, warning,
                           "change the configuration, and restart these processes");
+}
+
+/// The configuration only names the files of these secrets.
+void check_stripe_secrets(const Facts& facts, Check& check) {
+    for (const char* metric : {"bookstored_stripe_key_info", "bookstored_stripe_webhook_info"}) {
+        std::vector<std::string> secrets;
+        for (const auto& [kind, where] : places_by_label(facts, metric, "kind"))
+            secrets.push_back((kind + " at ").append(where));
+        if (secrets.size() > 1)
+            return check.error("stripe-keys-differ", "shop",
+                               "has several secrets of Stripe: " + boost::join(secrets, "; "),
+                               "on the host with the right ones, bookstorectl host configure --run");
+    }
 }
 
 /// The keys in the frontends' files that saved settings override.
@@ -263,6 +283,7 @@ void check_configuration(const Facts& facts, Check& check) {
                 "offers no cards: the settings have the payment stripe, but its file lacks [stripe] or "
                 "checkout.url",
                 "add them and restart, or remove the payment in the back office's settings");
+    check_stripe_secrets(facts, check);
     check_reloads_and_warnings(facts, check);
     check.summary = "the same in all processes";
 }
@@ -346,17 +367,20 @@ void check_stuck_work(const Facts& facts, Check& check) {
                 check.error(stuck.starts_with("mail ")     ? "mail-stuck"
                             : stuck.starts_with("Stripe ") ? "stripe-refuses"
                                                            : "work-stuck",
-                            name + " (" + text(replica, "address") + ")", stuck,
+                            "order group", (stuck + "; at ").append(name), // the leader may change meanwhile
                             "remove the cause; the shop keeps trying. See "
                             "docs/operate/monitor.md#stuck-work");
         }
         if (!check.findings.empty()) break;
     }
     for (const Process& process : facts.processes)
-        if (const double unsent = total(process, "bookstored_unsent_mails"); unsent > 0)
-            check.warning("mails-unsent", "shop",
-                          "mails that were not sent: " + std::to_string(std::llround(unsent)),
-                          "bookstorectl mails names their orders and the reasons");
+        for (const Sample& sample : samples_of(process, "bookstored_unsent_mails"))
+            if (const bool waits = label(sample, "status") == "waiting"; sample.value > 0)
+                check.warning(
+                    waits ? "mails-waiting" : "mails-unsent", "shop",
+                    (waits ? "mails that wait for another attempt: " : "mails that were not sent: ") +
+                        whole(sample.value),
+                    "bookstorectl mails names their orders and the reasons");
 }
 
 void check_alarm(const Facts& facts, Check& check) {

@@ -13,40 +13,41 @@ using std::chrono::minutes, std::chrono::hours;
 // A patience beyond a few minutes covers a task of the guides, such as an upgrade.
 // clang-format off
 constexpr Kind kinds[] = {
+    {"files-lost"},
     {"replica-down"},
     {"replica-unreachable"},
     {"replica-failed"},
-    {"replica-not-ready", Effect::none, minutes(3)},
+    {"replica-not-ready", minutes(3)},
     {"replica-restarts"},
     {"handshake-fails"},
-    {"sales-fail", Effect::some, minutes(3)}, // it stays for two minutes after the last failure
     {"detour"},
     {"frontend-on-probation"},
-    {"catalog-no-leader", Effect::closed},
-    {"order-no-leader", Effect::no_orders},
-    {"no-frontend", Effect::closed}, // only a replica raises it
-    {"votes-missing", Effect::none, minutes(15)},
-    {"members-refused", Effect::none, minutes(15)},
-    {"members-changing", Effect::none, hours(1)},
-    {"members-differ", Effect::none, hours(1)},
+    {"catalog-no-leader"},
+    {"order-no-leader"},
+    {"no-frontend"}, // only a replica raises it
+    {"votes-missing", minutes(15)},
+    {"members-refused", minutes(15)},
+    {"members-changing", hours(1)},
+    {"members-differ", hours(1)},
     {"foreign-data"},
 
-    {"shop-closed", Effect::no_orders},
-    {.code = "shop-not-open", .effect = Effect::no_orders, .is_mailed = false}, // the owner still prepares it
-    {"stripe-missing", Effect::some},
+    {"shop-closed"},
+    {.code = "shop-not-open", .is_mailed = false}, // the owner still prepares it
+    {"stripe-missing"},
+    {"stripe-keys-differ", minutes(4)},
     {"config-unsafe"},
-    {"config-differs", Effect::none, hours(1)},
-    {"config-warning", Effect::none, hours(24)},
-    {"reload-refused", Effect::none, minutes(15)},
-    {"versions-differ", Effect::none, hours(6)},
-    {"level-limited", Effect::none, hours(7 * 24)},
+    {"config-differs", hours(1)},
+    {"config-warning", hours(24)},
+    {"reload-refused", minutes(15)},
+    {"versions-differ", hours(6)},
+    {"level-limited", hours(7 * 24)},
 
-    {"clock-differs", Effect::none, minutes(5)},
-    {"clocks-disagree", Effect::none, minutes(8)},
+    {"clock-differs", minutes(5)},
+    {"clocks-disagree", minutes(8)},
     {"deadlines-pause"},
     {"disk-low"},
-    {"disk-full", Effect::some},
-    {"disk-slow", Effect::slow, minutes(3)},
+    {"disk-full"},
+    {"disk-slow", minutes(3)},
     {"state-blocked"},
     {"data-damaged"},
     {"data-repaired"},
@@ -54,55 +55,60 @@ constexpr Kind kinds[] = {
     {"orders-were-behind"},
     {"few-open-files"},
     {"certificate-expires"},
-    {"certificate-expired", Effect::some},
-    {"certificate-refused", Effect::none, minutes(15)},
+    {"certificate-expired"},
+    {"certificate-refused", minutes(15)},
 
-    {"mail-stuck", Effect::no_mail},
-    {"stripe-refuses", Effect::some},
+    {"mail-stuck"},
+    {"stripe-refuses"},
     {"work-stuck"},
-    {.code = "mails-unsent", .patience = minutes(15), .is_mailed = false}, // any customer can misspell an address
-    {"alarm-not-sent"},
+    {.code = "cannot-connect", .is_mailed = false}, // stuck work is mailed if no host can
+    {"mails-unsent", minutes(4)},
+    {"mails-waiting", hours(24)},
 
     // backups.cpp
-    {"backup-missing", Effect::none, hours(25)},
+    {"backup-missing", hours(25)},
     {"backup-old"},
     {"backup-failed"},
     {"follower-behind"},
     {"follower-ahead"},
     {"follower-cannot-mail"},
-    {"shop-silent", Effect::closed}, // only the follower raises these two
-    {"shop-replaced", Effect::some},
+    {"shop-replaced"}, // only the follower raises these three
+    {"shop-unreachable"},
+    {"shop-silent"},
     {"rehearsal"},
 
     // limits.cpp
     {"unpaid-orders-near-limit"},
-    {"unpaid-orders-at-limit", Effect::some},
+    {"unpaid-orders-at-limit"},
     {"checkouts-near-limit"},
-    {"checkouts-at-limit", Effect::some},
+    {"checkouts-at-limit"},
     {"memory-near-limit"},
-    {"memory-at-limit", Effect::some},
+    {"memory-at-limit"},
     {"backlog-near-limit"},
-    {"backlog-at-limit", Effect::no_orders},
-    {"overloaded", Effect::some, base::seconds(200)}, // longer than one refusal keeps it
+    {"backlog-at-limit"},
+    {"overloaded", base::seconds(200)}, // longer than one refusal keeps it
     {"unknown-tax-class"},
     {"invoices-lack-seller"},
 
     // entrance.cpp
-    {"entrance-down", Effect::closed},
-    {"entrance-certificate", Effect::closed, minutes(3)}, // Caddy waits a minute after a failed challenge
-    {"entrance-misrouted", Effect::closed},
-    {"entrance-expiry", Effect::none, hours(1)},
-    {"address-unheld", Effect::closed},
-    {"address-contested", Effect::some},
+    {"entrance-down"},
+    {"entrance-certificate", minutes(3)}, // Caddy waits a minute after a failed challenge
+    {"entrance-misrouted"},
+    {"entrance-expiry", hours(1)},
+    {"address-unheld"},
+    {"address-contested"},
     {"keepalived-down"},
     {"time-zone-unknown"},
+
+    {.code = "entrance-unreachable", .is_mailed = false}, // the follower mails shop-unreachable
+    {"sales-fail", minutes(3)}, // it stays for two minutes after the last failure
+    {"alarm-not-sent"},
 
     // Only `doctor` has the facts for these.
     {"not-checked"},
     {"foreign-backup"},
     {"proxy-idle-time"},
     {"entrance-dns"},
-    {"entrance-unreachable", Effect::some},
     {"entrance-single"},
 };
 // clang-format on
@@ -118,24 +124,19 @@ Kind kind_of(std::string_view code) {
     return found == std::end(kinds) ? Kind{} : *found;
 }
 
-Effect effect_of(const Finding& finding) {
-    const Effect effect = kind_of(finding.code).effect;
-    return effect == Effect::closed && finding.severity != Severity::error ? Effect::some : effect;
-}
-
 std::string_view to_string(Severity severity) {
     return std::array{"error", "warning", "unknown"}.at(static_cast<std::size_t>(severity));
 }
 
 std::string_view to_string(Effect effect) {
-    return std::array{"none", "slow", "no-mail", "some", "no-orders", "closed"}.at(
+    return std::array{"none", "some", "no-orders", "closed", "unknown", "reachable", "unchecked"}.at(
         static_cast<std::size_t>(effect));
 }
 
-boost::json::object to_json(const Finding& finding) {
+boost::json::object to_json(const Finding& finding, Effect effect) {
     boost::json::object shown{{"code", finding.code},     {"severity", to_string(finding.severity)},
                               {"where", finding.where},   {"problem", finding.problem},
-                              {"remedy", finding.remedy}, {"effect", to_string(effect_of(finding))}};
+                              {"remedy", finding.remedy}, {"effect", to_string(effect)}};
     if (finding.since != base::WallTime{}) shown["since"] = base::to_iso8601(finding.since);
     return shown;
 }

@@ -38,40 +38,56 @@ void check_own_proxy(const Process& frontend, double now, Severity severity, Che
                       "Caddy has not renewed its certificate, which expires at " + date(expiry), renew);
 }
 
+struct Entrances {
+    std::map<std::string, const Process*> hosts; ///< the frontends of a host see the same
+    std::vector<std::string> holders;            ///< of the shared address
+    bool is_unheld = false;
+    std::size_t working = 0, broken = 0; ///< among the hosts that customers come to
+
+    explicit Entrances(const Facts& facts) {
+        std::set<std::string> silent;
+        for (const Process& process : facts.processes)
+            if (entrance_gauge(process, "configured") > 0)
+                hosts.emplace(process.endpoint.host, &process);
+            else if (process.name.starts_with("frontend"))
+                silent.insert(process.endpoint.host);
+        std::size_t sharers = 0;
+        for (const auto& [host, frontend] : hosts) {
+            silent.erase(host);
+            if (entrance_gauge(*frontend, "address_shared") > 0) ++sharers;
+            if (entrance_gauge(*frontend, "address_held") > 0) holders.push_back(host);
+        }
+        // A silent host may have the address, but not one that is cut off from most others.
+        is_unheld = holders.empty() && sharers > silent.size();
+        for (const auto& [host, frontend] : hosts)
+            if (holders.empty() || entrance_gauge(*frontend, "address_held") > 0)
+                ++(entrance_gauge(*frontend, "leads_to_shop") > 0 ? working : broken);
+    }
+};
+
 } // namespace
 
+Effect effect_of_entrance(const Facts& facts) {
+    const Entrances seen(facts);
+    if (seen.is_unheld || (seen.broken > 0 && seen.working == 0)) return Effect::closed;
+    return seen.broken > 0 ? Effect::some : Effect::none;
+}
+
 void check_entrance(const Facts& facts, Check& check) {
-    std::map<std::string, const Process*> hosts; // the frontends of a host see the same
-    std::set<std::string> silent;
-    for (const Process& process : facts.processes)
-        if (entrance_gauge(process, "configured") > 0)
-            hosts.emplace(process.endpoint.host, &process);
-        else if (process.name.starts_with("frontend"))
-            silent.insert(process.endpoint.host);
-    std::vector<std::string> holders;
-    std::size_t sharers = 0;
-    for (const auto& [host, frontend] : hosts) {
-        silent.erase(host);
-        if (entrance_gauge(*frontend, "address_shared") > 0) ++sharers;
-        if (entrance_gauge(*frontend, "address_held") > 0) holders.push_back(host);
-    }
-    const bool takes_customers = std::ranges::any_of(hosts, [&](const auto& host) {
-        return entrance_gauge(*host.second, "leads_to_shop") > 0 &&
-               (holders.empty() || entrance_gauge(*host.second, "address_held") > 0);
-    });
-    for (const auto& [host, frontend] : hosts) {
-        check_own_proxy(*frontend, facts.now, takes_customers ? Severity::warning : Severity::error, check);
+    const Entrances seen(facts);
+    for (const auto& [host, frontend] : seen.hosts) {
+        check_own_proxy(*frontend, facts.now, seen.working > 0 ? Severity::warning : Severity::error, check);
         if (entrance_gauge(*frontend, "address_shared") > entrance_gauge(*frontend, "keepalived_up"))
             check.warning("keepalived-down", host,
                           "keepalived does not run, so this host cannot take the shared address",
                           "run `systemctl start keepalived` there, and see `journalctl -u keepalived`");
     }
-    if (holders.size() > 1)
+    if (seen.holders.size() > 1)
         check.warning(
-            "address-contested", "the shared address", "several hosts have it: " + boost::join(holders, ", "),
+            "address-contested", "the shared address",
+            "several hosts have it: " + boost::join(seen.holders, ", "),
             "let VRRP (IP protocol 112) pass between the hosts, and check that keepalived runs on each");
-    // A silent host may have the address, but not one that is cut off from most others.
-    if (holders.empty() && sharers > silent.size())
+    if (seen.is_unheld)
         check.error(
             "address-unheld", "the shared address", "no host has it, so customers do not reach the shop",
             "run `/usr/share/bookstored/entrance on` on each host, and see `journalctl -u keepalived`");

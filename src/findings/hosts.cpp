@@ -54,6 +54,10 @@ void check_recent_losses(const Facts& facts, const Process& process, Check& chec
     add("bookstored_orders_behind_timestamp_seconds", "orders-were-behind",
         "the order group had lost changes; its orders return from the catalog, but without their customers",
         "bookstorectl audit lists these orders");
+    add("bookstored_cannot_connect_timestamp_seconds", "cannot-connect",
+        "has handed over in the last hour, because it could not connect to Stripe, the mail server or a "
+        "webhook's receiver",
+        "its log names the server; if that was up, check firewall and DNS of this host");
 }
 
 } // namespace
@@ -142,7 +146,7 @@ void check_certificates(const Facts& facts, Check& check) {
             if (left > certificate_left_min) continue;
             const std::string file = label(sample, "file");
             std::string subject = "its certificate";
-            std::string remedy = "bookstorectl host tls --run, or init --renew HOST... and copy the files";
+            std::string remedy = "bookstorectl host tls --run";
             if (file == "public-cert-file") {
                 subject = "its public certificate";
                 remedy = "get a new one from its authority, and replace public-cert-file and public-key-file";

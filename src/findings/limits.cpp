@@ -6,9 +6,6 @@
 namespace bookstore::findings {
 namespace {
 
-/// Longer than the patience of the alarm, so that a limit that is reached now and then causes a mail.
-constexpr double reached_for_seconds = 180;
-
 struct LimitRule {
     std::string_view name;
     std::string_view kind; ///< begins the code; empty: only a burst at a frontend reaches the limit
@@ -51,7 +48,7 @@ void check_limits(const Facts& facts, Check& check) {
             if (rule.kind.empty() && !process.name.starts_with("frontend")) continue;
             used = std::max(used, value_for(rule, process, "bookstored_limit_used_ratio"));
             const double at = value_for(rule, process, "bookstored_limit_reached_timestamp_seconds");
-            is_reached = is_reached || std::abs(facts.now - at) < reached_for_seconds;
+            is_reached = is_reached || std::abs(facts.now - at) < limit_memory_seconds;
         }
         if (is_reached ? memory_is_full && rule.name == "queues" : used < rule.warning_ratio) continue;
         memory_is_full = memory_is_full || (is_reached && (rule.kind == "memory" || rule.kind == "backlog"));

@@ -15,9 +15,13 @@ Rules check_backups;
 Rules check_entrance, check_time_zone;
 Rules check_limits;
 
-/// That of its kind. A mere warning closes no shop: another host takes customers.
-Effect effect_of(const Finding& finding);
+/// By the frontends' requests to their own proxies.
+Effect effect_of_entrance(const Facts& facts);
+/// A following backup has just reported that the public address fails.
+bool is_follower_locked_out(const Facts& facts);
 
+/// Longer than the patience of the alarm, so that a limit that is reached now and then causes a mail.
+inline constexpr double limit_memory_seconds = 180;
 inline constexpr double hour = 3'600, day = 24 * hour;
 inline constexpr std::string_view groups[] = {"catalog", "order"};
 

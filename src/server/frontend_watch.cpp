@@ -42,6 +42,7 @@ private:
             const auto report = co_await ask(cluster::Role::frontend, id);
             if (roles::lacks_method(report)) co_return true;
             if (!report) continue;
+            seen_until_ = context_.scheduler.now() + 3 * Watcher::interval;
             findings::Process frontend;
             frontend.samples = findings::parse_metrics(report->metrics);
             const double started = findings::total(frontend, "process_start_time_seconds");
@@ -63,6 +64,16 @@ private:
         co_return false;
     }
 
+    /// While no frontend runs for long. Frontends need the catalog's majority, so a member of it can tell.
+    findings::Effect effect() const {
+        const cluster::Config& config = context_.config;
+        if (context_.scheduler.now() < seen_until_) return findings::Effect::some;
+        const bool is_alone =
+            net::is_loopback(config.self()) && context_.directory->of(config.role).size() == 1;
+        const bool can_tell = is_alone || (config.role == cluster::Role::catalog && readiness().ready);
+        return can_tell ? findings::Effect::closed : findings::Effect::unknown;
+    }
+
     awaitable<void> round() {
         std::vector<findings::Finding> found;
         const bool runs = co_await any_frontend_runs();
@@ -74,7 +85,7 @@ private:
         bool mails = mailer_.alarm.is_open();
         if (!mails && mailer_.alarm.due(context_.scheduler.now())) mails = co_await is_first_replica();
         const shop::Settings* saved = replica_.saved_settings();
-        if (mails) co_await mailer_.send_due(saved != nullptr ? *saved : context_.config.settings);
+        if (mails) co_await mailer_.send_due(saved != nullptr ? *saved : context_.config.settings, effect());
         mailer_.remember();
         if (timer_) start();
     }
@@ -83,6 +94,7 @@ private:
     const roles::GroupNode& replica_;
     roles::frontend::AlarmMailer mailer_;
     std::map<std::size_t, double> started_; ///< by the frontend's id
+    base::TimePoint seen_until_{};          ///< a frontend has answered lately
     std::unique_ptr<base::Timer> timer_;    ///< null after stop()
 };
 

@@ -191,7 +191,7 @@ class ClusterCertificates(WithFiles):
         self.wait_for_line('clients will refuse the certificate')
         [finding] = (one for one in self.findings('processes') if one['where'].startswith('frontend-0'))
         self.assertIn('certificate has expired', finding['problem'])
-        self.assertIn('init --renew', finding['remedy'])
+        self.assertIn('host tls --run', finding['remedy'])
         self.assertEqual(0, self.reload().returncode)       # a token can still be revoked
         good = Pair(self.root)
         self.put(cert=good.certificate, key=good.key)

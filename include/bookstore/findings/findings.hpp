@@ -76,20 +76,30 @@ enum class Severity : std::uint8_t {
 };
 std::string_view to_string(Severity severity);
 
-/// The effect on customers, from the least to the worst.
-enum class Effect : std::uint8_t { none, slow, no_mail, some, no_orders, closed };
+/// What somebody has seen of the shop's service to customers. The first four go from the best to the worst.
+enum class Effect : std::uint8_t {
+    none,
+    some, ///< at least some are refused, or were lately
+    no_orders,
+    closed,
+    unknown,   ///< the observer may be cut off from a shop that works
+    reachable, ///< seen from outside: the public address answers
+    unchecked,
+};
+/// One of the first five.
+Effect effect_of(const Facts& facts);
 std::string_view to_string(Effect effect);
 
 /// The properties that all findings with one code share.
-struct Kind { // NOLINT(clang-analyzer-optin.performance.Padding): the table reads best in this order
+struct Kind {
     static constexpr base::Duration usual_patience = std::chrono::minutes(1);
 
     std::string_view code; ///< never changes
-    Effect effect = Effect::none;
     /// The finding causes a mail and an alert when it has lasted this long.
     base::Duration patience = usual_patience;
     bool is_mailed = true;
 };
+/// Causes come before their consequences, as in a mail.
 std::span<const Kind> all_kinds();
 /// The defaults for an unknown code.
 Kind kind_of(std::string_view code);
@@ -103,7 +113,7 @@ struct Finding {
     base::WallTime since{}; ///< Alarm sets it
 };
 /// As in GET /v1/findings.
-boost::json::object to_json(const Finding& finding);
+boost::json::object to_json(const Finding& finding, Effect effect);
 
 struct Check {
     std::string name;

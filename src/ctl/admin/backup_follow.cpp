@@ -1,7 +1,7 @@
 /// \file
 /// `backup --follow DIR`. Five tasks share the loop. They append the shop's commands to the newest set, begin
 /// the next set when that is due, tell the order servers that the folder is up to date, learn the shop's
-/// members, and mail the owner.
+/// members, and watch the shop from outside for its owner.
 #include <algorithm>
 #include <memory>
 
@@ -16,6 +16,7 @@
 
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
+#include "ctl/hosts/entrance_check.hpp"
 #include "ctl/hosts/plan.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
@@ -62,6 +63,7 @@ private:
     static constexpr base::Duration retry_pause = base::seconds(1), backup_pause_max = base::seconds(300);
     static constexpr base::Duration silence_max =
         base::seconds(15); ///< then the patience of the Alarm begins
+    static constexpr base::Duration visit_pause = base::seconds(10);
     /// A new backup leaves this room to the log.
     static constexpr std::uint64_t spare_bytes = 16u << 20;
 
@@ -81,6 +83,12 @@ private:
 
     cluster::MailSettings mail_settings() const;
     awaitable<void> probe_mail_server(std::string url);
+    std::string address() const {
+        return public_address(shop_.one("frontend.public"), shop_.one("checkout.url"));
+    }
+    awaitable<void> visit_address();
+    std::vector<findings::Finding> own_findings() const;
+    bool is_silent() const { return context_.scheduler.now() > answered_at_ + silence_max; }
     awaitable<void> mail_owner();
     std::filesystem::path memo_file() const { return folder_.path() / "mailed"; }
     void adopt(const std::string& description);
@@ -131,7 +139,8 @@ private:
     base::TimePoint refused_at_{}; ///< the last answer of another shop
     findings::Alarm alarm_{exists(memo_file()) ? contents_of_file(memo_file()) : ""};
     const std::unique_ptr<outside::Network> network_ = outside::make_curl_network(context_.scheduler);
-    base::TimePoint next_probe_{};
+    findings::Visit visit_; ///< the last one
+    base::TimePoint next_probe_{}, next_visit_{};
     bool cannot_mail_ = false, is_mail_refused_ = false, said_no_mail_ = false;
     std::optional<std::uint64_t> refused_lineage_;
     base::Duration backup_pause_ = retry_pause; ///< grows, because each attempt loads the shop
@@ -232,6 +241,8 @@ awaitable<base::Duration> BackupFollower::report() {
     if (!shop_.values.empty())
         target += std::string("?ahead=") + (set_ahead().empty() ? "false" : "true") +
                   "&cannot_mail=" + (cannot_mail_ ? "true" : "false");
+    if (visit_.effect == findings::Effect::closed && !shop_.one("about.feature-level").empty())
+        target += "&locked_out=true"; // 0.3.0 refuses it, and names no level
     const auto sources = order_servers(replicas_);
     co_await report_backup(*calls_, sources, secret_, target);
     co_return report_pause;
@@ -245,6 +256,7 @@ std::string BackupFollower::set_ahead() const {
 
 void BackupFollower::adopt(const std::string& description) {
     shop_ = cluster::parse_description(description);
+    next_visit_ = {};
     if (!context_.options.tls.authority.empty() || shop_.one("about.ca.pem").empty()) return;
     const net::TlsFiles files{{}, {}, folder_.path() / "ca.pem"};
     write_file(files.authority, shop_.one("about.ca.pem"), std::filesystem::perms(0600));
@@ -313,25 +325,45 @@ awaitable<void> BackupFollower::probe_mail_server(std::string url) {
     next_probe_ = context_.scheduler.now() + std::chrono::hours(1);
 }
 
-awaitable<base::Duration> BackupFollower::watch() {
-    const base::TimePoint now = context_.scheduler.now();
+awaitable<void> BackupFollower::visit_address() {
+    findings::Visit visit;
+    if (!address().empty())
+        visit = co_await findings::visit_shop(*network_, address(), context_.scheduler.now());
+    if (!visit.failure.empty() && visit_.failure.empty())
+        context_.warn("the shop does not answer at " + address() + ": " + visit.failure);
+    visit_ = std::move(visit);
+    next_visit_ = context_.scheduler.now() + visit_pause;
+}
+
+std::vector<findings::Finding> BackupFollower::own_findings() const {
     std::vector<findings::Finding> found;
     const std::string restore = "on this machine, bookstorectl restore " +
                                 shell_word(folder_.path().string()) + " --hosts=NAME --run";
-    if (now > answered_at_ + silence_max && refused_at_ > answered_at_)
+    if (is_silent() && refused_at_ > answered_at_)
         found.push_back({"shop-replaced", findings::Severity::error, "shop",
                          "has other data than its following backup, and may have opened empty",
                          "stop the shop, and see docs/operate/restore.md#on-the-shops-own-hosts"});
-    else if (now > answered_at_ + silence_max)
-        found.push_back({"shop-silent", findings::Severity::error, "shop",
-                         "does not answer its following backup",
-                         "check its hosts; if they are lost: " + restore});
+    else if (is_silent())
+        found.push_back(
+            {"shop-silent", findings::Severity::error, "shop", "does not answer its following backup",
+             "check its hosts, and this machine's way to them: systemctl status --all 'bookstored-tunnel@*'" +
+                 (visit_.effect == findings::Effect::reachable ? "" : "; if they are lost: " + restore)});
+    if (!visit_.failure.empty())
+        found.push_back({"shop-unreachable",
+                         visit_.effect == findings::Effect::closed ? findings::Severity::error
+                                                                   : findings::Severity::warning,
+                         address(), visit_.failure, findings::Visit::remedy});
     if (const std::string set = set_ahead(); !set.empty())
         found.push_back({"follower-ahead", findings::Severity::error, set,
                          "has changes that the shop has lost",
                          "bookstorectl verify on its folder counts the orders of each set; see "
                          "docs/operate/restore.md#if-the-shop-has-gone-back-in-time"});
-    alarm_.observe(std::move(found), now, context_.scheduler.wall_now());
+    return found;
+}
+
+awaitable<base::Duration> BackupFollower::watch() {
+    if (context_.scheduler.now() >= next_visit_) co_await visit_address();
+    alarm_.observe(own_findings(), context_.scheduler.now(), context_.scheduler.wall_now());
     if (!shop_.values.empty() && shop_.one("about.alerts").empty()) {
         cannot_mail_ = false; // the owner's choice
         if (!std::exchange(said_no_mail_, true))
@@ -353,19 +385,23 @@ awaitable<void> BackupFollower::mail_owner() {
     if (context_.scheduler.now() >= next_probe_) co_await probe_mail_server(settings.server);
     const auto due = alarm_.due(context_.scheduler.now());
     if (!due) co_return;
+    co_await visit_address(); // this machine may just have got its network back
+    const bool hears_nothing = is_silent() && refused_at_ <= answered_at_ && !visit_.has_answer;
+    const findings::AlarmReport told{*due, alarm_.ended(*due),
+                                     hears_nothing ? findings::Effect::unknown : visit_.effect,
+                                     "bookstored-follow", boost::asio::ip::host_name()};
     papers::Shop shop;
     shop.name = shop_.one("about.name");
     shop.locale = shop_.one("about.locale");
     shop.time_zone = shop_.one("about.time-zone");
     shop.url = shop_.one("checkout.url");
-    const outside::Mail mail = findings::alarm_mail(settings, shop, *due, boost::asio::ip::host_name(),
-                                                    context_.scheduler.wall_now());
+    const outside::Mail mail = findings::alarm_mail(settings, shop, told, context_.scheduler.wall_now());
     const outside::Reply reply =
         co_await network_->send(settings, mail, context_.scheduler.now() + base::seconds(60));
     is_mail_refused_ = reply.status != 0 && reply.status != 250;
     if (reply.status != 250) {
         next_probe_ = {};
-        alarm_.mail_failed(context_.scheduler.now());
+        alarm_.mail_failed(context_.scheduler.now(), is_mail_refused_);
         throw CommandFailed("cannot mail the owner: " + reply.problem);
     }
     alarm_.mailed(*due, context_.scheduler.now());

@@ -76,20 +76,21 @@ void print_text(const std::vector<findings::Check>& checks, Context& context) {
                 << "\n";
 }
 
-json::object to_json(const findings::Check& check) {
+json::object to_json(const findings::Check& check, findings::Effect effect) {
     json::array found;
     for (const findings::Finding& finding : check.findings)
-        found.push_back(findings::to_json(finding));
+        found.push_back(findings::to_json(finding, effect));
     return {{"check", check.name},
             {"summary", check.findings.empty() ? json::value(check.summary) : json::value(nullptr)},
             {"findings", std::move(found)}};
 }
 
 void print_json(const std::vector<findings::Check>& checks, const findings::Facts& facts,
-                const std::map<std::string, std::string>& metrics, Context& context) {
+                findings::Effect effect, const std::map<std::string, std::string>& metrics,
+                Context& context) {
     json::array checked, endpoints, processes;
     for (const findings::Check& check : checks)
-        checked.push_back(to_json(check));
+        checked.push_back(to_json(check, effect));
     for (const auto& [endpoint, proxy] : facts.client_endpoints)
         endpoints.push_back(json::object{{"address", net::to_string(endpoint)}, {"proxy", proxy}});
     for (const Process& process : facts.processes)
@@ -124,9 +125,11 @@ awaitable<int> examine_shop(Context& context) {
     co_await questions.wait();
 
     std::vector<findings::Check> checks = findings::examine(facts);
-    const auto entrance = co_await doctor::examine_entrance(context, facts);
+    findings::Visit visit;
+    const auto entrance = co_await doctor::examine_entrance(context, facts, visit);
     if (entrance) checks.push_back(*entrance);
-    context.json() ? print_json(checks, facts, metrics, context) : print_text(checks, context);
+    const auto effect = visit.effect == findings::Effect::closed ? visit.effect : findings::effect_of(facts);
+    context.json() ? print_json(checks, facts, effect, metrics, context) : print_text(checks, context);
     int status = 0;
     for (const findings::Check& check : checks)
         for (const findings::Finding& finding : check.findings)
@@ -147,8 +150,8 @@ const Command doctor_command{
     .details =
         "Asks every process, and checks: whether it answers and can serve, configuration, versions, clocks,\n"
         "disks, open files, certificates, votes, the last backup, stuck mail, webhooks and payments,\n"
-        "data and backups of another shop, the idle time-out of a proxy, and whether the domain\n"
-        "depends on one of three or more hosts.\n"
+        "data and backups of another shop, the idle time-out of a proxy, whether the shop answers\n"
+        "at its public address, and whether the domain depends on one of three or more hosts.\n"
         "With --config, all processes in the file are asked; with --endpoints alone, those that a frontend\n"
         "names. To check a proxy, give its address as --endpoints beside --config.\n"
         "--output=json adds the metrics, settings and status of all processes, as a support file. It has\n"

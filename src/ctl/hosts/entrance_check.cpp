@@ -48,7 +48,19 @@ awaitable<std::string> handshake_failure(Context& context, const net::Tls& tls, 
     co_return refused ? "no valid certificate (" + refused.message() + ")" : "";
 }
 
+/// The host is empty if `url` names none.
+net::Endpoint site_of(const std::string& url) {
+    const std::size_t start = std::min(url.find("//") + 2, url.size());
+    const auto site = net::parse_endpoint(url.substr(start, url.find('/', start) - start),
+                                          url.starts_with("https") ? 443 : 80);
+    return site ? *site : net::Endpoint{};
+}
+
 } // namespace
+
+std::string public_address(const std::string& listener, const std::string& url) {
+    return listener.empty() || is_local_domain(site_of(url).host) ? "" : url;
+}
 
 awaitable<HostAddresses> addresses_of_host(Context& context, std::string host) {
     auto& resolver = boost::asio::use_service<net::Resolver>(context.loop);
@@ -90,14 +102,6 @@ std::string frontends_key(const Facts& shop, const std::string& key) {
     return "";
 }
 
-std::optional<net::Endpoint> https_site(std::string_view url) {
-    constexpr std::string_view scheme = "https://";
-    if (!url.starts_with(scheme)) return std::nullopt;
-    url.remove_prefix(scheme.size());
-    const auto site = net::parse_endpoint(url.substr(0, url.find('/')), 443);
-    return site ? std::optional(*site) : std::nullopt;
-}
-
 /// Why the loss of one host keeps all customers out; empty: no reason is seen. An unknown address may be
 /// that of a load balancer, unless bookstorectl has set the entrance up.
 std::string single_entrance(const EntranceFacts& facts) {
@@ -135,7 +139,7 @@ Check judge_entrance(const EntranceFacts& facts) {
     else if (!facts.domain_failure.empty())
         check.warning("entrance-unreachable", domain,
                       "this host does not reach the shop there: " + facts.domain_failure,
-                      "check the domain's DNS records, and that ports 80 and 443 are open");
+                      findings::Visit::remedy);
     if (const std::string reason = facts.survives_a_host ? single_entrance(facts) : ""; !reason.empty())
         check.warning("entrance-single", domain, "the shop has one entrance: " + reason,
                       names.size() == 1   ? "give the other hosts a frontend"
@@ -151,39 +155,49 @@ Check judge_entrance(const EntranceFacts& facts) {
     return check;
 }
 
-awaitable<std::optional<Check>> examine_entrance(Context& context, const Facts& shop) {
+awaitable<std::optional<Check>> examine_entrance(Context& context, const Facts& shop,
+                                                 findings::Visit& visit) {
     const auto is_fault = [](const findings::Sample& sample) {
         return sample.name == "bookstored_entrance_certificate_valid" && sample.value == 0;
     };
     std::set<std::string> hosts;
     std::map<std::string, bool> with_frontend; // whether it reports a fault
     for (const Process& process : shop.processes) {
+        if (total(process, "bookstored_rehearsal") > 0)
+            co_return std::nullopt; // the address is the real shop's
         if (net::is_loopback(process.endpoint)) continue;
         hosts.insert(process.endpoint.host);
         if (process.name.starts_with("frontend"))
             with_frontend[process.endpoint.host] = std::ranges::any_of(process.samples, is_fault);
     }
     const auto recorded = recorded_entrance(context.options.config);
-    if (recorded ? is_local_domain(recorded->domain) : hosts.size() < 3) co_return std::nullopt;
-    const auto site =
-        https_site(recorded ? "https://" + recorded->domain : frontends_key(shop, "checkout.url"));
-    if (!site) co_return std::nullopt;
+    const std::string listeners =
+        recorded ? to_string(entrance_listener) : frontends_key(shop, "frontend.public");
+    const std::string url = recorded ? "https://" + recorded->domain : frontends_key(shop, "checkout.url");
+    const net::Endpoint site = site_of(url);
+    const bool visits = !public_address(listeners, url).empty();
+    const bool probes_hosts = recorded ? visits : hosts.size() >= 3 && url.starts_with("https");
+    if (site.host.empty() || (!visits && !probes_hosts)) co_return std::nullopt;
 
-    const auto listener = net::parse_endpoint(frontends_key(shop, "frontend.public"));
-    EntranceFacts facts{.entrance = recorded.value_or(Entrance{site->host}),
+    const auto listener = net::parse_endpoint(listeners);
+    EntranceFacts facts{.entrance = recorded.value_or(Entrance{site.host}),
                         .is_recorded = recorded.has_value(),
-                        .has_local_proxy = recorded || (listener && net::is_loopback(*listener)),
+                        .has_local_proxy = listener && net::is_loopback(*listener),
                         .survives_a_host = hosts.size() >= 3};
-    facts.domain_addresses = co_await addresses_of_host(context, site->host);
+    facts.domain_addresses = co_await addresses_of_host(context, site.host);
+    if (visits && !facts.domain_addresses.empty()) {
+        const auto network = outside::make_curl_network(context.scheduler);
+        visit = co_await findings::visit_shop(*network, url, context.scheduler.now());
+        if (!visit.failure.empty()) facts.domain_failure = url + ": " + visit.failure;
+    }
+    if (!probes_hosts) co_return judge_entrance(facts);
     for (const auto& [host, knows_fault] : with_frontend)
         facts.hosts.push_back({host, {}, "", knows_fault});
     const net::Tls tls(net::TlsFiles{{}, {}, public_authorities});
     TaskGroup probes(co_await boost::asio::this_coro::executor);
     for (EntranceHost& host : facts.hosts)
-        probes.start([&] { return probe_host(context, tls, *site, host); });
+        probes.start([&] { return probe_host(context, tls, site, host); });
     co_await probes.wait();
-    if (recorded && !facts.domain_addresses.empty())
-        facts.domain_failure = co_await handshake_failure(context, tls, *site, site->host);
     co_return judge_entrance(facts);
 }
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/findings/findings.hpp>
+#include <bookstore/findings/alarm.hpp>
 
 #include "ctl/command.hpp"
 #include "ctl/hosts/entrance.hpp"
@@ -23,6 +23,10 @@ boost::asio::awaitable<HostAddresses> addresses_of_host(Context& context, std::s
 
 /// The entrance_record beside `config_file`, if there is one. Throws CommandFailed.
 std::optional<Entrance> recorded_entrance(const std::filesystem::path& config_file);
+
+/// Where customers find a shop with this `frontend.public` and `checkout.url`. Empty: there is nothing to
+/// ask.
+std::string public_address(const std::string& listener, const std::string& url);
 
 namespace doctor {
 
@@ -42,14 +46,15 @@ struct EntranceFacts {
     HostAddresses domain_addresses{};
     std::vector<EntranceHost> hosts{}; ///< those with a frontend, unless they are on loopback
     bool survives_a_host = true;       ///< the shop has three hosts or more
-    std::string domain_failure{};      ///< of a TLS handshake at the domain itself
+    std::string domain_failure{};      ///< of a request to the public address
 };
 
 /// Pure.
 Check judge_entrance(const EntranceFacts& facts);
 
-/// None without a public domain, and for fewer than three hosts behind a proxy of their own.
-boost::asio::awaitable<std::optional<Check>> examine_entrance(Context& context, const Facts& shop);
+/// None without a public address. Sets `visit`.
+boost::asio::awaitable<std::optional<Check>> examine_entrance(Context& context, const Facts& shop,
+                                                              findings::Visit& visit);
 
 } // namespace doctor
 } // namespace bookstore::ctl

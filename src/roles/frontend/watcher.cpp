@@ -1,5 +1,6 @@
 #include "roles/frontend/watcher.hpp"
 
+#include <boost/asio/ip/host_name.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <prometheus/gauge.h>
@@ -47,15 +48,17 @@ AlarmMailer::AlarmMailer(const NodeContext& context, Memo memo)
         .Set(can_mail ? 1 : 0);
 }
 
-awaitable<void> AlarmMailer::send_due(const shop::Settings& settings) {
+awaitable<void> AlarmMailer::send_due(const shop::Settings& settings, findings::Effect effect) {
     const auto found = alarm.due(context_.scheduler.now());
     if (!can_mail || is_sending_ || !found) co_return;
     const cluster::Config& config = context_.config;
     papers::Shop seller = papers::Shop::of(config, settings);
     if (!config.public_office && !config.public_addresses.empty())
         seller.url.clear(); // it has no back office
+    const std::string host =
+        net::is_loopback(config.self()) ? boost::asio::ip::host_name() : config.self().host;
     outside::Mail message =
-        findings::alarm_mail(config.mail, seller, *found, config.name() + " (" + config.self().host + ")",
+        findings::alarm_mail(config.mail, seller, {*found, alarm.ended(*found), effect, config.name(), host},
                              context_.scheduler.wall_now());
     is_sending_ = true;
     const outside::Reply reply = co_await context_.outside->send(
@@ -70,7 +73,7 @@ awaitable<void> AlarmMailer::send_due(const shop::Settings& settings) {
     if (!is_failing())
         base::log::error("cannot mail the findings to the owner, will keep trying",
                          {{"reason", outside::describe_mail_failure(reply)}});
-    alarm.mail_failed(context_.scheduler.now());
+    alarm.mail_failed(context_.scheduler.now(), reply.status != 0);
     // A frontend tries until it has mailed this finding, too. A replica could never end it.
     failing_.Set(config.role == cluster::Role::frontend ? 1 : 0);
 }
@@ -172,6 +175,7 @@ std::vector<findings::Finding> Watcher::examine(boost::json::object status) {
     facts_.now = base::unix_seconds(context_.scheduler.wall_now());
     const auto self = std::ranges::find(facts_.processes, context_.config.name(), &findings::Process::name);
     if (self == facts_.processes.end()) return {}; // it is retired
+    status["paused"] = settings_.last()->settings.paused;
     self->status = std::move(status);
     std::vector<findings::Finding> all;
     for (findings::Check& check : findings::examine(facts_))
@@ -183,9 +187,11 @@ std::vector<findings::Finding> Watcher::examine(boost::json::object status) {
 
 boost::json::array Watcher::shown_findings(boost::json::object status) {
     boost::json::array shown;
-    for (findings::Finding& finding : examine(std::move(status))) {
+    std::vector<findings::Finding> found = examine(std::move(status));
+    const findings::Effect effect = findings::effect_of(facts_);
+    for (findings::Finding& finding : found) {
         finding.since = mailer_.alarm.since(finding).value_or(context_.scheduler.wall_now());
-        shown.push_back(findings::to_json(finding));
+        shown.push_back(findings::to_json(finding, effect));
     }
     return shown;
 }
@@ -218,6 +224,9 @@ void Watcher::count_checkouts(http::Route& route) {
         handler(request, std::move(responder).edited_by([this](const http::Response& response) {
             ++checkouts_.all;
             if (response.status >= 500) ++checkouts_.failed;
+            if (response.status >= 500 || response.status == 429 || response.status == 422)
+                ++checkouts_.refused;
+            if (response.status < 300) ++checkouts_.served;
         }));
     };
 }
@@ -237,19 +246,28 @@ awaitable<void> Watcher::round() {
     if (is_stopped_) co_return;
     mailer_.alarm.observe(examine(status_()), context_.scheduler.now(), context_.scheduler.wall_now());
     show_lasting();
-    if (is_responsible()) co_await mailer_.send_due(settings_.last()->settings);
+    if (is_responsible()) co_await mailer_.send_due(settings_.last()->settings, findings::effect_of(facts_));
     mailer_.remember();
 }
 
 /// The rules see one moment, so these events become metrics.
 void Watcher::count_recent_events() {
     const SalesCount purchases = metrics_.purchase_count();
-    sales_.push_back({purchases.all + checkouts_.all, purchases.failed + checkouts_.failed});
+    sales_.push_back({{purchases.all + checkouts_.all, purchases.failed + checkouts_.failed},
+                      purchases.all - purchases.failed + checkouts_.served,
+                      purchases.failed + checkouts_.refused});
     if (std::ssize(sales_) > sales_window / interval + 1) sales_.pop_front();
     context_.metrics.gauge("bookstored_recent_sales", "Purchases and checkouts in the last two minutes.")
         .Set(sales_.back().all - sales_.front().all);
     context_.metrics.gauge("bookstored_recent_failed_sales", "Those of them that got 503.")
         .Set(sales_.back().failed - sales_.front().failed);
+    // Shorter than a finding's patience, so a mail does not count the sales from before the fault.
+    const Sales& earlier = sales_[sales_.size() - std::min<std::size_t>(sales_.size(), 4)];
+    context_.metrics
+        .gauge("bookstored_latest_served_sales", "Purchases and checkouts served in the last 45 s.")
+        .Set(sales_.back().served - earlier.served);
+    context_.metrics.gauge("bookstored_latest_refused_sales", "Those refused by a fault, a limit or Stripe.")
+        .Set(sales_.back().refused - earlier.refused);
 
     const base::TimePoint now = context_.scheduler.now();
     for (const findings::Process& process : facts_.processes) {

@@ -19,7 +19,7 @@ public:
     findings::Alarm alarm;
 
     /// Does nothing if no mail is due, or while another one is on its way. Reads `settings` before it waits.
-    boost::asio::awaitable<void> send_due(const shop::Settings& settings);
+    boost::asio::awaitable<void> send_due(const shop::Settings& settings, findings::Effect effect);
     /// Stores what `alarm` has mailed, if that has changed.
     void remember();
     bool is_failing() const;
@@ -83,8 +83,11 @@ private:
     base::TimePoint ask_again_at_{};
     base::TimePoint relieved_until_{}; ///< a frontend with a lower id has mailed lately, or would have
 
-    SalesCount checkouts_;
-    std::deque<SalesCount> sales_; ///< of the last rounds
+    struct Sales : SalesCount {
+        double served = 0, refused = 0; ///< neither has the customers' own mistakes
+    };
+    Sales checkouts_;
+    std::deque<Sales> sales_; ///< of the last rounds
     struct Starts {
         double last = 0;
         std::deque<base::TimePoint> seen_at;

@@ -18,6 +18,7 @@ const headlines: Partial<Record<Finding['effect'], string>> = {
     'closed': 'Customers cannot reach the shop',
     'no-orders': 'The shop cannot sell',
     'some': 'The shop turns some customers away',
+    'unknown': 'The shop is down, or this frontend is cut off from it',
 };
 
 function Summary({level, headline, children}: {level: 'good' | 'warn' | 'bad'; headline: string; children: preact.ComponentChildren}) {

@@ -1,6 +1,7 @@
 /// \file
 /// Faults of a whole shop, their findings, and the mails to the owner.
 #include <boost/algorithm/string/replace.hpp>
+#include <boost/asio/ip/host_name.hpp>
 #include <catch2/catch.hpp>
 
 #include <bookstore/outside/network.hpp>
@@ -65,7 +66,7 @@ TEST_CASE("a host that dies causes one mail, and its return another", "[api][fin
     CHECK(codes_at(shop, "frontend-1") == Texts{"replica-down"});
     REQUIRE(subjects(shop) == Texts{one_is_down});
     const std::string text = shop.outside.mails_to(owner)[0].text;
-    CHECK_THAT(text, Catch::Contains("Customers notice nothing yet.") &&
+    CHECK_THAT(text, Catch::Contains("can browse and order. This was checked inside the shop") &&
                          Catch::Contains("systemctl start bookstored@order-" + std::to_string(dead)));
     CHECK_THAT(shop.peer.at("frontend-1").get("/metrics").response.body,
                Catch::Contains(R"(bookstored_finding{code="replica-down",severity="error"} 1)"));
@@ -74,6 +75,8 @@ TEST_CASE("a host that dies causes one mail, and its return another", "[api][fin
         shop.start(process);
     shop.run_for(minutes(3));
     CHECK(subjects(shop) == Texts{one_is_down, all_well});
+    CHECK_THAT(shop.outside.mails_to(owner).back().text,
+               Catch::Contains("- " + one_is_down + " (" + boost::asio::ip::host_name() + ")"));
     CHECK_THAT(shop.peer.at("frontend-1").get("/metrics").response.body,
                Catch::Contains(R"(bookstored_finding{code="replica-down",severity="error"} 0)"));
 }
@@ -120,7 +123,7 @@ TEST_CASE("a replica mails the owner when the only frontend is dead", "[api][fin
     if (GENERATE(false, true)) shop.kill("catalog-0");
     shop.run_for(base::seconds(100));
     REQUIRE(shop.outside.mails.size() == 1);
-    CHECK_THAT(shop.outside.mails[0].subject, Catch::EndsWith("La boutique n’affiche aucune page"));
+    CHECK_THAT(shop.outside.mails[0].subject, Catch::EndsWith("La boutique est en panne"));
 }
 
 TEST_CASE("a cut link is mailed, although the shop works around it", "[api][findings]") {
@@ -184,6 +187,105 @@ TEST_CASE("a limit that refuses one customer causes a mail", "[api][findings]") 
     shop.run_for(base::seconds(90));
     REQUIRE(subjects(shop).size() == 1);
     CHECK_THAT(shop.outside.mails_to(owner)[0].text, Catch::Contains("[unpaid-orders-at-limit]"));
+}
+
+TEST_CASE("a mail that has failed for good is reported to the owner", "[api][findings]") {
+    Shop shop({.settings = mailing});
+    shop.outside.mail_server = [](const std::string& to) {
+        return to.starts_with("reader") ? outside::Reply{550, "550 5.1.1 User unknown"} : outside::Reply{250};
+    };
+    check_out(shop).expect(201);
+    shop.run_for(minutes(5));
+    CHECK(subjects(shop) == Texts{"Some mails were not sent"});
+}
+
+// The sentence about customers. tests/system/true_alarms_test.py has the faults that need real processes.
+
+const std::string sells = "can browse and order", browses = "can browse, but not order",
+                  closed = "cannot use the shop", cannot_tell = "cannot tell";
+
+/// What one more customer gets.
+std::string visit(Shop& shop, const std::string& frontend) {
+    const Client customer = shop.guest.at(frontend).in_public();
+    const std::string email = std::to_string(static_cast<std::int64_t>(shop.now())) + "@mail.example";
+    if (customer.get("/v1/books/1").response.status != 200) return closed;
+    return customer.new_key().post("/v1/checkouts", cart("{}", email)).response.status == 201 ? sells
+                                                                                              : browses;
+}
+
+struct Fault {
+    std::string name;
+    unsigned hosts;
+    Texts killed;
+    std::string felt;
+    Texts said; ///< by each mail, in any order
+    std::function<void(Shop&)> cause = [](Shop&) {};
+};
+
+void cut_off_first_host(Shop& shop) {
+    for (const std::string& process : host(0))
+        for (const int id : {1, 2})
+            for (const std::string& other : host(id))
+                shop.cut(process, other);
+}
+
+void silence_mail_server(Shop& shop) {
+    shop.outside.mail_server = [&shop, back = base::unix_seconds(shop.now()) + 80](const std::string&) {
+        return outside::Reply{base::unix_seconds(shop.now()) < back ? 0 : 250};
+    };
+}
+
+std::vector<Fault> faults() {
+    const auto setting = [](const char* patch) {
+        return [patch](Shop& shop) { shop.staff.patch("/v1/settings", patch).expect(200); };
+    };
+    return {
+        {"the first of three hosts dies", 3, host(0), sells, {sells}},
+        {"the catalog has no majority", 3, {"catalog-0", "catalog-1"}, closed, {closed}},
+        {"the only order server dies", 1, {"order-0"}, browses, {browses}},
+        {"the same, and the mail server is away", 1, {"order-0"}, browses, {browses}, silence_mail_server},
+        {"the only frontend dies", 1, {"frontend-0"}, closed, {closed}},
+        {"unpaid orders reach their limit", 1, {}, browses, {browses}, setting(R"({"unpaid_max": 1})")},
+        {"a replica dies in a paused shop",
+         3,
+         {"order-1"},
+         browses,
+         {browses},
+         setting(R"({"paused": true})")},
+        {"a host is cut off", 3, {}, sells, {sells, cannot_tell}, cut_off_first_host},
+        {"a host without a frontend is cut off",
+         3,
+         {"frontend-0"},
+         sells,
+         {sells, cannot_tell},
+         cut_off_first_host},
+    };
+}
+
+TEST_CASE("a mail says about customers what a customer gets", "[api][findings][heavy]") {
+    const Fault fault = faults().at(GENERATE(range<std::size_t>(0, faults().size())));
+    INFO(fault.name);
+    Shop shop(
+        {.catalogs = fault.hosts, .orders = fault.hosts, .frontends = fault.hosts, .settings = mailing});
+    const std::string frontend = "frontend-" + std::to_string(fault.hosts - 1);
+    shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "delta": 100}]})").expect(200);
+    shop.staff.patch("/v1/settings", R"({"unpaid_per_client_max": 0})").expect(200);
+    shop.run_for(base::seconds(16));
+    REQUIRE(visit(shop, frontend) == sells);
+    fault.cause(shop);
+    for (const std::string& process : fault.killed)
+        shop.kill(process);
+    for (int round = 0; round < 20 && subjects(shop).size() < fault.said.size(); ++round) {
+        shop.run_for(base::seconds(10));
+        CHECK(visit(shop, frontend) == fault.felt);
+    }
+    Texts said;
+    for (const ReceivedMail& mail : shop.outside.mails_to(owner)) {
+        UNSCOPED_INFO(mail.text);
+        for (const std::string& sentence : {sells, browses, closed, cannot_tell})
+            if (mail.text.find(sentence) != std::string::npos) said.push_back(sentence);
+    }
+    CHECK_THAT(said, Catch::UnorderedEquals(fault.said));
 }
 
 TEST_CASE("a healthy week causes no mail", "[.][week]") {

@@ -19,7 +19,7 @@ Finding found(const std::string& code, const std::string& where = "shop",
 struct Owner {
     Alarm alarm{};
     base::TimePoint time{};
-    Texts mails{};
+    Texts mails{}, ends{};
     bool has_mail_server = true;
 
     void pass(base::Duration how_long, const std::vector<Finding>& all = {}) {
@@ -27,11 +27,13 @@ struct Owner {
             const auto seconds = time.time_since_epoch() / base::seconds(1);
             alarm.observe(all, time, base::WallTime{1'800'000'000'000 + seconds * 1'000});
             const auto mail = alarm.due(time);
-            if (mail && !has_mail_server) alarm.mail_failed(time);
+            if (mail && !has_mail_server) alarm.mail_failed(time, false);
             if (!mail || !has_mail_server) continue;
             std::string& note = mails.emplace_back(std::to_string(seconds) + ":");
             for (const Finding& finding : *mail)
                 note += " " + finding.code;
+            for (const Finding& finding : alarm.ended(*mail))
+                ends.push_back(finding.code + " at " + finding.where);
             alarm.mailed(*mail, time);
         }
     }
@@ -81,6 +83,9 @@ TEST_CASE("the owner hears that an error has ended, although a warning stays", "
     owner.pass(minutes(5), {found("replica-down"), warning});
     owner.pass(hours(5), {warning});
     CHECK(owner.mails == Texts{"60: replica-down disk-low", "405: disk-low"});
+    CHECK(owner.ends == Texts{"replica-down at shop"});
+    owner.pass(hours(1));
+    CHECK(owner.ends == Texts{"replica-down at shop", "disk-low at shop"});
 }
 
 TEST_CASE("a restart neither repeats a mail nor loses the last one", "[findings][alarm]") {
@@ -91,6 +96,7 @@ TEST_CASE("a restart neither repeats a mail nor loses the last one", "[findings]
     owner.alarm = Alarm(owner.alarm.memo());
     owner.pass(minutes(5));
     CHECK(owner.mails == Texts{"60: shop-closed", "720:"});
+    CHECK(owner.ends == Texts{"shop-closed at shop"});
     CHECK(owner.alarm.memo().empty());
 }
 
@@ -104,9 +110,35 @@ TEST_CASE("a fault that ends while no mail can be sent is mailed afterwards", "[
     CHECK(owner.mails == Texts{"600: catalog-no-leader", "720:"});
 }
 
-TEST_CASE("what a stranger can cause is shown, but not mailed", "[findings][alarm]") {
+TEST_CASE("a finding that an error may hide is not said to have ended", "[findings][alarm]") {
     Owner owner;
-    owner.pass(hours(30), {found("mails-unsent")});
+    std::vector<Finding> full;
+    for (int host = 0; full.size() < 50; ++host)
+        full.push_back(found("disk-full", "shop-" + std::to_string(host)));
+    owner.pass(minutes(5), full);
+    owner.pass(hours(25), {found("replica-down")});
+    CHECK(owner.ends.empty());
+    owner.alarm = Alarm(owner.alarm.memo());
+    owner.pass(hours(1));
+    CHECK(owner.ends.size() == 40);
+}
+
+TEST_CASE("a mail server that refuses is asked less and less often", "[findings][alarm]") {
+    Alarm alarm;
+    std::vector<int> attempts;
+    for (int second = 0; second < 900; second += 15) {
+        const base::TimePoint time{base::seconds(second)};
+        alarm.observe({found("mail-stuck")}, time, {});
+        if (!alarm.due(time)) continue;
+        attempts.push_back(second);
+        alarm.mail_failed(time, true);
+    }
+    CHECK(attempts == std::vector{60, 90, 150, 270, 510, 750});
+}
+
+TEST_CASE("a shop that is not open yet is shown, but not mailed", "[findings][alarm]") {
+    Owner owner;
+    owner.pass(hours(30), {found("shop-not-open")});
     CHECK(owner.mails.empty());
     CHECK(owner.alarm.lasting().size() == 1);
 }
@@ -117,8 +149,10 @@ TEST_CASE("every code and every effect has its text for the owner", "[findings][
         INFO(kind.code);
         CHECK(std::ranges::count(all_kinds(), kind.code, &Kind::code) == 1);
         CHECK(english.contains("office.findings.codes." + std::string(kind.code) + ".problem"));
-        CHECK(english.contains("office.findings.effects." + std::string(to_string(kind.effect))));
     }
+    for (int effect = 0; effect <= static_cast<int>(Effect::unchecked); ++effect)
+        CHECK(english.contains("office.findings.effects." +
+                               std::string(to_string(static_cast<Effect>(effect)))));
 }
 
 TEST_CASE("a mail has a limited number of details, and no text can add a header", "[findings][alarm]") {
@@ -129,7 +163,9 @@ TEST_CASE("a mail has a limited number of details, and no text can add a header"
     seller.locale = "en";
     seller.name = "Books\r\nBcc: x@y.example";
     const std::string mail =
-        alarm_mail(settings, seller, std::vector(100, found("replica-down")), "frontend-0", {}).message;
+        alarm_mail(settings, seller,
+                   {std::vector(100, found("replica-down")), {}, Effect::none, "frontend-0", "shop-1"}, {})
+            .message;
     CHECK(mail.find("\nBcc:") == std::string::npos);
     std::size_t details = 0;
     for (auto at = mail.find("its remedy"); at != std::string::npos; at = mail.find("its remedy", at + 1))

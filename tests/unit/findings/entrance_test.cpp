@@ -47,7 +47,7 @@ struct Hosts {
             for (const Finding& one : check.findings)
                 if (check.name == "proxy and address")
                     all.push_back(std::string(to_string(one.severity)) + " " + one.code + " " + one.where +
-                                  " " + std::string(to_json(one).at("effect").as_string()));
+                                  " " + std::string(to_string(effect_of(facts))));
         return all;
     }
 };
@@ -63,7 +63,12 @@ TEST_CASE("a broken proxy is an error when no host takes customers", "[findings]
     one.break_proxy(0, gauge);
     CHECK(one.found() == Texts{"error " + code + " shop-0 closed"});
     three.break_proxy(1, gauge);
-    CHECK(three.found() == Texts{"warning " + code + " shop-1 some"});
+    CHECK(three.found() == Texts{"warning " + code + " shop-1 none"});
+    Hosts by_dns = three;
+    for (std::size_t host = 0; host < 3; ++host)
+        for (const char* name : {"address_shared", "address_held"})
+            by_dns.set(host, name, 0);
+    CHECK(by_dns.found() == Texts{"warning " + code + " shop-1 some"});
     three.set(0, "address_held", 0);
     three.set(1, "address_held", 1);
     CHECK(three.found() == Texts{"error " + code + " shop-1 closed"});
@@ -94,7 +99,7 @@ TEST_CASE("one host has the shared address, and the others can take it", "[findi
     Hosts three(3);
     SECTION("two hosts have it") {
         three.set(2, "address_held", 1);
-        CHECK(three.found() == Texts{"warning address-contested the shared address some"});
+        CHECK(three.found() == Texts{"warning address-contested the shared address none"});
     }
     SECTION("two frontends of one host have it") {
         three.set(2, "address_held", 1);

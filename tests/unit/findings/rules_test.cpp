@@ -17,7 +17,7 @@ TEST_CASE("stuck work is named once, although every frontend reports it", "[find
         R"( "stuck": ["mail is stuck"]}]})");
     facts.processes.push_back(facts.processes.back());
     CHECK(findings(facts) ==
-          Texts{"error stuck work: order-0 (shop-1:12): mail is stuck -> remove the cause; "
+          Texts{"error stuck work: order group: mail is stuck; at order-0 -> remove the cause; "
                 "the shop keeps trying. See docs/operate/monitor.md#stuck-work"});
 }
 
@@ -50,7 +50,8 @@ TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "
     facts.processes[1].samples.clear();
     CHECK(findings(facts) ==
           Texts{"error processes: catalog-1 (shop-1:21): does not answer: connection refused "
-                "-> on its host, systemctl start bookstored@catalog-1; if the host is lost or reinstalled, "
+                "-> on its host, systemctl start bookstored@catalog-1; if it runs, open TCP port 21 in the "
+                "firewall; if the host is lost or reinstalled, "
                 "bookstorectl host replace shop-1 [NEW] --run"});
     CHECK(examine(facts)[7].summary == "both groups have a leader; processes that are down do not vote");
     facts.processes[4].status =
@@ -173,7 +174,7 @@ TEST_CASE("certificates that expire within two weeks, or have expired", "[findin
     CHECK(examine(shop(expires("cert-file", 20)))[6].summary == "valid until 2027-02-04");
     CHECK(findings(shop(expires("cert-file", 10))) ==
           Texts{"warning certificates: catalog-1 (shop-1:21): its certificate expires on 2027-01-25 -> "
-                "bookstorectl host tls --run, or init --renew HOST... and copy the files"});
+                "bookstorectl host tls --run"});
     CHECK(findings(shop(expires("trusted-ca-file", -1))) ==
           Texts{"error certificates: catalog-1 (shop-1:21): the authority of its certificate has expired on "
                 "2027-01-14 -> replace the authority, see docs/operate/credentials.md#tls"});
@@ -202,7 +203,7 @@ TEST_CASE("a process whose handshake fails needs no start", "[findings]") {
     };
     using Catch::Contains, Catch::StartsWith;
     CHECK_THAT(said("certificate refused: certificate has expired", "up"),
-               StartsWith("error") && Contains("-> bookstorectl init --renew"));
+               StartsWith("error") && Contains("-> bookstorectl host tls --run"));
     CHECK_THAT(said("certificate refused: certificate is not yet valid", "up"),
                StartsWith("error") && Contains("-> compare the clocks"));
     CHECK_THAT(said("certificate refused: hostname mismatch", "down"),
@@ -286,6 +287,9 @@ TEST_CASE("a frontend that gets heartbeats but no answers blames the link", "[fi
 TEST_CASE("each metric of a fault has its code", "[findings]") {
     const auto [metrics, code] = GENERATE(table<std::string, std::string>({
         {"bookstored_raft_failed 1", "replica-failed"},
+        {"bookstored_raft_failed 1\nbookstored_files_lost 1", "files-lost"},
+        {"bookstored_cannot_connect_timestamp_seconds 1799999000", "cannot-connect"},
+        {R"(bookstored_unsent_mails{status="waiting"} 1)", "mails-waiting"},
         {"bookstored_detours 2", "detour"},
         {"bookstored_frontends_on_probation 1", "frontend-on-probation"},
         {"bookstored_state_blocked 1", "state-blocked"},
