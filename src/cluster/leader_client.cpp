@@ -15,8 +15,7 @@ namespace {
 constexpr base::Duration pause_max = base::milliseconds(50);
 /// After this time a waiting call checks whether it may start its own search.
 constexpr base::Duration recheck_interval = base::milliseconds(200);
-/// A committed write takes three round trips. Where one takes 200 ms, a shorter attempt would always end
-/// before the answer, although the leader works.
+/// A committed write takes three round trips. Repeating it sooner would only load a distant leader.
 constexpr base::Duration attempt_min = base::milliseconds(800);
 
 /// A larger request gets all the time for one attempt. On a narrow link, a second copy would only delay both.
@@ -79,6 +78,7 @@ void LeaderClient::set_group(Group group) {
 boost::asio::awaitable<base::result<std::string>>
 LeaderClient::call(rpc::Method method, std::string request, base::TimePoint deadline, Repeat repeat) {
     Retry retry(policy_for(group_, request.size()), deadline, repeat);
+    OverlappingAttempts attempts(transport_, scheduler_, deadline);
     const base::TimePoint began = scheduler_.now();
     std::optional<Searching> searching;
     while (scheduler_.now() < deadline) {
@@ -92,8 +92,8 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
             if (now >= deadline) break;
             const bool tie_breaker = group_.slots[*member].tie_breaker;
             const std::uint64_t finds = search_->finds;
-            auto answer = co_await transport_.call(group_.slots[*member].endpoint, method, request,
-                                                   retry.attempt_deadline(now));
+            auto answer = co_await attempts.call(group_.slots[*member].endpoint, method, request,
+                                                 retry.attempt_deadline(now));
             if (answer) {
                 // Followers answer some calls, too. A slow one must not replace a leader found meanwhile.
                 if (search_->finds == finds) leader_ = *member % group_.slots.size();

@@ -80,13 +80,10 @@ void LeaseTable::probed(FrontendSession who, std::optional<base::Duration> took,
 
 bool LeaseTable::is_slow(unsigned frontend, base::Duration took) const {
     if (took <= slow_ || MUTANT("keeps-slow-frontend")) return false;
-    std::size_t faster = 0;
-    for (const auto& [who, lease] : leases_) {
-        if (who.frontend == frontend || !lease.took) continue;
-        if (took - *lease.took <= slow_) return false;
-        ++faster;
-    }
-    return faster >= 2;
+    std::size_t faster = 0, others = 1; // `frontend` is one of the others
+    for (const auto& [who, lease] : leases_)
+        if (who.frontend != frontend) ++(lease.took && took - *lease.took > slow_ ? faster : others);
+    return faster > others && (others == 1 || !MUTANT("excuses-slow-neighbours"));
 }
 
 std::optional<LeaseGrant> LeaseTable::ask(FrontendSession who, std::uint64_t known_term, std::uint64_t fence,

@@ -1,5 +1,8 @@
 #include <bookstore/cluster/retry.hpp>
 
+#include <bookstore/base/mutant.hpp>
+#include <bookstore/net/loop.hpp>
+
 namespace bookstore::cluster {
 
 using base::Errc;
@@ -42,6 +45,28 @@ bool Retry::may_repeat(boost::system::error_code why) {
         return false;
     }
     return budget_ == nullptr || budget_->take();
+}
+
+boost::asio::awaitable<OverlappingAttempts::Answer> OverlappingAttempts::call(net::Endpoint to,
+                                                                              rpc::Method method,
+                                                                              std::string request,
+                                                                              base::TimePoint overdue) {
+    if (shared_->answer) co_return *std::exchange(shared_->answer, std::nullopt);
+    net::Promise<Answer> result;
+    auto held = std::make_shared<net::Promise<Answer>>(result);
+    shared_->latest = held;
+    const base::TimePoint until = MUTANT("abandons-slow-attempt") ? overdue : deadline_;
+    auto attempt = [&transport = transport_, shared = shared_, own = std::move(held), peer = std::move(to),
+                    method, bytes = std::move(request), until]() mutable -> boost::asio::awaitable<void> {
+        Answer answer = co_await transport.call(std::move(peer), method, std::move(bytes), until);
+        const auto waiter = answer ? shared->latest.lock() : own;
+        if (waiter && !waiter->given()) co_return waiter->set(std::move(answer));
+        if (answer) shared->answer = std::move(answer);
+    };
+    const auto executor = co_await boost::asio::this_coro::executor;
+    net::spawn(executor, "attempt", std::move(attempt));
+    const auto timer = scheduler_.at(overdue, [result] { result.set(Errc::timed_out); });
+    co_return co_await std::move(result).wait();
 }
 
 } // namespace bookstore::cluster

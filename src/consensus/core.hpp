@@ -10,6 +10,7 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/base/random.hpp>
 #include <bookstore/base/time.hpp>
+#include <bookstore/consensus/growing_pause.hpp>
 #include <bookstore/consensus/raft.hpp>
 
 #include "consensus/log.hpp"
@@ -17,6 +18,9 @@
 #include "consensus/progress.hpp"
 
 namespace bookstore::consensus {
+
+/// In T. A leader that is too slow for so long leaves the next election to the others for so long, too.
+constexpr int slowness_endured = 4;
 
 /// The writes that must be durable before a message leaves.
 enum class DurabilityNeeded { nothing, hard_state, log };
@@ -33,6 +37,7 @@ struct Transfer {
     NodeId to = no_node;
     base::TimePoint deadline{};
     bool timeout_now_sent = false;
+    bool resigns = false; ///< the leader steps down even if the transfer fails
 };
 
 /// State that a node has only while it leads.
@@ -44,7 +49,8 @@ struct Leadership {
     base::TimePoint last_sent{};      ///< AppendRequest::sent_at of the newest request
     std::vector<PendingRead> reads{}; ///< the oldest first
     std::optional<Transfer> transfer{};
-    base::TimePoint leased_at{}; ///< the last heartbeat that left under a lease; TimePoint{}: none
+    base::Duration late_for{}; ///< the time in which its majority was too late, less that in which it was not
+    base::TimePoint late_at = since; ///< the last time that it was
 
     Progress* find(NodeId node) {
         for (auto& peer : peers)
@@ -139,7 +145,7 @@ struct Core {
     /// Heartbeats wait behind entries, which may take longer than T on a narrow link. This request needs no
     /// entry that is on its way, so it may overtake them.
     void send_keep_alive(Progress& peer);
-    /// The majority has answered too late for a lease for a while.
+    /// Once for each heartbeat: whether the majority has usually been too late for an unbroken lease.
     bool is_too_slow();
     /// Messages in flight to `node` are probably lost.
     void resend_to(NodeId node);
@@ -200,8 +206,8 @@ struct Core {
     base::TimePoint leader_contact{};
     std::vector<NodeId> votes;              ///< granted to this (pre-)candidate by others
     std::unique_ptr<Leadership> leadership; ///< exactly as leader
-    int terms_without_lease = 0;            ///< in a row, that this node has led and given up
-    base::TimePoint next_transfer{};        ///< consider_transfer() does nothing before this time
+    GrowingPause slowness_pause{options.election_timeout * slowness_endured};
+    base::TimePoint next_transfer{}; ///< consider_transfer() does nothing before this time
 
     Effects effects; ///< of the current event
 };

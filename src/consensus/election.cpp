@@ -173,6 +173,11 @@ void Core::receive(NodeId from, Term term, const TimeoutNow&) {
 void Core::abort_overdue_transfer() {
     auto& transfer = leadership->transfer;
     if (!transfer || transfer->deadline > now) return;
+    if (transfer->resigns) {
+        become_follower(hard_state.term, no_node);
+        election_deadline += options.election_timeout * slowness_endured;
+        return;
+    }
     next_transfer = now + options.election_timeout * transfer_pause;
     const bool sent = transfer->timeout_now_sent;
     transfer.reset();

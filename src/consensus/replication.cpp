@@ -12,8 +12,6 @@ namespace {
 /// Check-quorum, in T: by then every voter may have started an election. The lease ended at T, so reads are
 /// safe long before.
 constexpr int quorum_silence = 2;
-/// In T. A leader that has no lease for so long leaves the next election to the others for so long, too.
-constexpr int slowness_endured = 4;
 /// A peer that has not answered for so many heartbeat intervals gets keep-alives.
 constexpr int keep_alive_heartbeats = 2;
 /// CommitUpdateRequested is valid for so many heartbeat intervals.
@@ -51,11 +49,10 @@ void Core::tick_leader() {
         return become_follower(hard_state.term, no_node);
     abort_overdue_transfer();
     if (!leadership || leadership->next_heartbeat > now) return;
-    if (is_too_slow()) {
-        if (leadership->leased_at == base::TimePoint{}) ++terms_without_lease;
-        become_follower(hard_state.term, no_node);
-        election_deadline += options.election_timeout * slowness_endured;
-        return;
+    if (!leadership->transfer && is_too_slow()) {
+        const auto nearest = std::ranges::max_element(
+            leadership->peers, {}, [](const Progress& peer) { return std::pair(peer.voter, peer.heard); });
+        leadership->transfer = Transfer{.to = nearest->node, .deadline = now + silence, .resigns = true};
     }
     leadership->next_heartbeat = now + options.heartbeat_interval;
     drop_silent_learners();
@@ -66,18 +63,17 @@ void Core::tick_leader() {
     send_timeout_now();
 }
 
-// A leader that never had a lease stays longer each time: all links may be slow, and then no other node would
-// do better.
+// The pause grows because all links may be slow, and then no other node would do better.
 bool Core::is_too_slow() {
-    if (MUTANT("keeps-slow-leader")) return false;
-    if (lease_until() > now) {
-        leadership->leased_at = now;
-        terms_without_lease = 0;
-    }
-    const auto endured = options.election_timeout * slowness_endured;
-    if (leadership->leased_at != base::TimePoint{}) return leadership->leased_at + endured <= now;
-    constexpr int doublings_max = 10;
-    return leadership->since + endured * (2 << std::min(terms_without_lease, doublings_max)) <= now;
+    const auto beat = options.heartbeat_interval;
+    const bool awaits_answers = majority_heard() + beat < leadership->next_heartbeat;
+    const bool is_late = awaits_answers && lease_until() < now + beat && !MUTANT("keeps-slow-leader");
+    auto& late_for = leadership->late_for;
+    late_for = std::max(late_for + (is_late ? beat : -beat), base::Duration::zero());
+    if (MUTANT("forgives-late-majority") && lease_until() > now) late_for = {};
+    if (is_late) leadership->late_at = now;
+    if (leadership->late_at + options.election_timeout * slowness_endured <= now) slowness_pause.reset();
+    return is_late && slowness_pause.ends_after(late_for);
 }
 
 void Core::replicate_to_all() {

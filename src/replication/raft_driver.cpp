@@ -116,6 +116,7 @@ void RaftDriver::carry_out(consensus::Effects effects) {
         node_.reads.answered(read);
     for (const auto& snapshot : effects.snapshots)
         node_.snapshots.send(snapshot.to);
+    if (effects.role_change) node_.reads.leader_changed();
     if (effects.role_change) log_role(*effects.role_change);
 }
 

@@ -1,11 +1,14 @@
 // Linearizable reads and the leader's lease (6.4).
 #include <catch2/catch.hpp>
 
+#include <bookstore/consensus/growing_pause.hpp>
+
 #include "scenario/group.hpp"
 
 namespace read_test {
 
 using namespace bookstore::scenario;
+namespace base = bookstore::base;
 
 TEST_CASE("a majority confirms a read in spite of the lease", "[read][lease]") {
     const int voters = GENERATE(1, 3);
@@ -43,23 +46,58 @@ TEST_CASE("keep-alives that overtake large entries keep the lease, and cause no 
     CHECK(group.commit(1) == index);
 }
 
+namespace {
+
+/// Runs for one heartbeat interval. Followers hear each message at once, and their answers take `delay`.
+void beat_with_late_answers(Group& group, base::Duration delay) {
+    group.advance_clock(heartbeat_interval);
+    const Filter is_due = [&](const Message& message) {
+        const auto* reply = std::get_if<AppendReply>(&message.body);
+        return reply == nullptr || reply->request_sent_at + delay <= group.now;
+    };
+    group.deliver_only(is_due);
+    for (const int node : {1, 2, 3})
+        group.tick(node);
+    group.deliver_only(is_due);
+}
+
+} // namespace
+
+TEST_CASE("hand-overs become rare if all links are slow, and need a lease with gaps", "[read][lease]") {
+    const bool has_gaps = GENERATE(true, false);
+    Group group(3);
+    group.elect(1);
+    const auto hand_overs_in_a_minute = [&] {
+        const auto before = number(group.raft(1).term());
+        for (const auto end = group.now + base::seconds(60); group.now < end;)
+            beat_with_late_answers(group, base::milliseconds(has_gaps ? 240 : 190));
+        return number(group.raft(1).term()) - before;
+    };
+    CHECK((hand_overs_in_a_minute() > 5) == has_gaps);
+    CHECK(hand_overs_in_a_minute() <= (has_gaps ? 3 : 0));
+}
+
+TEST_CASE("the pause before a hand-over grows up to a limit", "[lease]") {
+    GrowingPause pause(base::seconds(1));
+    for (int doubled = 0; doubled < 20; ++doubled) {
+        const base::seconds length(std::min(1 << doubled, GrowingPause::factor_max));
+        CHECK_FALSE(pause.ends_after(length - base::milliseconds(1)));
+        CHECK(pause.ends_after(length));
+    }
+    pause.reset();
+    CHECK(pause.ends_after(base::seconds(1)));
+}
+
 TEST_CASE("a leader steps down when its majority is too slow for a lease", "[read][lease]") {
     const bool had_lease = GENERATE(true, false);
-    const auto endured = (had_lease ? 4 : 8) * election_timeout;
+    const auto endured = 4 * election_timeout;
+    const base::milliseconds delay(GENERATE(240, 300));
     Group group(3);
     had_lease ? group.elect(1) : group.elect_without_appends(1);
     if (had_lease) group.advance(heartbeat_interval);
     const auto began = group.now;
-    // The followers hear each heartbeat at once. Their answers take T.
-    const Filter is_due = [&](const Message& message) {
-        const auto* reply = std::get_if<AppendReply>(&message.body);
-        return reply == nullptr || reply->request_sent_at + election_timeout <= group.now;
-    };
-    while (group.leads(1) && group.now < began + 20 * election_timeout) {
-        group.advance_clock(heartbeat_interval);
-        group.tick(1);
-        group.deliver_only(is_due);
-    }
+    while (group.leads(1) && group.now < began + 20 * election_timeout)
+        beat_with_late_answers(group, delay);
     CHECK(group.now >= began + endured);
     CHECK(group.now < began + endured + 2 * election_timeout);
     REQUIRE(group.run_until([&] { return group.leader() != 0; }, 10 * election_timeout));

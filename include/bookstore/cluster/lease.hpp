@@ -38,7 +38,7 @@ struct LeaseGrant {
     std::uint64_t epoch = 0;   ///< within the term; a later one is a new registration
 };
 
-/// Frontends that delay writes: one that has missed an invalidation, or confirms them much later than all
+/// Frontends that delay writes: one that has missed an invalidation, or confirms them much later than most
 /// others. Such a frontend gets no lease until the leader has reached it. If that repeats, one run of its
 /// process must stay reachable for a time that doubles, which a process that keeps crashing never does.
 class Probation {
@@ -127,7 +127,7 @@ private:
         std::optional<base::Duration> took{}; ///< its last acknowledgement
         unsigned slow_batches = 0;            ///< in a row
     };
-    /// Whether `frontend` is the one slow frontend among at least three.
+    /// Whether `frontend` is slow compared with the median frontend. One of two never is.
     bool is_slow(unsigned frontend, base::Duration took) const;
     bool predecessors_gone(base::TimePoint now) const;
     void forget_expired(base::TimePoint now);

@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include <bookstore/base/error.hpp>
-#include <bookstore/base/time.hpp>
+#include <bookstore/base/scheduler.hpp>
+#include <bookstore/net/promise.hpp>
+#include <bookstore/rpc/transport.hpp>
 
 namespace bookstore::cluster {
 
@@ -56,7 +58,7 @@ public:
     Retry(const RetryPolicy& policy, base::TimePoint deadline, Repeat repeat, RetryBudget* budget = nullptr);
 
     base::TimePoint deadline() const { return deadline_; }
-    /// When to give up an attempt that starts now. A call that must not be repeated gets all the time.
+    /// When an attempt that starts now is overdue. A call that must not be repeated gets all the time.
     base::TimePoint attempt_deadline(base::TimePoint now) const;
     /// When the next round of all servers begins, if the last one ends now.
     base::TimePoint next_round(base::TimePoint now);
@@ -76,6 +78,31 @@ private:
     RetryBudget* budget_;
     base::Duration pause_;
     boost::system::error_code failure_ = base::Errc::not_ready;
+};
+
+/// The attempts of one call. An overdue attempt goes on beside the later ones, and the first answer counts:
+/// its server may be slow, and not dead. Thread: the loop. References outlive the loop's tasks.
+class OverlappingAttempts {
+public:
+    using Answer = base::result<std::string>;
+
+    OverlappingAttempts(rpc::Transport& transport, base::Scheduler& scheduler, base::TimePoint deadline)
+        : transport_(transport), scheduler_(scheduler), deadline_(deadline) {}
+
+    /// Returns the answer to this attempt or an earlier one, this attempt's error, or timed_out at `overdue`.
+    boost::asio::awaitable<Answer> call(net::Endpoint to, rpc::Method method, std::string request,
+                                        base::TimePoint overdue);
+
+private:
+    struct Shared {
+        std::optional<Answer> answer;               ///< that came between two attempts
+        std::weak_ptr<net::Promise<Answer>> latest; ///< weak, because the waiter must not own its promise
+    };
+
+    rpc::Transport& transport_;
+    base::Scheduler& scheduler_;
+    base::TimePoint deadline_;
+    std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
 };
 
 } // namespace bookstore::cluster

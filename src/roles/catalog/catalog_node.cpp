@@ -2,7 +2,9 @@
 #include <functional>
 #include <utility>
 
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
+#include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
@@ -205,7 +207,13 @@ awaitable<base::result<shop::ShopId>> CatalogNode::offer_shop_id(shop::ShopId of
     co_return state_.shop_id();
 }
 
-awaitable<base::result<LeaseAnswer>> CatalogNode::grant_lease(LeaseRequest request, base::TimePoint) {
+awaitable<base::result<LeaseAnswer>> CatalogNode::grant_lease(LeaseRequest request,
+                                                              base::TimePoint deadline) {
+    // A distant leader's own lease has gaps. A refusal would cost the frontend more time than the gap lasts.
+    base::Scheduler& clock = context_.scheduler;
+    while (replica_.leading() && replica_.lease_until() <= clock.now() && clock.now() < deadline &&
+           !MUTANT("refuses-in-lease-gap"))
+        co_await net::sleep_until(clock, clock.now() + context_.config.timings.peer_heartbeat / 5);
     if (!replica_.leading()) co_return Errc::not_leader;
     co_return barrier_.grant(request, replica_.announced_index(), replica_.lease_until());
 }

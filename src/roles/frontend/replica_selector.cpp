@@ -29,7 +29,8 @@ std::optional<unsigned> ReplicaSelector::next(Role role, std::optional<unsigned>
     for (std::size_t i = 0; i < monitor_.ids(role); ++i) {
         const auto replica = monitor_.next(role);
         if (!replica) break;
-        if (replica != avoided && ejection(role, *replica).until <= now && !is_slow(role, *replica))
+        if (replica != avoided && ejection(role, *replica).until <= now && !is_slow(role, *replica) &&
+            (avoided || !is_distant(role, *replica)))
             return replica;
         if (!second_best || second_best == avoided) second_best = replica;
     }
@@ -41,6 +42,15 @@ bool ReplicaSelector::is_slow(Role role, unsigned replica) const {
     if (much_sooner <= base::Duration::zero() || MUTANT("asks-slow-replica")) return false;
     for (unsigned id = 0; id < monitor_.ids(role); ++id)
         if (monitor_.view(role, id).state == ReplicaState::up && round_trip(role, id) < much_sooner)
+            return true;
+    return false;
+}
+
+bool ReplicaSelector::is_distant(Role role, unsigned replica) {
+    for (unsigned id = 0; id < monitor_.ids(role) && !MUTANT("asks-slow-replica"); ++id)
+        if (const auto& other = monitor_.view(role, id);
+            other.state == ReplicaState::up && other.is_nearer_than(monitor_.view(role, replica)) &&
+            ejection(role, id).until <= scheduler_.now() && !is_slow(role, id))
             return true;
     return false;
 }
@@ -147,12 +157,13 @@ Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
     const bool finds_order = called.number == method::find_order.number;
     ReplicaAttempts attempts(context, selector, budget, Role::order, deadline,
                              finds_order ? read_retries : purchase_retries);
+    cluster::OverlappingAttempts calls(context.transport, context.scheduler, deadline);
     auto attempt = attempts.try_next(called.callee == Callee::order_leader ? selector.leader(Role::order)
                                                                            : std::nullopt);
     if (!attempt) attempt = co_await attempts.next();
     for (; attempt; attempt = co_await attempts.next()) {
         log_call(called, attempt->replica);
-        auto answer = co_await context.transport.call(*attempt->endpoint, called, request, attempt->deadline);
+        auto answer = co_await calls.call(*attempt->endpoint, called, request, attempt->deadline);
         if (answer || (lacks_method(answer) && !finds_order)) {
             attempts.answered(*attempt);
             // An earlier attempt may have made this correction. Starting it again could undo a later one.

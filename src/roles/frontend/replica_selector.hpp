@@ -29,7 +29,7 @@ public:
 
     ReplicaSelector(const NodeContext& context, cluster::HealthMonitor& monitor);
 
-    /// The next replica, preferably not `avoided`, not ejected and not slow.
+    /// The next replica, preferably not `avoided`, not ejected and not slow. Without `avoided`, a near one.
     std::optional<unsigned> next(cluster::Role role, std::optional<unsigned> avoided);
     void answered(cluster::Role role, unsigned replica) {
         Ejection& ejected = ejection(role, replica);
@@ -63,6 +63,8 @@ public:
 private:
     /// Another replica that is up has answered its last heartbeat much sooner.
     bool is_slow(cluster::Role role, unsigned replica) const;
+    /// Another replica that may be asked is clearly nearer.
+    bool is_distant(cluster::Role role, unsigned replica);
     struct Ejection {
         base::TimePoint until{};
         base::Duration length{}; ///< zero: the replica has never been ejected

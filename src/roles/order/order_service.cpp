@@ -99,8 +99,9 @@ awaitable<std::vector<Answer>> PurchaseExecutor::execute(std::vector<Purchase> p
     in_flight_ += batch.admitted.size();
     co_await sell(batch, deadline);
     const auto now = scheduler_.now();
+    const base::Duration until_repeated = (deadline - began) / cluster::RetryPolicy().attempts;
     for (const std::size_t i : batch.admitted) {
-        limit_.finished(now - began, deadline - began, in_flight_, now);
+        limit_.finished(now - began, until_repeated, in_flight_, now);
         finished_[purchase_result(batch.answers[i])]->Increment();
         log_purchase(batch.purchases[i], batch.answers[i], now - began);
     }

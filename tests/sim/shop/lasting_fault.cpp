@@ -1,5 +1,4 @@
-// Shops of three hosts in which one fault stays, while the customers of the other hosts must be served
-// (promise 12). The processes with one id share a host.
+// Shops in which one fault stays, while the customers of the other hosts must be served (promise 12).
 
 #include <algorithm>
 
@@ -15,6 +14,8 @@ using base::seconds;
 constexpr base::Duration healthy_time = seconds(2);
 constexpr base::Duration first_wait_max = seconds(5); ///< of promise 12
 constexpr base::Duration observed_time = seconds(3);  ///< after that wait
+/// The most round trips that one request may take, with those of the writes before it.
+constexpr int round_trips_max = 12;
 
 std::string in_ms(base::Duration time) {
     return std::to_string(time / milliseconds(1)) + " ms";
@@ -38,8 +39,10 @@ std::optional<base::Duration> median_checkout(const std::deque<Visit>& visits, s
 } // namespace
 
 std::vector<Host*> Simulation::processes_of(unsigned machine) {
-    return {&process_of(Role::catalog, machine), &process_of(Role::order, machine),
-            &process_of(Role::frontend, machine)};
+    std::vector<Host*> processes;
+    for (const auto& host : hosts_)
+        if (machine_of(*host) == machine) processes.push_back(host.get());
+    return processes;
 }
 
 Host& Simulation::process_of(Role role, unsigned machine) {
@@ -54,7 +57,7 @@ void Simulation::for_each_link(unsigned machine, std::optional<unsigned> other,
                                const std::function<void(HostId, HostId)>& change) {
     for (const Host* here : processes_of(machine)) {
         for (const auto& there : hosts_) {
-            const unsigned id = there->config().id;
+            const unsigned id = machine_of(*there);
             if (id == machine || id != other.value_or(id)) continue;
             change(here->id(), there->id());
             change(there->id(), here->id());
@@ -74,16 +77,22 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
     const base::TimePoint opened = schedule_.now();
     run_for(healthy_time);
     const base::TimePoint healthy_until = schedule_.now();
-    const std::optional<unsigned> broken = begin_lasting_fault(fault);
+    std::set<unsigned> broken;
+    for (const unsigned machine : draw_faulty_machines())
+        if (begin_lasting_fault(fault, machine)) broken.insert(machine);
     const base::TimePoint began = fault == LastingFault::older_disk ? schedule_.now() : healthy_until;
     run_for(began + first_wait_max + observed_time - schedule_.now());
+    const bool is_slower = tolerated_delay() > base::Duration::zero();
+    if (is_slower) run_for(2 * observed_time);
 
-    for (unsigned machine = 0; machine < 3; ++machine) {
-        if (machine == broken) continue;
-        const Host& frontend = process_of(Role::frontend, machine);
+    for (const unsigned machine : broken)
+        require_retreat(fault, machine);
+    for (const HostId id : client_context_->frontends) {
+        const Host& frontend = *hosts_[id];
+        if (broken.contains(machine_of(frontend))) continue;
         require_service(fault, frontend, began + first_wait_max);
         // A narrow link makes checkouts wait behind an import.
-        if (fault == LastingFault::narrow_link) continue;
+        if (fault == LastingFault::narrow_link || is_slower) continue;
         const auto usual = median_checkout(seen_.visits, std::nullopt, opened, healthy_until);
         const auto now =
             median_checkout(seen_.visits, frontend.id(), began + first_wait_max, schedule_.now());
@@ -96,10 +105,34 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
     if (fault == LastingFault::narrow_link) // slower, and nothing else
         for (unsigned machine = 0; machine < 3; ++machine)
             require_service(fault, process_of(Role::frontend, machine), began);
-    if (fault != LastingFault::cut_link) return;
+    if (fault != LastingFault::cut_link && fault != LastingFault::no_outside) return;
     clients_stopped_ = true;
     run_until([this] { return clients_running_ == 0; }, first_wait_max + observed_time, "the last responses");
-    wait_until_settled(); // mails and refunds cross the cut link, too
+    wait_until_settled(); // mails and refunds leave although the fault stays
+}
+
+base::Duration Simulation::tolerated_delay() const {
+    constexpr base::Duration usual_jitter = milliseconds(5);
+    const cluster::Timings& timings = scenario_.config.timings;
+    base::Duration longest{};
+    for (const auto& [machine, lag] : lags_)
+        if (2 * lag.min <= timings.slow() + usual_jitter)
+            longest = std::max(longest, lag.lost_percent > 0 ? timings.lease : 2 * lag.max);
+    return longest;
+}
+
+void Simulation::require_retreat(LastingFault fault, unsigned machine) {
+    const cluster::Timings& timings = scenario_.config.timings;
+    const base::Duration unbroken_lease = timings.election - timings.drift_margin - timings.peer_heartbeat;
+    const auto lag = lags_.find(machine);
+    for (const Role role : {Role::catalog, Role::order}) {
+        const Host& replica = process_of(role, machine);
+        if (lag != lags_.end() && lag->second.min + lag->second.max > unbroken_lease &&
+            machine_of_leader(role) == machine)
+            fail(replica.name() + " still leads, although its majority is usually too late");
+        if (fault == LastingFault::no_calls_out && replica.process()->ready())
+            fail(replica.name() + " is ready, although it gets no entries");
+    }
 }
 
 void Simulation::require_service(LastingFault fault, const Host& frontend, base::TimePoint from) {
@@ -116,19 +149,29 @@ void Simulation::require_service(LastingFault fault, const Host& frontend, base:
                                  " after the shop should be as usual, ";
         if (visit.failed) return fail(what + "has failed");
         const base::Duration took = visit.took.value_or(schedule_.now() - visit.began);
-        if (took > wait_max && !visit.may_wait) return fail(what + "has taken " + in_ms(took));
+        if (took > wait_max + round_trips_max * tolerated_delay() && !visit.may_wait)
+            return fail(what + "has taken " + in_ms(took));
         if (visit.took) ++served;
     }
     if (served == 0) fail(frontend.name() + " has served nobody");
 }
 
-std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault) {
-    const unsigned machine = one_in(4) ? static_cast<unsigned>(random_.below(3))
-                                       : machine_of_leader(one_in(3) ? Role::order : Role::catalog);
+/// A minority, mostly with a leader, and never the host of the only frontend.
+std::set<unsigned> Simulation::draw_faulty_machines() {
+    std::set<unsigned> faulty;
+    while (faulty.size() < scenario_.machines / 2) {
+        const unsigned machine = one_in(4) ? static_cast<unsigned>(random_.below(scenario_.catalogs))
+                                           : machine_of_leader(one_in(3) ? Role::order : Role::catalog);
+        if (scenario_.frontends > 1 || machine != scenario_.first_frontend_at) faulty.insert(machine);
+    }
+    return faulty;
+}
+
+std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault, unsigned machine) {
     trace("lasting fault: " + std::string(lasting_faults.at(static_cast<std::size_t>(fault))) + " at host " +
           std::to_string(machine));
     std::vector<Host*> affected = processes_of(machine);
-    if (one_in(2)) affected = {&process_of(Role::frontend, machine)};
+    if (scenario_.frontends > 1 && one_in(2)) affected = {&process_of(Role::frontend, machine)};
     switch (fault) {
     case LastingFault::paused_machine:
         pause_machine(machine);
@@ -148,16 +191,21 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault) {
         for (Host* host : affected)
             crash_again(*host, sim::random_duration(random_, {milliseconds(100), milliseconds(800)}));
         return machine;
-    case LastingFault::slow_machine: {
-        const auto delay = sim::random_duration(random_, {milliseconds(150), milliseconds(600)});
-        for_each_link(machine, {},
-                      [&](HostId from, HostId to) { network_.set_extra_delay(from, to, delay); });
-        if (Host& leader = process_of(Role::catalog, machine_of_leader(Role::catalog)); one_in(3)) {
-            leader.crash(false); // the slow host may win the election
-            start(leader);
-        }
+    case LastingFault::slow_machine:
+        delay_machine(machine);
         return machine;
-    }
+    case LastingFault::lost_packets:
+        add_lag(machine, {.lost_percent = 1 + random_.below(20)});
+        return machine;
+    case LastingFault::no_calls_out:
+        for_each_link(machine, {}, [&, refuses = one_in(2)](HostId from, HostId to) {
+            if (machine_of(*hosts_[from]) == machine) network_.close_port(from, to, refuses);
+        });
+        return machine;
+    case LastingFault::no_outside:
+        for (const bool refuses = one_in(2); const Host* host : processes_of(machine))
+            stripe_->cut_off[host->id()] = refuses;
+        return machine;
     case LastingFault::slow_disk:
         for (Host* host : processes_of(machine))
             host->disk.slow_down(2'000);
@@ -178,6 +226,27 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault) {
     throw std::logic_error("an unknown fault");
 }
 
+void Simulation::delay_machine(unsigned machine) {
+    // The shop's rules change between 150 and 300 ms, so half of the round trips are there.
+    const std::uint64_t mean_ms = one_in(2) ? 150 + random_.below(151) : random_.below(1'001);
+    const base::Duration mean = milliseconds(mean_ms);
+    const base::Duration spread =
+        milliseconds(one_in(2) ? 0 : random_.below(std::min(mean_ms, 1'000 - mean_ms) + 1));
+    add_lag(machine, {.min = (mean - spread) / 2, .max = (mean + spread) / 2});
+    if (Host& leader = process_of(Role::catalog, machine_of_leader(Role::catalog)); one_in(3)) {
+        trace("restart " + leader.name());
+        leader.crash(false); // the slow host may win the election
+        start(leader);
+    }
+}
+
+void Simulation::add_lag(unsigned machine, const Lag& lag) {
+    trace("lag: round trips of " + in_ms(2 * lag.min) + " to " + in_ms(2 * lag.max) + ", " +
+          std::to_string(lag.lost_percent) + " % of the packets lost");
+    lags_[machine] = lag;
+    for_each_link(machine, {}, [&](HostId from, HostId to) { network_.add_lag(from, to, lag); });
+}
+
 void Simulation::cut_between_leaders() {
     const unsigned one = machine_of_leader(Role::catalog);
     unsigned other = machine_of_leader(Role::order);
@@ -191,7 +260,7 @@ void Simulation::close_ports(const std::vector<Host*>& closed) {
     const bool spares_own_host = closed.size() > 1 || one_in(2);
     for (const Host* to : closed)
         for (const auto& from : hosts_)
-            if (from->config().id != to->config().id || !spares_own_host)
+            if (machine_of(*from) != machine_of(*to) || !spares_own_host)
                 network_.close_port(from->id(), to->id(), refuses);
 }
 

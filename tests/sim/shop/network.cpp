@@ -15,6 +15,7 @@ using base::Errc;
 constexpr base::Duration retransmission_interval = base::milliseconds(20);
 constexpr std::size_t small_mtu_bytes = 1'400;
 constexpr base::Duration connect_timeout = base::milliseconds(500);
+constexpr int connect_doublings_max = 3;
 constexpr base::Duration reconnect_min = base::milliseconds(20);
 constexpr base::Duration reconnect_max = base::milliseconds(500);
 
@@ -175,9 +176,23 @@ void Network::reset_streams_of(HostId host) {
     }
 }
 
+base::Duration Network::draw_lag(HostId from, HostId to) {
+    constexpr base::Duration first_timeout = base::milliseconds(200); // that of Linux
+    base::Duration sum{};
+    for (auto [at, end] = lags_.equal_range({from, to}); at != end; ++at) {
+        const Lag& lag = at->second;
+        sum += lag.min +
+               base::Duration(random_.below(static_cast<std::uint64_t>((lag.max - lag.min).count()) + 1));
+        for (auto timeout = first_timeout; random_.below(100) < lag.lost_percent; timeout *= 2)
+            sum += timeout;
+    }
+    return sum;
+}
+
 base::Duration Network::delay(HostId from, HostId to, std::size_t bytes) {
     const auto extra = extra_delays_.find({from, to});
-    const auto usual = sim::random_duration(random_, scenario_.message_delay) +
+    const auto lag = draw_lag(from, to);
+    const auto usual = lag + sim::random_duration(random_, scenario_.message_delay) +
                        (extra == extra_delays_.end() ? base::Duration{} : extra->second);
     if (!machines_.contains(from) || !machines_.contains(to) || machines_.at(from) == machines_.at(to))
         return usual;
@@ -267,7 +282,7 @@ void SimTransport::serve(std::shared_ptr<Stream> stream, std::uint64_t stream_nu
 
 bool SimTransport::send(Link& link, Stream::Message message, std::size_t bytes) {
     if (link.state == State::unused) connect(link);
-    if (link.state == State::waiting) return false;
+    if (link.state == State::waiting || link.connect_timeouts > 0) return false;
     if (link.state == State::up)
         link.stream->send(0, std::move(message), bytes);
     else
@@ -281,7 +296,11 @@ void SimTransport::connect(Link& link) {
     link.stream = network_.connect(self_, hosts_.at(link.id.first), [this, &link, number] {
         if (link.stream_number == number) on_broken(link);
     });
-    link.timer = self_->loop->after(connect_timeout, [this, &link] { on_broken(link); });
+    link.timer = self_->loop->after(connect_timeout * (1 << link.connect_timeouts), [this, &link] {
+        const int timeouts = std::min(link.connect_timeouts + 1, connect_doublings_max);
+        on_broken(link);
+        link.connect_timeouts = timeouts;
+    });
     // The peer's response to the HTTP upgrade completes the connection.
     link.stream->send(0,
                       [stream = std::weak_ptr(link.stream), peer = link.id, number](NetworkPeer& receiver) {
@@ -298,6 +317,7 @@ void SimTransport::connect(Link& link) {
 void SimTransport::on_connected(Link& link) {
     link.state = State::up;
     link.timer.reset();
+    link.connect_timeouts = 0;
     link.retry_delay = reconnect_min;
     for (auto& [message, bytes] : std::exchange(link.queued, {}))
         link.stream->send(0, std::move(message), bytes);
@@ -311,6 +331,7 @@ void SimTransport::on_broken(Link& link) {
     ++link.stream_number; // ignore late messages of the old stream
     std::exchange(link.stream, nullptr)->close();
     link.queued.clear();
+    link.connect_timeouts = 0;
     link.pending.fail_all(was_up ? 1 : 0);
     link.retry_delay = std::clamp(link.retry_delay, reconnect_min, reconnect_max);
     link.timer = self_->loop->after(link.retry_delay, [this, &link] { connect(link); });

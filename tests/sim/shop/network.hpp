@@ -100,6 +100,12 @@ private:
     Direction directions_[2];
 };
 
+/// What a bad link adds to each message.
+struct Lag {
+    base::Duration min{}, max{};    ///< every delay between these is equally likely
+    std::uint64_t lost_percent = 0; ///< of packets, which TCP repeats after a time-out that doubles
+};
+
 class Network {
 public:
     /// All outlive the network.
@@ -120,6 +126,7 @@ public:
     void cut(HostId from, HostId to) { cuts_.insert({from, to}); }
     void mend(HostId from, HostId to) { cuts_.erase({from, to}); }
     void set_extra_delay(HostId from, HostId to, base::Duration delay) { extra_delays_[{from, to}] = delay; }
+    void add_lag(HostId from, HostId to, const Lag& lag) { lags_.insert({{from, to}, lag}); }
     /// The link loses every message that needs a full packet.
     void shrink_mtu(HostId from, HostId to) { small_mtus_.insert({from, to}); }
     /// A firewall refuses or drops everything on the streams that `from` opens to `to`.
@@ -132,6 +139,7 @@ public:
         closed_ports_.clear();
         machines_.clear();
         extra_delays_.clear();
+        lags_.clear();
     }
     /// Breaks some of the streams of `host`.
     void reset_streams_of(HostId host);
@@ -145,6 +153,7 @@ private:
 
     bool passes(HostId from, HostId to) const { return !cuts_.contains({from, to}); }
     base::Duration delay(HostId from, HostId to, std::size_t bytes);
+    base::Duration draw_lag(HostId from, HostId to);
 
     sim::Schedule& schedule_;
     base::Random& random_;
@@ -152,6 +161,7 @@ private:
     std::vector<Host> hosts_;
     std::set<std::pair<HostId, HostId>> cuts_, small_mtus_;
     std::map<std::pair<HostId, HostId>, base::Duration> extra_delays_;
+    std::multimap<std::pair<HostId, HostId>, Lag> lags_;
     std::map<std::pair<HostId, HostId>, bool> closed_ports_;
     std::map<HostId, unsigned> machines_;               ///< that have a narrow link
     std::map<unsigned, base::TimePoint> sending_until_; ///< by machine
@@ -194,6 +204,7 @@ private:
         rpc::PendingCalls pending;
         std::unique_ptr<base::Timer> timer; ///< connection time-out, or next attempt
         base::Duration retry_delay{};
+        int connect_timeouts = 0; ///< in a row
     };
 
     Link& link_to(const LinkId& id);

@@ -170,6 +170,25 @@ void set_resizing(Scenario& s, base::Random& random) {
     s.think_time.max = std::max<Duration>(s.think_time.max, milliseconds(30));
 }
 
+void draw_layout(Scenario& s, base::Random& random) {
+    switch (random.below(6)) {
+    case 0:
+    case 1:
+        s.frontends = pick(random, {6u, 6u, 9u});
+        break;
+    case 2:
+        s.machines = s.catalogs = s.orders = s.frontends = 5;
+        break;
+    case 3: // the frontend runs both tie-breakers
+        s.catalogs = s.orders = 2;
+        s.frontends = 1;
+        s.first_frontend_at = pick(random, {0u, 2u, 2u});
+        break;
+    default:
+        break;
+    }
+}
+
 } // namespace
 
 Scenario Scenario::draw(base::Random& random, bool with_payments, bool with_resizing) {
@@ -236,6 +255,10 @@ Scenario Scenario::with(LastingFault fault, base::Random& random) {
     Scenario s;
     s.lasting_fault = fault;
     s.frontends = 3;
+    using enum LastingFault;
+    if (std::set{slow_machine, lost_packets, no_calls_out, no_outside, closed_port, crash_loop, slow_disk}
+            .contains(fault))
+        draw_layout(s, random);
     s.clients = 3;
     s.readers = 1;
     s.end_faults();

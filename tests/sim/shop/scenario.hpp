@@ -35,23 +35,27 @@ enum class Fault : std::size_t {
 };
 inline constexpr std::size_t fault_count = static_cast<std::size_t>(Fault::stripe_down) + 1;
 
-/// The one fault of a shop of three hosts, which stays.
+/// The one fault of a shop, which stays. In a shop of five hosts, two have it.
 enum class LastingFault : std::uint8_t {
     paused_machine, ///< its clocks stop, too; it may resume
     cut_link,       ///< between two hosts
     closed_port,    ///< of a frontend or of a whole host, which still calls out
     crash_loop,     ///< of a frontend or of a whole host
-    slow_machine,   ///< all its messages are late
+    slow_machine,   ///< its round trips take up to a second longer, steadily or not
     slow_disk,
     narrow_link,       ///< between all hosts, during an import
     older_disk,        ///< a majority of the catalog lacks entries that the order group has
     no_order_majority, ///< only pages must work
     small_mtu,         ///< a host, or one of its links, loses all large messages
+    lost_packets,      ///< of a host; TCP repeats them
+    no_calls_out,      ///< a host cannot call the others, which still call it
+    no_outside,        ///< a host cannot connect to Stripe and the mail server
 };
 /// By LastingFault.
-inline constexpr std::array<std::string_view, 10> lasting_faults{
-    "paused-machine", "cut-link",    "closed-port", "crash-loop",        "slow-machine",
-    "slow-disk",      "narrow-link", "older-disk",  "no-order-majority", "small-mtu"};
+inline constexpr std::array<std::string_view, 13> lasting_faults{
+    "paused-machine", "cut-link",     "closed-port", "crash-loop",        "slow-machine",
+    "slow-disk",      "narrow-link",  "older-disk",  "no-order-majority", "small-mtu",
+    "lost-packets",   "no-calls-out", "no-outside"};
 
 /// Hosts begin at an earlier feature level, and are upgraded one by one.
 struct Upgrade {
@@ -112,6 +116,8 @@ struct Scenario {
     bool all_routes = false;
 
     std::optional<LastingFault> lasting_fault;
+    unsigned machines = 3; ///< with a lasting fault or a wrong clock: the hosts that the processes share
+    unsigned first_frontend_at = 0; ///< the machine of frontend 0
     std::optional<Upgrade> upgrade;
     std::optional<Payments> payments;
     std::optional<Resizing> resizing;
@@ -123,6 +129,9 @@ struct Scenario {
     static Scenario draw(base::Random& random, bool with_payments, bool with_resizing);
     /// A shop with a checkout and the default timings, and no other fault.
     static Scenario with(LastingFault fault, base::Random& random);
+    unsigned machine_of(cluster::Role role, unsigned id) const {
+        return (id + (role == cluster::Role::frontend ? first_frontend_at : 0)) % machines;
+    }
     /// Whether all hosts have this feature level from the start.
     bool begins_with(std::uint64_t level) const { return !upgrade || upgrade->from_level >= level; }
     /// Ends all faults and makes network and disks fast.

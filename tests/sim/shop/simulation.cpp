@@ -291,6 +291,7 @@ void Simulation::end_faults() {
     faults_ended_ = true;
     scenario_.end_faults();
     network_.mend_all();
+    if (stripe_) stripe_->cut_off.clear();
     remove_foreign_disks();
     for (const auto& host : hosts_) {
         host->clock.set_right();

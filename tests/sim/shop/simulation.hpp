@@ -27,7 +27,7 @@ struct Options {
     bool resizing = false; ///< its sizes change, and faults last twice as long; otherwise every tenth seed
     bool wrong_clock =
         false; ///< it has a checkout and three hosts, one with a wrong clock; otherwise every 20th seed
-    /// It has three hosts, and one fault that stays instead of many that pass.
+    /// It has one fault that stays instead of many that pass.
     std::optional<LastingFault> lasting_fault{};
     bool preorders = false; ///< its clients order books that have not arrived
     /// Called for every fault, request and response, with the virtual time; may be empty.
@@ -126,10 +126,20 @@ private:
     /// Like later(), unless the process of `host` has ended by then.
     void later_in_same_process(Host& host, base::Duration delay, std::function<void()> action);
 
-    // Shops of three hosts with one fault that stays: lasting_fault.cpp.
+    // Shops with one fault that stays: lasting_fault.cpp.
     void run_with_lasting_fault(LastingFault fault, Stats& stats);
     /// Returns the host whose own customers need not be served.
-    std::optional<unsigned> begin_lasting_fault(LastingFault fault);
+    std::optional<unsigned> begin_lasting_fault(LastingFault fault, unsigned machine);
+    std::set<unsigned> draw_faulty_machines();
+    void delay_machine(unsigned machine);
+    void add_lag(unsigned machine, const Lag& lag);
+    /// The longest round trip to a host that is not always slow, so that writes may wait for it.
+    base::Duration tolerated_delay() const;
+    /// Fails if a replica of a faulty `machine` claims a role that it cannot fill.
+    void require_retreat(LastingFault fault, unsigned machine);
+    unsigned machine_of(const Host& host) const {
+        return scenario_.machine_of(host.config().role, host.config().id);
+    }
     void cut_between_leaders();
     void close_ports(const std::vector<Host*>& closed);
     void crash_again(Host& host, base::Duration life);
@@ -252,6 +262,7 @@ private:
     std::vector<std::unique_ptr<WindowClient>> window_clients_;
     std::unique_ptr<Client> clerk_; ///< of a shop with a lasting fault, like the next
     std::unique_ptr<Owner> employer_;
+    std::map<unsigned, Lag> lags_; ///< by machine
     std::uint64_t events_ = 0;
 };
 

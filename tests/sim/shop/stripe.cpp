@@ -208,14 +208,20 @@ boost::asio::awaitable<Reply> SimOutside::exchange(Start start, base::TimePoint 
     const auto self = self_; // the process may end first
     if (self->loop->now() >= deadline) co_return no_reply();
     net::Promise<Reply> answer;
-    start([weak = std::weak_ptr(self), answer](const Reply& reply) {
-        // The end of a process gives the answer.
-        if (const auto peer = weak.lock(); peer && !answer.given())
-            peer->loop->deliver([answer, reply] { answer.set(reply); });
-    });
+    Reply silence = no_reply();
+    if (const auto firewall = stripe_->cut_off.find(self->host); firewall != stripe_->cut_off.end()) {
+        silence.cannot_connect = true;
+        deadline = std::min(deadline, self->loop->now() + base::milliseconds(firewall->second ? 1 : 10'000));
+    } else {
+        start([weak = std::weak_ptr(self), answer](const Reply& reply) {
+            // The end of a process gives the answer.
+            if (const auto peer = weak.lock(); peer && !answer.given())
+                peer->loop->deliver([answer, reply] { answer.set(reply); });
+        });
+    }
     const auto number = ++self->requests;
     self->pending_requests[number] = [answer] { answer.set(no_reply()); };
-    const auto timer = self->loop->at(deadline, [answer] { answer.set(no_reply()); });
+    const auto timer = self->loop->at(deadline, [answer, silence] { answer.set(silence); });
     Reply reply = co_await std::move(answer).wait();
     self->pending_requests.erase(number);
     co_return reply;

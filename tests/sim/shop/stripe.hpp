@@ -54,6 +54,8 @@ public:
     std::optional<std::uint64_t> closed_after(const std::string& session) const;
 
     SimMailServer mail_server; ///< the same shops have one
+    /// These processes connect to neither. True: a firewall refuses at once; false: it drops the packets.
+    std::map<HostId, bool> cut_off;
 
 private:
     void execute(const outside::HttpCall& call, const std::function<void(outside::Reply)>& answer);

@@ -16,7 +16,8 @@ void Simulation::plan_wrong_clock() {
 
 net::Endpoint Simulation::address_in_shop(Role role, unsigned id) const {
     if (!seen_.wrong_host && !scenario_.lasting_fault) return address_of(role, id);
-    return {"host-" + std::to_string(id), static_cast<std::uint16_t>(1 + static_cast<int>(role))};
+    return {"host-" + std::to_string(scenario_.machine_of(role, id)),
+            static_cast<std::uint16_t>(1 + static_cast<unsigned>(role) + id / scenario_.machines)};
 }
 
 void Simulation::set_wrong_clock() {

@@ -34,12 +34,17 @@ public:
         if (const auto member = members.find(to.port); member != members.end())
             answer = member->second(request);
         if (!answer && answer.error() == Errc::timed_out) co_await net::sleep_until(scheduler_, deadline);
+        if (answer && answer_time > base::Duration::zero()) {
+            co_await net::sleep_until(scheduler_, std::min(deadline, scheduler_.now() + answer_time));
+            if (scheduler_.now() >= deadline) answer = Errc::timed_out;
+        }
         co_return answer;
     }
 
     std::map<unsigned, Behaviour> members; ///< by port; others are unreachable
     std::vector<unsigned> calls;           ///< the ports called, in order
     std::vector<base::Duration> allowed;   ///< the time that each was given
+    base::Duration answer_time{};          ///< refusals take none
 
 private:
     base::Scheduler& scheduler_;
@@ -76,8 +81,12 @@ TEST_CASE_METHOD(Fixture, "the leader is found and remembered", "[cluster][leade
 
 TEST_CASE_METHOD(Fixture, "a leader on a slow network has time to commit", "[cluster][leader_client]") {
     transport.members = {{1, leads()}};
-    CHECK(call(Repeat::always, milliseconds(1'000)).has_value());
-    CHECK(transport.allowed.front() >= milliseconds(800));
+    transport.answer_time = milliseconds(GENERATE(700, 1'005, 1'500, 2'900)); // the second ends in a pause
+    const auto answer = test::begin(
+        time, client.call(rpc::Method{7}, "it", time.now() + milliseconds(3'000), Repeat::always));
+    time.run_for(transport.answer_time + milliseconds(10));
+    REQUIRE(answer->has_value());
+    CHECK((*answer)->value() == "did it");
 }
 
 TEST_CASE_METHOD(Fixture, "the member that is said to lead is asked first", "[cluster][leader_client]") {
@@ -242,9 +251,12 @@ TEST_CASE_METHOD(Fixture, "a call with an unknown outcome is not repeated withou
 TEST_CASE_METHOD(Fixture, "a call with a key is repeated at another member, in time",
                  "[cluster][leader_client]") {
     transport.members = {{1, fails(Errc::timed_out)}, {2, leads()}}; // 1 is paused
-    CHECK(call(Repeat::always).value() == "did it");
+    const auto answer = test::begin(
+        time, client.call(rpc::Method{7}, "it", time.now() + milliseconds(3'000), Repeat::always));
+    time.run_for(milliseconds(1'000)); // a share, not all that is left
+    REQUIRE(answer->has_value());
+    CHECK((*answer)->value() == "did it");
     CHECK(transport.calls == std::vector<unsigned>{1, 2});
-    CHECK(transport.allowed[0] <= milliseconds(1'000)); // a share, not all that is left
 }
 
 TEST_CASE_METHOD(Fixture, "a call that cannot be repeated gets all the time", "[cluster][leader_client]") {

@@ -375,6 +375,20 @@ TEST_CASE_METHOD(ThreeFrontends, "only the one slow frontend among fast ones is 
     CHECK(gets_lease(f0));
 }
 
+TEST_CASE("a frontend is slow compared with the median one", "[cluster][lease]") {
+    constexpr unsigned frontends = 6;
+    const unsigned late = GENERATE(1u, 2u, 3u, 4u);
+    LeaseTable table{frontends, milliseconds(1'000), milliseconds(30), milliseconds(250)};
+    table.lead(5, at(0));
+    for (unsigned id = 0; id < frontends; ++id)
+        table.ask({id, 1}, 0, 1, at(0), for_ever);
+    table.begin(2, at(0));
+    for (unsigned id = 0; id < frontends; ++id)
+        table.acknowledge({id, 1}, 5, 2, milliseconds(id + late < frontends ? 1 : 400));
+    for (unsigned id = 0; id < frontends; ++id)
+        CHECK(table.on_probation(id) == (late <= 2 && id + late >= frontends));
+}
+
 TEST_CASE_METHOD(ThreeFrontends, "just after an election, one slow write is enough for probation",
                  "[cluster][lease]") {
     write({1, 1, 1});

@@ -215,9 +215,11 @@ awaitable<void> JournalHandler::read(Reader& reader) {
 
 awaitable<base::result<ReadJournalAnswer>> JournalHandler::ask(ReadJournal wanted, base::TimePoint deadline) {
     ReplicaAttempts attempts(context_, selector_, budget_, cluster::Role::order, deadline, journal_retries);
+    cluster::OverlappingAttempts calls(context_.transport, context_.scheduler, deadline);
     for (auto attempt = co_await attempts.next(); attempt; attempt = co_await attempts.next()) {
-        auto answer = co_await call_process(context_.transport, *attempt->endpoint, method::read_journal,
-                                            wanted, attempt->deadline);
+        auto bytes = co_await calls.call(*attempt->endpoint, method::read_journal,
+                                         method::read_journal.encode(wanted), attempt->deadline);
+        auto answer = method::read_journal.decode(std::move(bytes));
         if (answer) {
             attempts.answered(*attempt);
             co_return answer;

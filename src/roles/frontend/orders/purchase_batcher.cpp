@@ -83,7 +83,7 @@ boost::asio::awaitable<void> PurchaseBatcher::send_batch(std::list<Batch>::itera
                                                          std::string request) {
     base::TimePoint deadline{};
     for (const BatchEntry& entry : batch->entries)
-        deadline = std::max(deadline, entry.deadline);
+        deadline = std::max({deadline, entry.deadline, entry.purchase->last_deadline});
     const net::Endpoint& replica = context_.directory->address(cluster::Role::order, batch->replica);
     auto bytes = co_await context_.transport.call(replica, method::purchase, std::move(request), deadline);
     if (bytes) last_took_ = context_.scheduler.now() - batch->sent;
@@ -96,7 +96,7 @@ boost::asio::awaitable<void> PurchaseBatcher::send_batch(std::list<Batch>::itera
     for (std::size_t i = 0; i < entries.size(); ++i) {
         if (i > 0 && i % answers_per_turn == 0)
             co_await boost::asio::post(context_.executor, boost::asio::use_awaitable);
-        if (!entries[i].purchase) continue; // timed out
+        if (entries[i].is_overdue && (!decoded || !decoded->answers[i])) continue;
         if (decoded)
             entries[i].purchase->on_response(decoded->answers[i]);
         else
@@ -118,16 +118,17 @@ void PurchaseBatcher::on_timer() {
     auto next_deadline = base::TimePoint::max();
     const auto take_late = [&](std::vector<BatchEntry>& entries) {
         for (BatchEntry& entry : entries) {
-            if (!entry.purchase) continue;
-            if (entry.deadline <= now)
-                late.push_back(std::exchange(entry.purchase, nullptr));
+            if (entry.is_overdue) continue;
+            entry.is_overdue = entry.deadline <= now;
+            if (entry.is_overdue)
+                late.push_back(entry.purchase);
             else
                 next_deadline = std::min(next_deadline, entry.deadline);
         }
     };
     for (auto& waiting : waiting_) {
         take_late(waiting);
-        std::erase_if(waiting, [](const BatchEntry& entry) { return !entry.purchase; });
+        std::erase_if(waiting, [](const BatchEntry& entry) { return entry.is_overdue; });
     }
     for (Batch& batch : in_flight_)
         take_late(batch.entries);

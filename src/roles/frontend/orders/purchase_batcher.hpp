@@ -27,10 +27,12 @@ public:
     PendingPurchase(const PendingPurchase&) = delete;
     PendingPurchase& operator=(const PendingPurchase&) = delete;
 
-    /// Called once for each send(), never from inside it. May send the purchase again.
+    /// Called once for each send(), never from inside it. May send the purchase again. After a time-out,
+    /// it is called once more if the replica still answers before `last_deadline`.
     virtual void on_response(const base::result<PurchaseAnswer>& answer) = 0;
 
-    Purchase purchase; ///< constant while it is being sent
+    Purchase purchase;               ///< constant while it is being sent
+    base::TimePoint last_deadline{}; ///< of all its attempts
 };
 
 /// The first purchase leaves at the end of the loop's current turn. While a batch is in flight, purchases
@@ -55,8 +57,9 @@ public:
 
 private:
     struct BatchEntry {
-        std::shared_ptr<PendingPurchase> purchase; ///< null: answered
+        std::shared_ptr<PendingPurchase> purchase;
         base::TimePoint deadline;
+        bool is_overdue = false;
     };
     struct Batch {
         unsigned replica;

@@ -29,10 +29,11 @@ public:
           is_person_(request.person.has_value()),
           admitted_(is_staff(handler.context_.config, request)),
           began_(handler.context_.scheduler.now()),
-          deadline_(request.deadline),
           attempts_(handler.context_, handler.selector_, handler.budget_, cluster::Role::order,
                     request.deadline, purchase_retries),
-          responder_(std::move(responder)) {}
+          responder_(std::move(responder)) {
+        last_deadline = request.deadline;
+    }
 
     void start() {
         if (admitted_ || !handler_.settings_.delays_purchases()) return admit();
@@ -49,7 +50,9 @@ public:
     }
 
     void on_response(const Answer& answer) override {
+        if (is_decided_) return;
         if (answer) {
+            is_decided_ = true;
             attempts_.answered(attempt_);
             if (answer->result != PurchaseAnswer::Result::repeated) return complete(answer);
             const auto reading = [self = shared_from_this(), first = *answer] {
@@ -68,7 +71,7 @@ private:
 
     bool is_closed() const { return !admitted_ && handler_.settings_.selling() != Selling::without_payment; }
     static awaitable<void> wait_for_settings(std::shared_ptr<PurchaseAttempt> self) {
-        const auto current = co_await self->handler_.settings_.read(self->deadline_);
+        const auto current = co_await self->handler_.settings_.read(self->last_deadline);
         if (current)
             self->admit();
         else
@@ -76,7 +79,7 @@ private:
     }
     static awaitable<void> wait_for_total(std::shared_ptr<PurchaseAttempt> self) {
         const ReplicaSelector& selector = self->handler_.selector_;
-        const auto reached = co_await selector.levels.require(total_level, self->deadline_);
+        const auto reached = co_await selector.levels.require(total_level, self->last_deadline);
         if (reached) co_return self->admit();
         if (selector.up(cluster::Role::catalog) == 0 || selector.up(cluster::Role::order) == 0)
             co_return self->complete(base::Errc::not_ready); // the level is not known
@@ -95,6 +98,7 @@ private:
     }
     static awaitable<void> wait_for_replica(std::shared_ptr<PurchaseAttempt> self) {
         const auto attempt = co_await self->attempts_.next();
+        if (self->is_decided_) co_return;
         if (attempt)
             self->send(*attempt);
         else
@@ -102,7 +106,7 @@ private:
     }
     static awaitable<void> answer_from_order(std::shared_ptr<PurchaseAttempt> self, PurchaseAnswer first) {
         const FindOrderRequest order{shop::number(first.order.number)};
-        const auto found = co_await self->handler_.link_.ask(method::find_order, order, self->deadline_);
+        const auto found = co_await self->handler_.link_.ask(method::find_order, order, self->last_deadline);
         self->complete(answer_repeated(self->purchase, first, found));
     }
     void send(const ReplicaAttempts::Attempt& attempt) {
@@ -112,6 +116,7 @@ private:
         handler_.batcher_.send(attempt.replica, shared_from_this(), attempt.deadline);
     }
     void complete(const Answer& answer) {
+        is_decided_ = true;
         const base::Duration took = handler_.context_.scheduler.now() - began_;
         handler_.metrics_.purchase_finished(answer, took);
         log_purchase(purchase, answer, took,
@@ -128,8 +133,9 @@ private:
     const ToResponse to_response_;
     const bool timed_, has_credential_; ///< the client asks for the time of each tier
     const bool is_person_;
-    bool admitted_; ///< it is from the staff, or was sent already and may have bought
-    const base::TimePoint began_, deadline_;
+    bool admitted_;           ///< it is from the staff, or was sent already and may have bought
+    bool is_decided_ = false; ///< answers to its other attempts no longer count
+    const base::TimePoint began_;
     ReplicaAttempts attempts_;
     ReplicaAttempts::Attempt attempt_;
     http::Responder responder_;

@@ -18,7 +18,8 @@ struct JournalShop : Shop {
             if (wanted.wait_ms == 0) return holds_reads ? Answer() : encode(select(wanted));
             if (wanted.after != last()) return encode(select(wanted));
             const auto answer = [this, to = call.answer, wanted] { to.set(encode(select(wanted))); };
-            timers.push_back(scheduler.after((call.deadline - scheduler.now()) / 2, answer));
+            const base::Duration wait = milliseconds(wanted.wait_ms);
+            timers.push_back(scheduler.after(std::min(wait, (call.deadline - scheduler.now()) / 2), answer));
             return std::nullopt;
         };
         node->start();

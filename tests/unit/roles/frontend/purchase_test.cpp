@@ -309,6 +309,22 @@ TEST_CASE("without a configured administrator anybody reads orders", "[frontend]
     CHECK(shop->get("/v1/orders/17").status == 200);
 }
 
+TEST_CASE("an overdue attempt of a purchase can still succeed", "[frontend][order]") {
+    const auto shop = Shop::open();
+    orders_say(*shop, {std::nullopt});
+    const auto purchase = shop->begin(Verb::post, "/buy?item=2");
+    shop->scheduler.run_for(milliseconds(1'500));
+    const auto calls = shop->transport.made(method::purchase);
+    REQUIRE(calls.size() == 2);
+    orders_say(*shop, {bought()});
+    for (const auto& call : calls) { // the second answer must do no harm
+        call->answer.set(*shop->transport.answerers[method::purchase](*call));
+        shop->scheduler.run_for({});
+        REQUIRE(purchase->has_value());
+        CHECK((*purchase)->status == 200);
+    }
+}
+
 TEST_CASE("an order is looked up at another replica when one fails", "[frontend][order]") {
     const auto shop = Shop::open();
     shop->transport.answerers[method::read_order] = [first = true](const SentCall&) mutable -> Answer {
