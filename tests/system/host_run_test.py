@@ -2,8 +2,10 @@
 tests/hosts/life_test.py uses the real ones."""
 import json
 import os
+import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -22,7 +24,7 @@ class Run(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.hosts, tools = self.folder / 'hosts', self.folder / 'tools'
         tools.mkdir()
-        for name in ('ssh', 'systemctl'):
+        for name in ('ssh', 'sudo', 'systemctl'):
             (tools / name).symlink_to(Path(__file__).resolve().parent / 'support' / 'host_stand_in.py')
         (tools / 'python3').symlink_to(sys.executable)
         for name in ('sync', 'sleep'):
@@ -101,7 +103,7 @@ class Run(unittest.TestCase):
         said = self.ctl('host', 'add', C, '--run', status=1)
         self.assertRegex(said, f'(?s){C} has another shop.*No host was changed')
         self.assertIn(f'ssh cannot reach root@{D}', self.ctl('host', 'add', D, '--run', status=1))
-        check, = json.loads(self.ctl('--output=json', 'host', 'add', C))['checks']
+        check, *_ = json.loads(self.ctl('--output=json', 'host', 'add', C))['checks']
         self.assertIn('has another shop', subprocess.run(check, shell=True, capture_output=True, text=True).stdout)
         shutil.rmtree(self.folder / 'bookstore')
         self.assertEqual(before, self.files())
@@ -115,6 +117,87 @@ class Run(unittest.TestCase):
         self.assertEqual(before, self.files())
         self.ctl('host', 'replace', B, '--run')
         self.assert_runs_on(A, B)
+
+    def add_stripe(self, key):
+        """By hand, on the first host."""
+        etc = self.config.parent
+        for name, secret in (('stripe-key', key), ('stripe-events', 'whsec_1')):
+            (etc / name).touch(0o640)
+            (etc / name).write_text(secret)
+        if '[stripe]' not in self.config.read_text():
+            port = self.enterContext(socket.create_server((A, 0))).getsockname()[1]
+            with self.config.open('a') as config:
+                config.write(f'[stripe]\napi-url = http://{A}:{port}\nsecret-key-file = {etc}/stripe-key\n'
+                             f'webhook-secret-file = {etc}/stripe-events\n')
+
+    def test_a_user_with_sudo_grows_the_shop_and_secrets_travel_along(self):
+        self.assertIn('--ssh-user=NAME', self.ctl('host', 'add', B, '--run', status=1, LOGIN='admin'))
+        self.assertIn(f'guest@{B} needs sudo',
+                      self.ctl('host', 'add', B, '--run', '--ssh-user=guest', status=1, LOGIN='guest'))
+        for name in ('-oX', 'a b'):
+            self.assertIn('name of a user', self.ctl('host', 'add', B, f'--ssh-user={name}', status=2))
+        printed = json.loads(self.ctl('--output=json', 'host', 'add', B, '--ssh-user=admin'))
+        for line in printed['checks'] + printed['commands']:
+            subprocess.run(line, shell=True, check=True, cwd=self.folder, capture_output=True, timeout=TIMEOUT_S,
+                           env={**os.environ, 'LOGIN': 'admin'})
+
+        key = self.hosts / B / 'etc' / 'bookstored' / 'stripe-key'
+        for secret, action in (('sk_test_1', 'tls'), ('sk_live_1', 'configure')):
+            self.add_stripe(secret)
+            self.ctl('host', action, '--run', '--ssh-user=admin', LOGIN='admin')
+            self.assertEqual((secret, 0o640), (key.read_text(), key.stat().st_mode & 0o777))
+        self.assert_runs_on(A, B)
+        key.write_text('sk_live_2')
+        self.config.write_text(self.config.read_text() + '[consensus]\nelection-ms = 999\n')
+        said = self.ctl('host', 'configure', '--run', status=1)
+        self.assertIn(f'{B} has a newer stripe-key', said)
+        self.assertIn(f'{B} has another consensus.election-ms', said)
+        self.assertEqual('sk_live_2', key.read_text())
+
+    def test_a_host_keeps_its_files_if_it_cannot_start_with_the_new_ones(self):
+        before = self.config.read_text()
+        said = self.ctl('host', 'tls', '--run', status=1, PAUSE_AFTER='2', MEANWHILE=f'rm {self.config.parent}/key.pem')
+        self.assertRegex(said, f'cannot start with the new files.*{self.config.parent}/key.pem')
+        self.assertEqual(before, self.config.read_text())
+
+    def test_the_slower_of_two_operators_changes_nothing(self):
+        other = f'bookstorectl --config={self.config} --timeout={TIMEOUT_S} host add {C} --run'
+        said = self.ctl('host', 'add', B, '--run', status=1, PAUSE_AFTER='2',
+                        MEANWHILE=f'! {other} && mkdir other && cd other && {other}')
+        self.assertRegex(said, '(?s)another bookstorectl host runs.*bookstored.conf has changed since the check')
+        self.assertEqual([], list(self.hosts.glob(f'{B}/etc/bookstored/*')))
+        shutil.rmtree(self.folder / 'bookstore')
+        self.assert_runs_on(A, C)
+
+    def test_a_port_that_drops_connections_is_named_before_any_change(self):
+        port = int(re.findall(r':(\d+)\n', self.config.read_text())[1])
+        self.enterContext(socket.create_server((B, port), backlog=0))
+        self.enterContext(socket.create_connection((B, port)))      # the kernel drops all further ones
+        said = self.ctl('host', 'add', B, '--run', status=1)
+        self.assertEqual([str(port)], re.findall(rf'{A} cannot reach {B} at TCP port (\d+).*firewall', said))
+        self.assertIn('No host was changed', said)
+
+    @long_test
+    def test_expired_certificates_are_renewed(self):
+        self.ctl('host', 'add', B, '--run')
+        self.ctl('host', 'tls', '--run')
+        shutil.rmtree(self.folder / 'bookstore')
+        for host in (A, B):
+            self.assertEqual(0, self.on(host, 'cd /etc/bookstored && openssl x509 -in cert.pem -CA ca.pem -days -1 '
+                                        '-CAkey ca-key.pem -out expired && mv expired cert.pem'))
+            self.on(host, 'systemctl restart "bookstored@*"')
+        self.assertIn('expired', self.ctl('status', status=1, patience_s=1))
+        self.ctl('host', 'tls', '--run', patience_s=1)
+        self.assert_runs_on(A, B)
+
+    @long_test
+    def test_hosts_that_lack_a_change_by_hand_restart_when_one_leaves(self):
+        for host in (B, C):
+            self.ctl('host', 'add', host, '--run')
+        self.add_stripe('sk_test_1')
+        self.ctl('host', 'remove', B, '--run')
+        self.assertEqual({A, C}, {file.parents[2].name for file, text in self.files().items() if b'sk_test_1' in text})
+        self.assert_runs_on(A, C)
 
     @long_test
     def test_the_second_of_two_hosts_dies_and_is_replaced(self):

@@ -52,6 +52,20 @@ class Setup(unittest.TestCase):
         self.assertIn('Nothing has changed', self.answer(*[''] * 9))
         self.assertEqual(before, self.files())
 
+    def test_it_keeps_a_change_that_was_made_during_its_questions(self) -> None:
+        ctl(*self.command, *BASICS)
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, terminal)
+        asking = self.enterContext(subprocess.Popen([BIN / 'bookstorectl', *self.command], stdin=terminal,
+                                                    stderr=subprocess.PIPE))
+        self.addCleanup(os.close, keyboard)
+        self.assertEqual(b'Domain', asking.stderr.read(6))
+        ctl(*self.command, *MAIL)
+        before = self.files()
+        os.write(keyboard, b'\nGBP\n\n\n\x04')
+        self.assertIn(b'has changed meanwhile', asking.stderr.read())
+        self.assertEqual(before, self.files())
+
     def test_a_later_run_changes_only_what_it_is_asked(self) -> None:
         ctl(*self.command, *BASICS, *MAIL)
         self.config.write_text(self.config.read_text().replace(':2525', ':2525  # mine') + '[http]\nidle-ms = 5000')

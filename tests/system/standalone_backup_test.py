@@ -97,6 +97,27 @@ class BareHosts(ShopTest):
         shown = shop.get('/v1/shop').json()
         self.assertEqual(('EUR', 'Books #1'), (shown['currency'], shown['name']))
 
+    def test_a_test_key_counts_as_missing_once_the_shop_is_live(self):
+        shop = self.make_shop()
+        unused = self.enterContext(socket.create_server(('127.0.0.1', 0))).getsockname()[1]
+        key, events = shop._write_private('key', ''), shop._write_private('events', 'whsec_1')
+        self.configure(f'[stripe]\napi-url = http://127.0.0.1:{unused}\nsecret-key-file = {key}\n'
+                       f'webhook-secret-file = {events}\n')
+        for mode in ('test', 'live'):
+            key.write_text(f'sk_{mode}_1')
+            shop.start()
+            ctl(shop, 'backup', shop.folder / f'{mode}.shop')
+            destroy(shop)
+        for mode, own, is_kept in (('test', 'test', True), ('live', 'live', True), ('live', 'test', False)):
+            key.write_text(f'sk_{own}_1')
+            said = self.bare(f'--config={shop.config}', 'restore', f'{mode}.shop', '--hosts=shop-1')
+            folder, = shop.folder.glob('bookstore/restore-*/shop-1')
+            for file in (key, events):
+                self.assertEqual(is_kept, file.read_text() == (folder / file.name).read_text(), (mode, own))
+            self.assertEqual(0 if is_kept else 2, said.count('is missing, because'))
+            self.assertIn('former hosts (127.0.0.1) must not boot again', said)
+            shutil.rmtree(folder.parent)
+
     def test_three_hosts_get_their_files_from_a_stored_following_backup(self):
         """The shop of this backup ran on loopback, with TLS, an entrance and a password for mail."""
         shop = self.make_shop()
@@ -280,4 +301,4 @@ class Mails(ShopTest):
         self.shop.start()
         self.follow()
         well, = wait_until(lambda: self.server.mails()[1:], 240, 'the second mail')
-        self.assertNotIn('antwortet', well.get_content())
+        self.assertRegex(well.get_content(), r'sind beendet:\s+- Der Shop antwortet')

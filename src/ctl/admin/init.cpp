@@ -97,10 +97,12 @@ void write_all(const fs::path& top, const InitPlan& plan) {
 }
 
 /// Copies the files to each host and starts its processes.
-std::vector<std::string> commands_for(const InitPlan& plan) {
+std::vector<std::string> commands_for(const InitPlan& plan, const std::string& user) {
     std::vector<std::string> commands;
     const auto run_on = [&](const std::string& host, const std::string& line) {
-        commands.push_back(net::is_loopback({host, 1}) ? line : "ssh root@" + host + " " + line);
+        commands.push_back(net::is_loopback({host, 1})
+                               ? line
+                               : "ssh " + user + "@" + host + (user == "root" ? " " : " sudo -n ") + line);
     };
     // The permit lies with the data, so that a saved configuration opens no second shop.
     if (plan.entrance)
@@ -114,7 +116,7 @@ std::vector<std::string> commands_for(const InitPlan& plan) {
             if (i < part.count)
                 start += " bookstored@" + std::string(to_string(part.role)) + "-" + std::to_string(i);
         commands.push_back(
-            printed_step(copy_step(net::is_loopback({host, 1}) ? this_machine : host, "", files)));
+            printed_step(copy_step(net::is_loopback({host, 1}) ? this_machine : host, "", files), user));
         run_on(host, start);
     }
     if (plan.entrance)
@@ -127,7 +129,8 @@ std::vector<std::string> commands_for(const InitPlan& plan) {
 int renew(Context& context, const std::vector<std::string>& hosts) {
     if (!fs::exists(fs::path(top_folder) / "ca-key.pem"))
         throw CommandFailed("there is no " + std::string(top_folder) +
-                            "/ca-key.pem, the key that init --tls has created");
+                            "/ca-key.pem, the key that init --tls has created; on a host of the shop, run "
+                            "bookstorectl host tls --run");
     net::write_certificates(top_folder, hosts);
     context.out << "New certificates are in " << top_folder
                 << ". Copy key.pem and cert.pem of each host to its /etc/bookstored.\n"
@@ -160,8 +163,8 @@ boost::asio::awaitable<int> init(Context& context) {
     plan.entrance = entrance;
     if (entrance) plan.config += entrance_keys(*entrance);
     if (context.options.has("empty")) plan.config += "\n[shop]\nstart-empty = yes\n";
+    const std::vector<std::string> commands = commands_for(plan, ssh_user(context.options));
     write_all(top_folder, plan);
-    const std::vector<std::string> commands = commands_for(plan);
     if (entrance)
         context.warn("set up [checkout] before \"entrance on\", or strangers can take copies without paying");
     if (context.json()) {
@@ -190,6 +193,7 @@ constexpr CommandOption init_options[] = {
     {"domain", "NAME", "The shop's name for customers. Also writes a Caddyfile."},
     {"shared-address", "IP",
      "A free address that moves to a host that works. Also\nwrites a keepalived.conf."},
+    ssh_user_option,
     {"tls", "", "Also creates an authority and certificates, for TLS."},
     {"renew", "", "Only renews the certificates in the folder, or adds\nthose of new hosts."},
 };

@@ -234,8 +234,10 @@ boost::asio::awaitable<int> restore(Context& context) {
     const std::optional<std::string> host = options.setting("host"), hosts = options.setting("hosts");
     if ((host || hosts) && (options.has("role") || options.has("id")))
         throw UsageError("--host: allowed without --role and --id, which the configuration gives");
-    if (hosts ? host || arguments.size() > 1 : options.has("run") || options.has("shared-address"))
-        throw UsageError("--hosts: allowed without --host and DIR; --run and --shared-address need it");
+    if (hosts ? host || arguments.size() > 1
+              : options.has("run") || options.has("ssh-user") || options.has("shared-address"))
+        throw UsageError(
+            "--hosts: allowed without --host and DIR; --run, --ssh-user and --shared-address need it");
     if (host && !options.config.empty()) co_return co_await restore_host(context, *host);
     if (host && arguments.size() > 1) co_return co_await restore_into_bare_folder(context, *host);
     if (host) throw UsageError("--config is missing; on a bare host, use --hosts=localhost --run");
@@ -277,6 +279,7 @@ boost::asio::awaitable<int> restore(Context& context) {
 constexpr CommandOption restore_options[] = {
     {"hosts", "A,B,C", "Bare hosts for the whole shop."},
     run_option,
+    ssh_user_option,
     {"shared-address", "IP", "With --hosts: another one than the backup's, or none."},
     {"host", "NAME", "This host, as the replica lines name it."},
     {"role", "ROLE", "catalog or order."},

@@ -14,6 +14,7 @@
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <sys/file.h>
 
 #include <bookstore/net/certificates.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
@@ -21,7 +22,7 @@
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
 #include "ctl/hosts/entrance_check.hpp"
-#include "ctl/hosts/host_plans.hpp"
+#include "ctl/hosts/host_files.hpp"
 #include "ctl/hosts/setup_files.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
@@ -282,7 +283,9 @@ awaitable<int> wait_for_members(Context& context) {
         }
         if (found.difference.empty()) break;
         if (context.scheduler.now() >= deadline)
-            throw CommandFailed(printable(found.difference) + "; the change stays pending, so wait again");
+            throw CommandFailed(printable(found.difference) +
+                                "; the change stays pending. Check that all processes run and that no "
+                                "firewall closes the ports of the replica lines, and wait again");
         if (std::exchange(shown, found.difference) != shown)
             context.err << printable(shown) << "\n" << std::flush;
         co_await pause_between_polls(context);
@@ -381,9 +384,9 @@ void add_entrance(const cluster::Config& config, const HostChange& change, const
     const std::string script(entrance_script);
     const std::vector<std::string> hosts = frontend_hosts(change.after);
     std::vector<HostStep> first;
-    for (const std::string& host : frontend_hosts(change.before))
-        if (std::ranges::count(hosts, host) == 0)
-            first.push_back({host, "leaves the entrance", script + " off"});
+    first.reserve(change.leaving.size());
+    for (const std::string& host : change.leaving)
+        first.push_back({host, "leaves the entrance", script + " off"});
     for (const std::string& host : hosts) {
         const fs::path folder = fs::path(top_folder) / host;
         const auto files = entrance_files(entrance, host, hosts, listener);
@@ -399,69 +402,10 @@ void add_entrance(const cluster::Config& config, const HostChange& change, const
         steps.push_back(copy_step(where, "gets the files of the entrance", boost::join(paths, " ")));
         steps.push_back({where, "opens its entrance", script + " on"});
     }
-    plan.steps.insert(plan.steps.begin(), first.begin(), first.end());
-}
-
-// Files
-
-/// The files that the configuration names, except the certificate and key of this host.
-std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
-    std::set<fs::path> files;
-    for (const cluster::KeyInForce& key : config.keys)
-        if (key.key.ends_with("-file") && key.key != "tls.cert-file" && key.key != "tls.key-file" &&
-            !key.values.front().empty())
-            files.insert(key.values.front());
-    for (const cluster::WebhookEndpoint& webhook : config.webhooks)
-        files.insert(webhook.secret_file);
-    for (const char* name : {"backup.env", "ca-key.pem"})
-        if (const fs::path file = config.file.parent_path() / name; fs::exists(file)) files.insert(file);
-    return files;
-}
-
-/// Uses the authority of `init --tls` or `host tls`, or else files that the operator has put into the host's
-/// folder. Returns the files, as words of shell.
-std::string provide_certificate(const cluster::Config& config, const std::string& host) {
-    const net::TlsFiles& tls = config.tls;
-    const fs::path top(top_folder), folder = top / host, own = config.file.parent_path();
-    const fs::path certificate = folder / tls.certificate.filename(), key = folder / tls.key.filename();
-    if (!fs::exists(top / "ca-key.pem") && fs::exists(own / "ca-key.pem"))
-        for (const char* name : {"ca.pem", "ca-key.pem"})
-            fs::copy_file(own / name, top / name, fs::copy_options::overwrite_existing);
-    if (fs::exists(top / "ca-key.pem")) {
-        net::write_certificates(top, {host});
-        if (contents_of_file(tls.authority).find(contents_of_file(top / "ca.pem")) == std::string::npos)
-            throw CommandFailed((top / "ca.pem").string() + " is not an authority of " +
-                                tls.authority.string() + "; it may belong to another shop");
-        fs::rename(folder / "cert.pem", certificate);
-        fs::rename(folder / "key.pem", key);
-    } else if (!fs::exists(certificate) || !fs::exists(key)) {
-        throw CommandFailed(host + " needs a certificate: put ca-key.pem and ca.pem of init --tls into " +
-                            top.string() + ", or let your own authority make " + certificate.string() +
-                            " and " + key.string());
-    }
-    return certificate.string() + " " + key.string();
-}
-
-void write_new_host(Context& context, const cluster::Config& config, const std::string& host,
-                    const std::string& text) {
-    const auto is_beside_config = [&](const fs::path& file) {
-        std::error_code missing;
-        const bool found = fs::equivalent(file, config.file.parent_path() / file.filename(), missing);
-        if (!found)
-            context.warn("the commands do not create " + file.string() + " on " + host + "; do that first");
-        return found;
+    const auto settles_race = [&](const HostStep& step) {
+        return change.is_run && step.files == planned_config;
     };
-    const fs::path folder = fs::path(top_folder) / host;
-    if (!config.tls.certificate.empty()) {
-        provide_certificate(config, host);
-        is_beside_config(config.tls.certificate);
-        is_beside_config(config.tls.key);
-    }
-    fs::create_directory(folder);
-    write_file(folder / "bookstored.conf", text, fs::status(config.file).permissions());
-    for (const fs::path& file : files_for_all_hosts(config))
-        if (is_beside_config(file))
-            write_file(folder / file.filename(), contents_of_file(file), fs::status(file).permissions());
+    plan.steps.insert(std::ranges::find_if_not(plan.steps, settles_race), first.begin(), first.end());
 }
 
 // Plans
@@ -491,6 +435,7 @@ void add_host_checks(const cluster::Config& config, const HostChange& change, co
     }
     for (const std::string& host : change.leaving)
         plan.checks.push_back(member_check(host, secret, file));
+    add_port_checks(change.after, change.joining, plan);
     plan.may_be_down = change.leaving;
 }
 
@@ -499,8 +444,10 @@ void add_tls(const cluster::Config& config, std::string& text, HostPlan& plan) {
     const fs::path top(top_folder), own = fs::absolute(config.file).parent_path();
     const std::vector<std::string> hosts = hosts_in(config.replicas);
     const bool is_off = config.tls.certificate.empty();
+    take_own_authority(config);
     if (is_off) net::write_certificates(top, hosts);
     for (const std::string& host : hosts) {
+        if (is_off) plan.checks.push_back(authority_check(host, contents_of_file(top / "ca-key.pem")));
         // Every host gets the authority's key, so that any of them can replace another.
         const std::string files = is_off ? (top / host / "*.pem ").string() + (top / "ca-key.pem").string()
                                          : provide_certificate(config, host);
@@ -516,6 +463,21 @@ void add_tls(const cluster::Config& config, std::string& text, HostPlan& plan) {
             text = with_configured_value(text, "frontend.public-tls", "no");
     }
     append_steps(plan, steps_to_reconfigure(config.replicas, false));
+}
+
+/// Processes that differ in these keys ignore each other, so a rolling restart would never end.
+void add_configure(const cluster::Config& config, HostPlan& plan) {
+    for (const std::string key : {"consensus.election-ms", "consensus.drift-margin-ms", "cache.lease-ms"}) {
+        const std::string start = "'^" + key.substr(key.find('.') + 1) + " = ";
+        const std::string& value =
+            std::ranges::find(config.keys, key, &cluster::KeyInForce::key)->values.front();
+        std::string command = "! bookstored --print-config --config=/etc/bookstored/bookstored.conf | grep ";
+        command.append(start).append("' | grep -qv ").append(start).append(value).append(" '");
+        for (const std::string& host : hosts_in(config.replicas))
+            plan.checks.push_back(
+                {host, "has another " + key + "; stop all processes to change it", command});
+    }
+    append_steps(plan, steps_to_reconfigure(config.replicas, true));
 }
 
 /// Returns the name of the backup.
@@ -541,10 +503,11 @@ std::string add_upgrade(const Options& options, const cluster::Config& config, H
         command += " --cert=" + shell_word(config.tls.certificate.string()) +
                    " --key=" + shell_word(config.tls.key.string());
     append_steps(plan, steps_to_upgrade(config.replicas, boost::join(packages, " "), command));
-    if (recorded_entrance(config.file))
-        plan.steps.push_back(
-            {this_machine, "renews the files of the entrance",
-             "bookstorectl --config=" + shell_word(config.file.string()) + " host entrance --run"});
+    if (recorded_entrance(config.file)) // in another directory, because this command has locked its own
+        plan.steps.push_back({this_machine, "renews the files of the entrance",
+                              "(cd " + std::string(top_folder) + " && bookstorectl --config=" +
+                                  shell_word(fs::absolute(config.file)) + " host entrance --run" +
+                                  (options.has("ssh-user") ? " --ssh-user=" + ssh_user(options) : "") + ")"});
     return backup;
 }
 
@@ -588,6 +551,7 @@ awaitable<void> print_or_run(Context& context, HostPlan& plan, std::vector<std::
     plan.steps.insert(plan.steps.begin(), HostStep{this_machine, "notes the change", note});
     co_await run_plan(context, plan);
     fs::remove(planned_config);
+    fs::remove_all(planned_secrets);
     for (const std::string& host : hosts)
         fs::remove_all(fs::path(top_folder) / host);
     if (context.json())
@@ -597,14 +561,19 @@ awaitable<void> print_or_run(Context& context, HostPlan& plan, std::vector<std::
 }
 
 awaitable<int> change_hosts(Context& context, const std::string& action) {
+    const std::unique_ptr<FILE, int (*)(FILE*)> lock(std::fopen(".", "re"), &std::fclose);
+    if (lock && ::flock(::fileno(lock.get()), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        throw CommandFailed("another bookstorectl host runs in this directory; wait until it has ended");
+    SharedFile file = read_shared(context.options.config, "bookstored.conf");
     const cluster::Config config = read_cluster_config(context.options);
     const HostChange change = choose_change(context.options, config);
+    std::string text = text_with(config, change.after), advice;
     const MemberComparison shop = co_await require_current_file(context, config, change);
-    // These two give every host this file, which may have missed a removal.
-    if (change.is_run && (action == "tls" || action == "entrance") && shop.known && !shop.difference.empty())
+    // These give every host this file, which may have missed a removal.
+    if (change.is_run && (action == "tls" || action == "entrance" || action == "configure") && shop.known &&
+        !shop.difference.empty())
         throw CommandFailed("the shop differs from " + config.file.string() + ": " +
                             printable(shop.difference));
-    std::string text = text_with(config, change.after), advice;
     HostPlan plan;
     add_host_checks(config, change, text, shop.release, plan);
     if (!shop.known && change.after != config.replicas)
@@ -619,6 +588,8 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
     if (action == "tls") {
         add_tls(config, text, plan);
         advice = "With TLS, other clients such as Prometheus need /etc/bookstored/ca.pem.\n";
+    } else if (action == "configure") {
+        add_configure(config, plan);
     } else if (action == "upgrade") {
         advice = "Later, remove the backup " + add_upgrade(context.options, config, plan) + ".\n";
     } else {
@@ -626,6 +597,8 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
     }
     for (const std::string& host : change.joining)
         write_new_host(context, config, host, text);
+    file.planned = text;
+    add_shared_files(config, file, change, plan);
     write_file(planned_config + ".new", text, fs::status(config.file).permissions());
     if (!change.leaving.empty())
         advice += "A removed host keeps secrets and data in /etc/bookstored and /var/lib/bookstored. Its\n"
@@ -646,6 +619,7 @@ constexpr HostAction host_actions[] = {
     {"remove", 1, hosts_max, " run "},
     {"replace", 1, 2, " run "},
     {"entrance", 0, 0, " run domain shared-address "},
+    {"configure", 0, 0, " run "},
     {"tls", 0, 0, " run "},
     {"upgrade", 1, 2, " run "},
     {"wait", 0, 0, " wait ready "},
@@ -657,11 +631,13 @@ awaitable<int> run_host_command(Context& context) {
     const auto* action = std::ranges::find(host_actions, name, &HostAction::name);
     const std::size_t count = options.arguments.size() - 1;
     if (action == std::end(host_actions) || count < action->arguments_min || count > action->arguments_max)
-        throw UsageError("host " + boost::join(options.arguments, " ") +
-                         ": allowed is add NAME..., remove NAME..., replace OLD [NEW], entrance, tls, "
-                         "upgrade DEB... or wait");
+        throw UsageError(
+            "host " + boost::join(options.arguments, " ") +
+            ": allowed is add NAME..., remove NAME..., replace OLD [NEW], entrance, configure, tls, "
+            "upgrade DEB... or wait");
+    ssh_user(options);
     for (const auto& setting : options.settings)
-        if (!boost::contains(action->options, " " + setting.first + " "))
+        if (setting.first != "ssh-user" && !boost::contains(action->options, " " + setting.first + " "))
             throw UsageError("--" + setting.first + ": not allowed with host " + name);
     if (options.config.empty())
         throw UsageError("--config is missing: run this on a host of the shop, or name its configuration");
@@ -671,6 +647,7 @@ awaitable<int> run_host_command(Context& context) {
 
 constexpr CommandOption host_options[] = {
     run_option,
+    ssh_user_option,
     {"roles", "ROLE,...", "With add: the processes of each new host."},
     {"own-name", "NAME", "With add, from localhost: this host's new name."},
     {"domain", "NAME", "With add or entrance: the shop's name for customers."},
@@ -691,6 +668,7 @@ const Command host_command{
         "`host remove NAME...` retires hosts, also dead ones.\n"
         "`host replace OLD [NEW]` puts NEW in the place of OLD. Without NEW, OLD was reinstalled.\n"
         "`host entrance` sets up Caddy and keepalived, or changes the domain or the shared address.\n"
+        "`host configure` gives all hosts this one's configuration, with its secrets for Stripe and mail.\n"
         "`host tls` switches TLS on between the hosts, or renews their certificates.\n"
         "`host upgrade DEB...` takes a backup, and installs the packages on one host after the other.\n"
         "`host wait` returns when the members of the shop are those of this host's configuration.\n"

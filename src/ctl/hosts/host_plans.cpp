@@ -8,6 +8,9 @@
 namespace bookstore::ctl {
 namespace {
 
+const std::string config_check =
+    "bookstored --check-config --config=/etc/bookstored/bookstored.conf >/dev/null";
+
 std::string units_on(const std::string& host, const cluster::Replicas& replicas) {
     std::string units;
     for (const auto& [process, its_host] : hosts_by_process(replicas))
@@ -21,12 +24,34 @@ std::string has_contents(const std::string& file, const std::string& contents) {
 }
 
 /// Processes refuse to reload what needs a restart, so a repetition restarts only those that still need it.
-HostStep reload_or_restart(const std::string& host, const cluster::Replicas& replicas) {
-    const std::string units = units_on(host, replicas);
+HostStep reload_or_restart(const std::string& host, const std::string& units) {
     return {host, "applies the configuration, with a restart if that is needed",
-            "sync -f /etc && bookstored --check-config --config=/etc/bookstored/bookstored.conf >/dev/null "
-            "&& { systemctl reload" +
-                units + " 2>/dev/null || systemctl restart" + units + "; }"};
+            "sync -f /etc && " + config_check + " && { systemctl reload" + units +
+                " 2>/dev/null || systemctl restart" + units + "; }"};
+}
+
+/// The processes of other hosts that `host` calls, if it or they are on one of `hosts`.
+std::vector<net::Endpoint> new_peers(const std::string& host, const cluster::Replicas& replicas,
+                                     const std::vector<std::string>& hosts) {
+    std::vector<net::Endpoint> peers;
+    for (const auto& lines : replicas)
+        for (const net::Endpoint& line : lines)
+            if (!cluster::is_retired(line) && line.host != host &&
+                std::ranges::count(hosts, host) + std::ranges::count(hosts, line.host) > 0)
+                peers.push_back(line);
+    return peers;
+}
+
+/// One address of `to` is enough. `results`: a pattern for "open" and the errors that are as good.
+HostCheck port_check(const std::string& host, const net::Endpoint& to, const std::string& results) {
+    const std::string port = std::to_string(to.port);
+    return {host,
+            "cannot reach " + to.host + " at TCP port " + port + "; open that port for " + host +
+                " in the firewall",
+            "for to in " + to.host + " $(getent ahosts " + to.host +
+                " | sed -n s/STREAM.*//p); do LC_ALL=C timeout 5 "
+                "bash -c \": </dev/tcp/$to/" +
+                port + " && echo open\" 2>&1 & done | grep -qE \"(" + results + ")$\""};
 }
 
 /// With two hosts, a change needs the files of both, unless one has no vote. The leader may remove a node
@@ -83,9 +108,47 @@ HostCheck free_host_check(const std::string& host, const std::string& config, co
             true};
 }
 
+HostCheck authority_check(const std::string& host, const std::string& key) {
+    const std::string file = host_folder + "ca-key.pem";
+    return {host,
+            "has the authority of another host tls. Remove bookstore/ca*.pem here, and run the command there",
+            "test ! -e " + file + " || " + has_contents(file, key)};
+}
+
 HostCheck entrance_check(const std::string& host, const Entrance& entrance) {
     const std::string programs = entrance.shared_address.empty() ? "caddy curl" : "caddy curl keepalived";
     return {host, "needs: apt-get install " + programs, "hash " + programs};
+}
+
+void add_port_checks(const cluster::Replicas& replicas, const std::vector<std::string>& hosts,
+                     HostPlan& plan) {
+    for (const std::string& host : hosts_in(replicas))
+        for (const net::Endpoint& peer : new_peers(host, replicas, hosts))
+            plan.checks.push_back(port_check(host, peer, "open|refused"));
+}
+
+HostStep connect_step(const std::string& host, const cluster::Replicas& replicas,
+                      const std::vector<std::string>& hosts) {
+    HostStep step{host, "connects to the other hosts", "status=0; "};
+    for (const net::Endpoint& peer : new_peers(host, replicas, hosts)) {
+        const HostCheck check = port_check(host, peer, "open");
+        step.command +=
+            check_line(check) + (std::ranges::count(hosts, peer.host) > 0 ? " || status=1; " : "; ");
+    }
+    step.command += "exit $status";
+    return step;
+}
+
+HostCheck newer_file_check(const std::string& host, const SharedFile& file, const std::string& secret,
+                           const std::string& secret_file) {
+    const std::string path = shell_word(host_folder + file.name);
+    return {host,
+            "has a newer " + file.name + ". Run the command there, or touch the file here to overrule it",
+            "! find -L " + path + " -newermt " + base::to_iso8601(file.changed) + " | grep -q . || cat " +
+                shell_word(secret_file) + " " + path + " | sha256sum | grep -qE " +
+                shell_word(base::sha256_hex(secret + file.contents) + "|" +
+                           base::sha256_hex(secret + file.planned)),
+            file.contents != file.planned};
 }
 
 HostStep wait_step(bool ready) {
@@ -93,26 +156,37 @@ HostStep wait_step(bool ready) {
             "bookstorectl --config=" + planned_config + " host wait" + (ready ? " --ready" : "")};
 }
 
-/// New hosts come first, so that a change never waits for them. `sync`, because a power cut must not bring
-/// the former file back.
+/// New hosts start before the others reload, so that a change never waits for them. With --run the others get
+/// the file even earlier, in a fixed order: of two changes at once, one fails before it has used an id.
+/// `sync`, because a power cut must not bring the former file back.
 std::vector<HostStep> steps_to_change(const HostChange& change) {
+    std::vector<std::string> former = hosts_in(change.before);
+    for (const std::string& host : change.leaving)
+        if (std::ranges::count(former, host) == 0) former.push_back(host);
+    std::erase_if(former, [&](const auto& host) { return std::ranges::count(change.joining, host) > 0; });
     std::vector<HostStep> steps;
+    for (const std::string& host : former)
+        if (change.is_run) steps.push_back(copy_step(host, "gets the configuration", planned_config));
     for (const std::string& host : change.joining) {
         steps.push_back(copy_step(host, "gets its files", std::string(top_folder) + "/" + host + "/*"));
         steps.push_back({host, "starts its processes",
                          "systemctl enable --now" + units_on(host, change.after) +
                              " bookstored-backup.timer && sync -f /etc"});
     }
-    std::vector<std::string> former = hosts_in(change.before);
-    for (const std::string& host : change.leaving)
-        if (std::ranges::count(former, host) == 0) former.push_back(host);
-    std::erase_if(former, [&](const auto& host) { return std::ranges::count(change.joining, host) > 0; });
-    const bool may_restart = change.is_renamed || (change.is_run && former.size() == 1);
+    const std::string running = " \"bookstored@*\"";
     for (const std::string& host : former) {
-        steps.push_back(copy_step(host, "gets the configuration", planned_config));
-        const HostStep reload{host, "reloads", "sync -f /etc && systemctl reload \"bookstored@*\""};
-        steps.push_back(may_restart ? reload_or_restart(host, change.after) : reload);
+        if (!change.is_run) steps.push_back(copy_step(host, "gets the configuration", planned_config));
+        const std::string units = units_on(host, change.after);
+        if (change.is_run || change.is_renamed)
+            steps.push_back(reload_or_restart(host, former.size() == 1 && !units.empty() ? units : running));
+        else
+            steps.push_back({host, "reloads", "sync -f /etc && systemctl reload" + running});
+        // A retired process refuses to start unless its group needs it.
+        if (change.is_run && units.empty()) steps.back().command += " || true";
     }
+    for (const std::string& host : hosts_in(change.after))
+        if (change.is_run && !change.joining.empty())
+            steps.push_back(connect_step(host, change.after, change.joining));
     if (change.leaving.empty()) steps.push_back(wait_step(change.before == change.after));
     for (const std::string& host : change.leaving) {
         if (change.is_run && former.size() == 2) steps.push_back(drop_silent_nodes(host));
@@ -131,8 +205,12 @@ std::vector<HostStep> steps_to_reconfigure(const cluster::Replicas& replicas, bo
     steps.reserve(3 * hosts.size());
     for (const std::string& host : hosts)
         steps.push_back(copy_step(host, "gets the configuration", planned_config));
+    for (const std::string& host : hosts)
+        if (rolling)
+            steps.push_back({host, "starts stopped processes", "systemctl start" + units_on(host, replicas)});
+    if (rolling) steps.push_back(wait_step(true));
     for (const std::string& host : hosts) {
-        steps.push_back(reload_or_restart(host, replicas));
+        steps.push_back(reload_or_restart(host, units_on(host, replicas)));
         if (rolling || host == hosts.back()) steps.push_back(wait_step(true));
     }
     return steps;
@@ -159,7 +237,8 @@ std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const 
         steps.push_back({host, "completes an interrupted installation, if it has one",
                          complete + units_on(host, replicas)});
         steps.push_back({host, "gets the packages", folder, packages});
-        steps.push_back({host, "tests whether it can install them", install + " --simulate"});
+        steps.push_back({host, "tests whether it can install them and restart",
+                         install + " --simulate && " + config_check});
     }
     steps.push_back(wait_step(true));
     steps.push_back({this_machine, "takes a backup", backup});

@@ -22,8 +22,28 @@ HostCheck member_check(const std::string& host, const std::string& secret, const
 /// The host has no shop, or `config`, or `secret` and no running process. `config`: the text that it gets.
 HostCheck free_host_check(const std::string& host, const std::string& config, const std::string& secret,
                           const std::string& secret_file = "/etc/bookstored/secret");
+/// The host has no authority, or the one with this key.
+HostCheck authority_check(const std::string& host, const std::string& key);
 /// The host has the programs of the entrance.
 HostCheck entrance_check(const std::string& host, const Entrance& entrance);
+/// No firewall drops a connection between one of `hosts` and another host. Their processes need not run.
+void add_port_checks(const cluster::Replicas& replicas, const std::vector<std::string>& hosts,
+                     HostPlan& plan);
+/// Finds a firewall that rejects these connections, once the processes listen. Only warns about processes
+/// outside `hosts`, which may be stopped.
+HostStep connect_step(const std::string& host, const cluster::Replicas& replicas,
+                      const std::vector<std::string>& hosts);
+
+/// A file of this machine that every host gets.
+struct SharedFile {
+    std::string name;              ///< in host_folder
+    std::string contents, planned; ///< before and after the change
+    base::WallTime changed;
+};
+/// The file would undo no later change on the host. The secret salts the hashes, because sudo logs commands.
+HostCheck newer_file_check(const std::string& host, const SharedFile& file, const std::string& secret,
+                           const std::string& secret_file);
+
 /// Until the shop has the members of bookstored.conf; with `ready`, until all serve and vote, too.
 HostStep wait_step(bool ready);
 
@@ -35,7 +55,7 @@ struct HostChange {
 };
 
 std::vector<HostStep> steps_to_change(const HostChange& change);
-/// Applies a bookstored.conf that needs a restart. `rolling`: waits for the whole shop after each host.
+/// Applies a bookstored.conf that needs a restart. `rolling`: waits for the whole shop around each host.
 std::vector<HostStep> steps_to_reconfigure(const cluster::Replicas& replicas, bool rolling);
 /// `packages`: files of this machine. `backup`: the command that takes one.
 std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const std::string& packages,

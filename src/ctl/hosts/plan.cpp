@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/ip/host_name.hpp>
@@ -17,7 +18,50 @@
 namespace bookstore::ctl {
 namespace {
 
-constexpr int ssh_failed = 255;
+constexpr int ssh_failed = 255, check_failed = 3;
+
+/// Installs the files of the archive on its standard input in $folder. tar notices a stream that ends early.
+/// The new files inherit the group of the folder. The configuration comes last, because it names the others.
+constexpr std::string_view install_script = R"sh(
+set -e; mkdir -p $folder; exec 9<$folder; flock -w 600 9
+new=$(mktemp -d ${folder}.new-XXXXXX)/; trap 'rm -rf $new' EXIT
+tar -xmpf - --no-same-owner -C $new
+config=$(find $new -name bookstored.conf)
+for file in $new*; do
+  old=$folder${file##*/}
+  if cmp -s "$file" "$old" || { head -c 16 "$file" | grep -q $missing && test -s "$old"; }; then
+    rm "$file"
+  elif test -e $new.seen-* && test -e "$old" && ! sha256sum "$old" | grep -qxFf - $new.seen-*; then
+    echo "$old has changed since the check, and stays. Does somebody else change the shop?"; exit 1
+  fi
+done
+if test -n "$config"; then
+  ln -s $folder* $new 2>/dev/null || true
+  sed s,$folder,$new,g $config >$new.check; chmod g+rX $new $new.check
+  as=; test $(stat -c %G $folder) != bookstored || as="runuser -u bookstored --"
+  if ! said=$($as bookstored --check-config --config=$new.check 2>&1); then
+    echo "This host cannot start with the new files, so it keeps its own: $said" |
+      sed "s,$new.check,$config,g; s,$new,$folder,g"; exit 1
+  fi
+fi
+sync -f $new
+find $new -type f ! -name ".*" ! -name bookstored.conf -exec mv -t $folder {} +
+find $new -type f -name bookstored.conf -exec mv -t $folder {} +
+sync -f $new
+)sh";
+
+/// Has the hashes of the files in the host's host_folder, from before its checks.
+std::string seen_file(const std::string& host) {
+    return std::string(top_folder) + "/.seen-" + host;
+}
+
+std::string packed_files(const std::string& files) {
+    return "tar -chPf - --transform='s,.*/,,' " + files + " | ";
+}
+
+std::string as_root(const std::string& user, const std::string& command) {
+    return user == "root" ? command : "sudo -n sh -c " + shell_word(command);
+}
 
 /// Returns the exit status. The standard output stays free for the result.
 boost::asio::awaitable<int> run_shell_line(Context& context, std::string line) {
@@ -39,52 +83,57 @@ boost::asio::awaitable<int> run_shell_line(Context& context, std::string line) {
     co_return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 
-std::string line_to_run(const std::string& host, const std::string& command) {
-    if (host == this_machine || host == boost::asio::ip::host_name()) return "(" + command + ")";
-    return "ssh -oConnectTimeout=10 -oServerAliveInterval=10 root@" + host + " " + shell_word(command);
+std::string line_to_run(const std::string& host, const std::string& command, const std::string& user) {
+    if (host == this_machine) return "(" + command + ")";
+    if (host == boost::asio::ip::host_name())
+        return "(" + as_root(geteuid() == 0 ? "root" : user, command) + ")";
+    return "ssh -oConnectTimeout=10 -oServerAliveInterval=10 " + user + "@" + host + " " +
+           shell_word(as_root(user, command));
 }
 
-/// tar notices a stream that ends early. The new files inherit the group of the folder.
-std::string line_to_run(const HostStep& step) {
-    if (step.files.empty()) return line_to_run(step.host, step.command);
-    const std::string& folder = step.command;
-    const std::string present = folder + "\"${file##*/}\"";
-    const std::string keep_secrets = "for file in \"$new\"/*; do if head -c 16 \"$file\" | grep -q " +
-                                     missing_secret_mark + " && test -s " + present +
-                                     "; then rm \"$file\"; fi; done";
-    return "ls " + step.files + " >/dev/null && tar -chPf - --transform='s,.*/,,' " + step.files + " | " +
-           line_to_run(step.host, "mkdir -p " + folder + " && new=$(mktemp -d " + folder +
-                                      ".new-XXXXXX) && trap 'rm -rf \"$new\"' EXIT && tar -xmpf - "
-                                      "--no-same-owner -C \"$new\" && " +
-                                      keep_secrets + " && sync -f \"$new\" && mv \"$new\"/* " + folder +
-                                      " && sync -f \"$new\"");
+std::string line_to_run(const HostStep& step, const std::string& user) {
+    if (step.files.empty()) return line_to_run(step.host, step.command, user);
+    const std::string files = step.files + (step.command == host_folder ? " " + seen_file(step.host) : "");
+    const std::string values = "folder=" + step.command + " missing=" + missing_secret_mark;
+    return "ls " + files + " >/dev/null && " + packed_files(files) +
+           line_to_run(step.host, values + std::string(install_script), user);
 }
 
-std::string check_line(const HostCheck& check, const std::string& on_failure) {
-    const std::string complaint = "echo " + shell_word(check.host + " " + check.problem);
-    return "(" + check.command + ") >/dev/null 2>&1 || { " + complaint + "; " + on_failure + "; }";
+/// Prints the contents of seen_file(). The `checks` run at the same time, because some wait for the network.
+std::string check_script(const std::string& checks) {
+    return "sha256sum " + host_folder + "* 2>/dev/null; ! { " + checks +
+           "wait; } | sort | grep . >&2 || exit " + std::to_string(check_failed);
+}
+
+std::string why_check_failed(int status, const std::string& host, const std::string& user) {
+    if (status == check_failed) return host + " is not ready for this, see above";
+    if (user == "root")
+        return "ssh cannot reach root@" + host + " (if root may not log in there, add --ssh-user=NAME)";
+    return status == ssh_failed ? "ssh cannot reach " + user + "@" + host
+                                : user + "@" + host + " needs sudo without a password";
 }
 
 /// Returns the hosts that are down, and may be.
 boost::asio::awaitable<std::set<std::string>> check_all_hosts(Context& context, const HostPlan& plan) {
+    const std::string user = ssh_user(context.options);
     std::map<std::string, std::string> scripts; // one connection for each host
     for (const HostStep& step : plan.steps)
-        if (step.host != this_machine) scripts.try_emplace(step.host);
+        if (step.host != this_machine || !step.files.empty()) scripts.try_emplace(step.host);
     for (const HostCheck& check : plan.checks)
-        scripts[check.host] += check_line(check, "failed=1") + "; ";
+        scripts[check.host] += check_line(check) + " & ";
     std::set<std::string> down;
     std::vector<std::string> reasons;
     for (const auto& [host, script] : scripts) {
         context.err << "Checking " << host << "\n";
-        const std::string line = line_to_run(host, "failed=0; " + script + "exit $failed");
+        const std::string line =
+            "umask 077; " + line_to_run(host, check_script(script), user) + " >" + seen_file(host);
         const int status = co_await run_shell_line(context, line);
         if (status != 0 && std::ranges::count(plan.may_be_down, host) > 0) {
             context.warn(host +
                          " is left as it is; if it still has this shop's files, keep it off the network");
             down.insert(host);
         } else if (status != 0) {
-            reasons.push_back(status == ssh_failed ? "ssh cannot reach root@" + host
-                                                   : host + " is not ready for this, see above");
+            reasons.push_back(why_check_failed(status, host, user));
         }
     }
     if (!reasons.empty()) throw CommandFailed(boost::join(reasons, "; ") + ". No host was changed.");
@@ -93,32 +142,49 @@ boost::asio::awaitable<std::set<std::string>> check_all_hosts(Context& context, 
 
 } // namespace
 
+std::string ssh_user(const Options& options) {
+    std::string user = options.setting("ssh-user").value_or("root");
+    if (user.empty() || user[0] == '-' ||
+        !std::ranges::all_of(user, boost::is_alnum() || boost::is_any_of("._-@")))
+        throw UsageError("--ssh-user=" + user + ": allowed is the name of a user, such as admin");
+    return user;
+}
+
 std::string shell_word(const std::string& text) {
     return "'" + boost::replace_all_copy(text, "'", "'\\''") + "'";
 }
 
-HostStep copy_step(const std::string& host, const std::string& doing, const std::string& files) {
-    return {host, doing, "/etc/bookstored/", files};
+std::string check_line(const HostCheck& check) {
+    const std::string complaint = "echo " + shell_word(check.host + " " + check.problem);
+    return "(" + check.command + ") >/dev/null 2>&1 || { " + complaint + "; false; }";
 }
 
-std::string printed_step(const HostStep& step) {
+HostStep copy_step(const std::string& host, const std::string& doing, const std::string& files) {
+    return {host, doing, host_folder, files};
+}
+
+std::string printed_step(const HostStep& step, const std::string& user) {
     const std::string& host = step.host;
+    const std::string ssh = "ssh " + user + "@" + host + " ";
     if (step.files.empty())
-        return host == this_machine ? step.command : "ssh root@" + host + " " + shell_word(step.command);
+        return host == this_machine ? step.command : ssh + shell_word(as_root(user, step.command));
     if (host == this_machine) return "cp " + step.files + " " + step.command;
+    if (user != "root")
+        return packed_files(step.files) + ssh + "sudo -n tar -xmpf - --no-same-owner -C " + step.command;
     const std::string bracketed = host.find(':') == std::string::npos ? host : "[" + host + "]";
     return "scp " + step.files + " root@" + bracketed + ":" + step.command;
 }
 
 void print_plan(Context& context, const HostPlan& plan, const std::string& introduction) {
+    const std::string user = ssh_user(context.options);
     boost::json::array checks, commands;
     for (const HostCheck& check : plan.checks)
-        if (check.is_printed) checks.emplace_back(printed_step({check.host, "", check_line(check, "false")}));
+        if (check.is_printed) checks.emplace_back(printed_step({check.host, "", check_line(check)}, user));
     for (const HostStep& step : plan.steps)
         if (step.is_after_success)
-            commands.back().as_string().append(" && " + printed_step(step));
+            commands.back().as_string().append(" && " + printed_step(step, user));
         else
-            commands.emplace_back(printed_step(step));
+            commands.emplace_back(printed_step(step, user));
     if (context.json())
         return context.print_json({{"folder", top_folder}, {"checks", checks}, {"commands", commands}});
     context.out << introduction << "\nAdd --run to check the hosts and run these commands, or run them "
@@ -131,17 +197,19 @@ void print_plan(Context& context, const HostPlan& plan, const std::string& intro
 
 boost::asio::awaitable<void> run_plan(Context& context, const HostPlan& plan) {
     const std::set<std::string> down = co_await check_all_hosts(context, plan);
+    const std::string user = ssh_user(context.options);
     std::vector<HostStep> steps = plan.steps;
     std::erase_if(steps, [&](const HostStep& step) { return down.contains(step.host); });
     for (std::size_t i = 0; i < steps.size(); ++i) {
         const HostStep& step = steps[i];
-        context.err << "[" << i + 1 << "/" << steps.size() << "] "
-                    << (step.host == this_machine ? "this machine" : step.host) << " " << step.doing << "\n";
-        const int status = co_await run_shell_line(context, line_to_run(step));
+        const std::string what = (step.host == this_machine ? "this machine" : step.host) + " " + step.doing;
+        context.err << "[" << i + 1 << "/" << steps.size() << "] " << what << "\n";
+        const int status = co_await run_shell_line(context, line_to_run(step, user));
         if (status != 0)
-            throw CommandFailed("this has failed: " + printed_step(step) +
+            throw CommandFailed("this has failed: " + what +
                                 "\nRemove the cause, and repeat the command to complete it.");
     }
+    co_await run_shell_line(context, "rm -f " + seen_file("*"));
 }
 
 } // namespace bookstore::ctl

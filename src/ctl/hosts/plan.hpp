@@ -23,6 +23,7 @@ struct HostStep {
     std::string command;
     /// Files of this machine, as words of shell. If there are some, the step copies them to the folder
     /// `command`. With --run it creates the folder, and each file arrives whole or not at all.
+    /// In host_folder it replaces only files that the checks saw, and only by a configuration that can start.
     std::string files = {};
     /// Harmful unless the preceding step has succeeded, so both are printed as one line.
     bool is_after_success = false;
@@ -36,16 +37,26 @@ struct HostPlan {
 };
 
 inline const std::string this_machine = "localhost";
+inline const std::string host_folder = "/etc/bookstored/";
 /// In the first bytes of a file that stands in for a missing secret. run_plan() lets it replace no file.
 inline const std::string missing_secret_mark = "_missing0";
+inline std::string missing_secret(bool is_stripe_key, const std::string& token) {
+    return (is_stripe_key ? "sk_live" : "whsec") + missing_secret_mark + token + "\n";
+}
 inline constexpr CommandOption run_option{"run", "", "Checks all hosts over ssh, and runs the commands."};
+inline constexpr CommandOption ssh_user_option{"ssh-user", "NAME",
+                                               "Logs in to hosts as this user, and uses sudo -n: root."};
 
+/// The value of --ssh-user, which is safe in shell commands. Throws UsageError.
+std::string ssh_user(const Options& options);
 /// `text` as one word of shell.
 std::string shell_word(const std::string& text);
-/// Copies `files` to /etc/bookstored.
+/// Prints the problem and fails, unless the check passes.
+std::string check_line(const HostCheck& check);
+/// Copies `files` to host_folder.
 HostStep copy_step(const std::string& host, const std::string& doing, const std::string& files);
 /// The line that an operator runs on this machine.
-std::string printed_step(const HostStep& step);
+std::string printed_step(const HostStep& step, const std::string& user = "root");
 
 /// Prints `introduction` and the lines, or JSON with "folder", "checks" and "commands".
 void print_plan(Context& context, const HostPlan& plan, const std::string& introduction);

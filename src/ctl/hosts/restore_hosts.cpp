@@ -52,6 +52,7 @@ private:
     std::string token(const std::string& name) const { return base::sha256_hex(seed_ + name); }
     std::string add_file(const std::string& key, const fs::path& former);
     void add_files();
+    bool has_outdated_stripe_key() const;
 
     Context& context_;
     cluster::Description shop_;
@@ -133,6 +134,15 @@ void RestoredFiles::add_files() {
     }
 }
 
+/// This machine may have missed the shop's change to live mode, and in test mode anybody can pay with a test
+/// card. A backup of release 0.3.0 does not know the mode.
+bool RestoredFiles::has_outdated_stripe_key() const {
+    const fs::path file =
+        context_.options.config.parent_path() / fs::path(shop_.one("stripe.secret-key-file")).filename();
+    if (!fs::is_regular_file(file) || shop_.one("about.stripe-mode") == "test") return false;
+    return contents_of_file(file).find("k_test_") != std::string::npos;
+}
+
 /// Copies a file from this machine's configuration, if that is the shop's. A missing secret gets a value that
 /// nobody accepts, so mails and webhooks wait for the right one. Empty: the key is left out.
 std::string RestoredFiles::add_file(const std::string& key, const fs::path& former) {
@@ -144,15 +154,19 @@ std::string RestoredFiles::add_file(const std::string& key, const fs::path& form
         name.insert(0, "other-");
     const fs::path copy = own.config.parent_path() / name, path = place_ / name;
     const bool is_secret = !key.starts_with("frontend.") && key != "mail.ca-file";
-    if (!own.config.empty() && own.shop.checkout.url == shop_.one("checkout.url") && fs::exists(copy) &&
-        !own.has("rehearsal")) {
+    const bool is_outdated = key.starts_with("stripe.") && has_outdated_stripe_key();
+    if (!is_outdated && !own.config.empty() && own.shop.checkout.url == shop_.one("checkout.url") &&
+        fs::exists(copy) && !own.has("rehearsal")) {
         texts[name] = contents_of_file(copy);
     } else if (is_secret) {
-        texts[name] = (key == "stripe.secret-key-file" ? "sk_live" : "whsec") + missing_secret_mark +
-                      token(name) + "\n";
+        texts[name] = missing_secret(key == "stripe.secret-key-file", token(name));
         if (!own.has("rehearsal"))
-            context_.warn(key + " is missing: write the secret into " + path.string() +
-                          " on each host, and restart its processes");
+            context_.warn(key + " is missing" +
+                          (is_outdated ? ", because this machine has only that of test mode" : "") +
+                          ": write the secret into " + path.string() +
+                          (hosts_.size() == 1
+                               ? ", and restart the processes"
+                               : " on one host, and run bookstorectl host configure --run there"));
     } else {
         context_.warn(key + " is left out, because " + former.string() + " is missing");
         return {};
@@ -195,11 +209,17 @@ boost::asio::awaitable<void> require_shop_gone(Context& context, const cluster::
             throw CommandFailed("a shop still serves at " + to_string(line) +
                                 "; stop it, or add --rehearsal");
     }
+    const std::string former =
+        boost::join(hosts_in({lines, shop.lines(Role::catalog), shop.lines(Role::frontend)}), ", ");
+    context.warn("the shop's former hosts (" + former +
+                 ") must not boot again with their data: they would be a second "
+                 "shop, which takes the address, mails customers and refunds payments. Erase their disks, or "
+                 "keep them off the network");
 }
 
 /// The first host has the first replica of both groups. The others start empty, and join.
 HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, const fs::path& backup,
-                         const std::string& options) {
+                         const std::string& options, bool is_run) {
     const std::string spool = "/var/backups/bookstored/restore/";
     const bool is_set = fs::is_directory(backup);
     const std::vector<std::string> hosts = hosts_in(files.replicas);
@@ -212,6 +232,7 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
                options + "; } && " + start;
     };
     HostPlan plan;
+    add_port_checks(files.replicas, hosts, plan);
     plan.steps.push_back(
         {first, "makes room for the backup",
          "install -d -m 700 " + spool + " && rm -f " + spool + "description " + spool + "ahead"});
@@ -231,6 +252,8 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
             if (its_host == hosts[id]) start += " bookstored@" + process;
         plan.steps.push_back({host, id == 0 ? "restores the backup" : "joins", restore_and(id, start)});
     }
+    for (const std::string& host : hosts)
+        if (is_run && hosts.size() > 1) plan.steps.push_back(connect_step(host, files.replicas, hosts));
     plan.steps.push_back(
         {first, "waits until all processes serve", "bookstorectl host wait --ready && rm -rf " + spool});
     for (const std::string& host : files.entrance ? hosts : std::vector<std::string>())
@@ -261,7 +284,7 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
     const fs::path folder = fs::path(top_folder) / ("restore-" + base::sha256_hex(identity).substr(0, 8));
     const RestoredFiles files(context, shop, hosts, folder, "/etc/bookstored");
     files.write();
-    const HostPlan plan = plan_of_restore(files, folder, backup, passed);
+    const HostPlan plan = plan_of_restore(files, folder, backup, passed, runs);
     if (!runs)
         co_return print_plan(context, plan,
                              "The folder " + folder.string() +

@@ -10,8 +10,8 @@
 #include <bookstore/base/text.hpp>
 
 #include "cluster/config_text.hpp"
-#include "ctl/admin/init.hpp"
 #include "ctl/hosts/entrance_check.hpp"
+#include "ctl/hosts/host_plans.hpp"
 #include "ctl/hosts/setup_files.hpp"
 #include "ctl/shop/staff.hpp"
 
@@ -124,6 +124,20 @@ void take_setup_answers(Context& context, SetupFiles& files, bool asks) {
     }
 }
 
+/// The program writes to the standard error, which keeps the standard output for the result.
+bool program_succeeds(std::vector<std::string> words) {
+    std::vector<char*> arguments(words.size() + 1);
+    std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+    posix_spawn_file_actions_t actions{};
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+    pid_t child = 0;
+    const int error = posix_spawnp(&child, arguments[0], &actions, nullptr, arguments.data(), environ);
+    posix_spawn_file_actions_destroy(&actions);
+    int status = 0;
+    return error == 0 && waitpid(child, &status, 0) == child && status == 0;
+}
+
 /// On a terminal, a wrong answer leads to the same questions, which then offer the earlier answers.
 cluster::Config complete_setup_files(Context& context, SetupFiles& files) {
     const Options& options = context.options;
@@ -136,7 +150,12 @@ cluster::Config complete_setup_files(Context& context, SetupFiles& files) {
     for (;;) {
         try {
             take_setup_answers(context, files, asks);
-            return files.check();
+            return files.check([&](const std::string& file) { // the daemon may be older than this program
+                return options.has("folder") ||
+                       program_succeeds(
+                           {"/bin/sh", "-c",
+                            "PATH=$PATH:/usr/bin bookstored --check-config --config=$0 >/dev/null", file});
+            });
         } catch (const UsageError& error) {
             if (!asks || has_options || std::cin.fail()) throw;
             context.err << "\n"
@@ -145,18 +164,8 @@ cluster::Config complete_setup_files(Context& context, SetupFiles& files) {
     }
 }
 
-/// The program writes to the standard error, which keeps the standard output for the result.
-void run_setup_step(std::vector<std::string> words) {
-    std::vector<char*> arguments(words.size() + 1);
-    std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
-    posix_spawn_file_actions_t actions{};
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-    pid_t child = 0;
-    const int error = posix_spawnp(&child, arguments[0], &actions, nullptr, arguments.data(), environ);
-    posix_spawn_file_actions_destroy(&actions);
-    int status = 0;
-    if (error != 0 || waitpid(child, &status, 0) != child || status != 0)
+void run_setup_step(const std::vector<std::string>& words) {
+    if (!program_succeeds(words))
         throw CommandFailed(
             "`" + boost::join(words, " ") +
             "` failed. Your answers are saved; remove the cause, and run bookstorectl setup again");
@@ -183,11 +192,15 @@ void start_set_up_shop(Context& context, const SetupFiles& files, const cluster:
                        bool changed) {
     run_setup_step({"sync", "-f", "/etc/bookstored"});
     if (changed && !files.is_new()) run_setup_step({"systemctl", "try-restart", "bookstored@*"});
-    fs::remove(restart_mark);
-    if (std::ranges::any_of(config.replicas, [](const auto& role) { return role.size() != 1; })) {
-        if (changed) context.warn("only this host has changed; give the same answers on each other host");
-        return;
-    }
+    // Only a warning, because a script for hosts without ssh between them runs `setup` on each.
+    if (hosts_in(config.replicas).size() > 1 && (changed || context.options.has("ssh-user")) &&
+        !program_succeeds({"env", "-C", std::string(restart_mark), fs::read_symlink("/proc/self/exe"),
+                           "--config=" + host_folder + "bookstored.conf", "host", "configure", "--run",
+                           "--ssh-user=" + ssh_user(context.options)}))
+        context.warn("not all hosts have your changes; remove the cause above, and run bookstorectl host "
+                     "configure --run");
+    fs::remove_all(restart_mark);
+    if (std::ranges::any_of(config.replicas, [](const auto& role) { return role.size() != 1; })) return;
     run_setup_step({std::string(entrance_script), "ports"});
     run_setup_step({"systemctl", "enable", "--quiet", "--now", "bookstored@catalog-0", "bookstored@order-0",
                     "bookstored@frontend-0"});
@@ -220,7 +233,7 @@ boost::asio::awaitable<void> invite_first_owner(Context& context, const cluster:
     else if (context.json())
         context.print_json({{"changed", changed}});
     else
-        context.out << (changed ? "The shop runs with your changes." : "Nothing has changed.")
+        context.out << (changed ? "This host runs with your changes." : "Nothing has changed.")
                     << " For a new link to the back office, add --owner=NAME.\n";
 }
 
@@ -237,6 +250,7 @@ boost::asio::awaitable<int> set_up_shop(Context& context) {
     if (access(folder.c_str(), W_OK) != 0)
         throw CommandFailed("cannot write to " + folder.string() + "; run this as root");
 
+    ssh_user(context.options);
     SetupFiles files(folder);
     const auto before = recorded_entrance(folder / "bookstored.conf");
     const std::string currency = base::lower_ascii(files.value("shop.currency"));
@@ -276,6 +290,7 @@ constexpr CommandOption setup_options[] = {
     {"stripe-webhook-secret-file", "FILE", "Holds the signing secret of Stripe's events."},
     {"owner", "NAME", "Prints a link for this owner, also in a later run."},
     {"owner-email", "ADDRESS", "Lets that owner ask for a new link by mail."},
+    ssh_user_option,
     {"folder", "DIR", "Only writes the files, to DIR, and starts nothing."},
 };
 
@@ -285,12 +300,14 @@ const Command setup_command{
     .name = "setup",
     .synopsis = "",
     .summary = "Opens a shop on this host.",
-    .details = "Asks for the domain, the currency and, if wanted, mail and Stripe. Writes /etc/bookstored, "
-               "starts the\n"
-               "shop and Caddy, and prints the owner's link to the back office. Run it as root.\n"
-               "With --domain and --currency, or without a terminal, it asks nothing. A later run changes "
-               "only what\n"
-               "its options or answers name, and restarts the shop if that is needed.\n",
+    .details =
+        "Asks for the domain, the currency and, if wanted, mail and Stripe. Writes /etc/bookstored, "
+        "starts the\n"
+        "shop and Caddy, and prints the owner's link to the back office. Run it as root.\n"
+        "With --domain and --currency, or without a terminal, it asks nothing. A later run changes "
+        "only what\n"
+        "its options or answers name, and restarts the shop if that is needed. In a shop of several hosts\n"
+        "it then runs `host configure --run`, and warns if that fails.\n",
     .options = setup_options,
     .run = &set_up_shop,
 };

@@ -115,7 +115,7 @@ std::string with_configured_value(std::string_view text, std::string_view key, s
 SetupFiles::SetupFiles(fs::path folder)
     : folder_(std::move(folder)), is_new_(!fs::exists(folder_ / "bookstored.conf")) {
     if (!is_new_) {
-        config_ = contents_of_file(folder_ / "bookstored.conf");
+        config_ = config_as_read_ = contents_of_file(folder_ / "bookstored.conf");
         return;
     }
     const auto files = single_host_files();
@@ -169,7 +169,7 @@ void SetupFiles::set_domain(const std::string& name) {
         if (value(key).empty()) set(key, configured_value(keys, key));
 }
 
-cluster::Config SetupFiles::check() const {
+cluster::Config SetupFiles::check(const std::function<bool(const std::string& file)>& can_start) const {
     const StagingFolder staging(folder_);
     std::string text = config_;
     for (const auto& [key, name] : secret_names_)
@@ -177,7 +177,10 @@ cluster::Config SetupFiles::check() const {
     Options staged;
     staged.config = staging.add("bookstored.conf", text, for_service);
     try {
-        return read_cluster_config(staged);
+        cluster::Config config = read_cluster_config(staged);
+        if (!can_start(staged.config))
+            throw UsageError("the installed bookstored refuses these answers; upgrade it first");
+        return config;
     } catch (const UsageError& error) {
         throw UsageError(staging.without_places(error.what()));
     }
@@ -195,6 +198,10 @@ bool SetupFiles::write() const {
     for (const auto& [name, text] : entrance_)
         stage(name, text, for_service | fs::perms::others_read);
     stage("bookstored.conf", config_, for_service | fs::perms::others_read);
+    if (const fs::path file = folder_ / "bookstored.conf";
+        fs::exists(file) && contents_of_file(file) != config_as_read_)
+        throw CommandFailed(file.string() +
+                            " has changed meanwhile, and stays; run bookstorectl setup again");
     for (const fs::path& file : staged)
         fs::rename(file, folder_ / file.filename());
     return !staged.empty();

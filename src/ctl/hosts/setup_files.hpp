@@ -2,6 +2,7 @@
 /// \file
 /// The files that `setup` writes. A later run changes single keys, and keeps all other lines.
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -32,15 +33,16 @@ public:
     /// Throws UsageError, and CommandFailed where another's files or hosts are concerned.
     void set_domain(const std::string& name);
 
-    /// Reads the changed files as bookstored would. Throws UsageError.
-    cluster::Config check() const;
-    /// Replaces each file that differs, the configuration last. Returns whether there was one.
+    /// Reads the changed files as bookstored would, and then asks `can_start`. Throws UsageError.
+    cluster::Config check(const std::function<bool(const std::string& file)>& can_start) const;
+    /// Replaces each file that differs, the configuration last. Returns whether there was one. Throws
+    /// CommandFailed if somebody else has changed the configuration meanwhile.
     bool write() const;
 
 private:
     std::filesystem::path folder_;
     bool is_new_;
-    std::string config_;
+    std::string config_, config_as_read_;
     std::map<std::string, std::string> secret_names_;       ///< by key
     std::map<std::string, std::string> secrets_, entrance_; ///< texts by the file's name
 };

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""Stands in for ssh and systemctl, by the name of its link. A host is the folder $HOSTS/ADDRESS, with its own /etc and
-/var. ssh runs the command on this machine, and systemctl starts real processes.
+"""Stands in for ssh, sudo and systemctl, by the name of its link. A host is the folder $HOSTS/ADDRESS, with its own
+/etc and /var. ssh runs the command on this machine, and systemctl starts real processes.
 
-If $KILL_AFTER is N, the Nth call of ssh kills its process group when its command has ended."""
+If $KILL_AFTER is N, the Nth call of ssh kills its process group when its command has ended. If $PAUSE_AFTER is N,
+it runs $MEANWHILE then. Only $LOGIN may log in, and only admin may use sudo."""
+import itertools
 import os
 import re
 import select
@@ -18,8 +20,12 @@ LIMIT_S = 60
 
 
 def ssh(arguments: list[str]) -> int:
-    user, command = arguments[-2:]
-    root = HOSTS / user.removeprefix('root@')
+    target, *words = itertools.dropwhile(lambda word: word.startswith('-'), arguments)
+    user, host = target.split('@')
+    root, command = HOSTS / host, ' '.join(words)
+    if user != os.environ.get('LOGIN', 'root') or (user != 'root' and not command.startswith('sudo -n ')):
+        print(f'{target}: Permission denied', file=sys.stderr)
+        return 255
     if not root.exists():
         print(f'ssh: connect to host {root.name} port 22: No route to host', file=sys.stderr)
         return 255
@@ -30,7 +36,15 @@ def ssh(arguments: list[str]) -> int:
         calls.write('.')
     if str((HOSTS / 'calls').stat().st_size) == os.environ.get('KILL_AFTER'):
         os.killpg(0, signal.SIGKILL)
+    if str((HOSTS / 'calls').stat().st_size) == os.environ.pop('PAUSE_AFTER', None):
+        subprocess.run(os.environ['MEANWHILE'], shell=True, stdout=sys.stderr, check=True)
     return status
+
+
+def sudo(arguments: list[str]) -> int:
+    if os.environ['LOGIN'] != 'admin':
+        sys.exit('sudo: a password is required')
+    os.execvp(arguments[1], arguments[1:])
 
 
 def running(root: Path) -> dict[str, int]:
@@ -60,6 +74,8 @@ def start(root: Path, instance: str) -> None:
     own = {'cluster.secret-file': 'secret', 'cluster.admin-secret-file': 'admin-secret'}
     if '[tls]' in config:
         own |= {'tls.cert-file': 'cert.pem', 'tls.key-file': 'key.pem', 'tls.trusted-ca-file': 'ca.pem'}
+    if '[stripe]' in config:
+        own |= {'stripe.secret-key-file': 'stripe-key', 'stripe.webhook-secret-file': 'stripe-events'}
     with (root / f'{instance}.log').open('a') as log:
         process = subprocess.Popen(['bookstored', f'--instance={instance}', f'--config={etc}/bookstored.conf',
                                     f'--data-dir={root}/var/lib/bookstored/{instance}',
@@ -90,11 +106,11 @@ def systemctl(arguments: list[str]) -> int:
         if verb in ('disable', 'restart'):
             stop(root, instance)
             (enabled / f'bookstored@{instance}').unlink(missing_ok=True)
-        if verb in ('enable', 'restart') and instance not in running(root):
+        if verb in ('enable', 'restart', 'start') and instance not in running(root):
             (enabled / f'bookstored@{instance}').touch()
             start(root, instance)
     return 0
 
 
 if __name__ == '__main__':
-    sys.exit({'ssh': ssh, 'systemctl': systemctl}[Path(sys.argv[0]).name](sys.argv[1:]))
+    sys.exit({'ssh': ssh, 'sudo': sudo, 'systemctl': systemctl}[Path(sys.argv[0]).name](sys.argv[1:]))

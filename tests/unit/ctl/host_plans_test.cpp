@@ -43,6 +43,12 @@ TEST_CASE("a new host starts before the others hear of it, and a leaving one sto
     CHECK(steps.back().is_after_success);
 }
 
+TEST_CASE("with --run, all former hosts accept a change before a new host uses its id", "[ctl][host]") {
+    CHECK(outline(steps_to_change({shop_on({"a", "b"}), shop_on({"a", "b", "c"}), {"c"}, {}, false, true})) ==
+          Lines{"a gets", "b gets", "c gets", "c starts", "a applies", "b applies", "a connects",
+                "b connects", "c connects", "waits"});
+}
+
 TEST_CASE("a repeated removal still reaches the host that the file no longer names", "[ctl][host]") {
     const auto steps = steps_to_change({shop_on({"a", ""}), shop_on({"a", ""}), {}, {"b"}});
     CHECK(outline(steps) == Lines{"a gets", "a reloads", "b gets", "b reloads", "waits", "b stops"});
@@ -64,8 +70,9 @@ TEST_CASE("a host that has listened on loopback restarts when the shop grows", "
 TEST_CASE("hosts restart without a pause only if old and new ones cannot work together", "[ctl][host]") {
     CHECK(outline(steps_to_reconfigure(shop_on({"a", "b"}), false)) ==
           Lines{"a gets", "b gets", "a applies", "b applies", "waits"});
-    CHECK(outline(steps_to_reconfigure(shop_on({"a", "b"}), true)) ==
-          Lines{"a gets", "b gets", "a applies", "waits", "b applies", "waits"});
+    CHECK(outline(steps_to_reconfigure(shop_on({"a", "b"}), true)) == Lines{"a gets", "b gets", "a starts",
+                                                                            "b starts", "waits", "a applies",
+                                                                            "waits", "b applies", "waits"});
 }
 
 TEST_CASE("an upgrade tests all hosts and takes a backup before it installs on one", "[ctl][host]") {

@@ -1,0 +1,24 @@
+#pragma once
+/// \file
+/// The secrets and certificates that `bookstorectl host` puts into top_folder. All throw std::runtime_error.
+#include "ctl/hosts/host_plans.hpp"
+
+namespace bookstore::ctl {
+
+inline const auto planned_secrets = std::filesystem::path(top_folder) / "+secrets"; ///< no host has this name
+
+SharedFile read_shared(const std::filesystem::path& file, const std::string& name);
+/// Lets the files for Stripe, mail and webhooks travel with each copy of the configuration. A leaving host
+/// learns no secret: it gets stand-ins for those that it lacks.
+void add_shared_files(const cluster::Config& config, const SharedFile& configuration,
+                      const HostChange& change, HostPlan& plan);
+/// Copies this host's authority to top_folder, unless that has one.
+void take_own_authority(const cluster::Config& config);
+/// Uses the authority of `init --tls` or `host tls`, or else files that the operator has put into the host's
+/// folder. Returns the files, as words of shell.
+std::string provide_certificate(const cluster::Config& config, const std::string& host);
+/// `text`: the configuration.
+void write_new_host(Context& context, const cluster::Config& config, const std::string& host,
+                    const std::string& text);
+
+} // namespace bookstore::ctl
