@@ -89,11 +89,17 @@ public:
     bool adds_up() const {
         return options_.merges_repeats && (lists_quantities(options_.purpose) || notes_.has_shelves);
     }
-    bool wants_row() const { return waiting_.empty() || (adds_up() && bytes_ <= options_.waiting_bytes_max); }
+    bool wants_row() const {
+        return waiting_.empty() || (holds_rows() && bytes_ <= options_.waiting_bytes_max);
+    }
     void push(BookRow row);
     std::optional<BookRow> pop();
 
 private:
+    bool holds_rows() const {
+        return adds_up() || (options_.merges_repeats && options_.purpose == Purpose::prices);
+    }
+    void refuse_two_prices(BookRow& row);
     /// Remembers `key`.
     bool was_seen(const std::string& key);
     void drop_repeated_sku(BookRow& row);
@@ -133,7 +139,7 @@ void Repeats::drop_repeated_sku(BookRow& row) {
 
 bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
     const auto found = by_key_.find(key);
-    if (found == by_key_.end()) return false;
+    if (found == by_key_.end() || !adds_up()) return false;
     BookRow& first = *found->second;
     const auto agree = [](const std::string& a, const std::string& b) {
         return a.empty() || b.empty() || a == b;
@@ -157,20 +163,38 @@ bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
     return true;
 }
 
+/// For a row that repeats a book in a price list: nothing tells which of two prices is right.
+void Repeats::refuse_two_prices(BookRow& row) {
+    auto found = by_key_.find(id_key(row));
+    if (found == by_key_.end()) found = by_key_.find(identity_of(row.book));
+    if (found == by_key_.end() || found->second->book.cost == row.book.cost) return;
+    BookRow& first = *found->second;
+    if (std::ranges::count(row.members, "cost") == 0 || std::ranges::count(first.members, "cost") == 0)
+        return;
+    for (const auto& [one, other] : {std::pair(&first, row.line), std::pair(&row, first.line)})
+        one->problems = {{one->line, "price",
+                          "line " + std::to_string(other) +
+                              " has another price for this book; --rows=LINE=skip leaves the wrong one out",
+                          "two-prices"}};
+}
+
 void Repeats::push(BookRow row) {
     if (row.problems.empty() && !lists_quantities(options_.purpose)) drop_repeated_sku(row);
     const bool is_compared = row.problems.empty() && options_.merges_repeats;
-    const std::string id = is_compared && adds_up() ? id_key(row) : "",
+    const std::string id = is_compared && holds_rows() ? id_key(row) : "",
                       identity = is_compared ? identity_of(row.book) : "";
     if (add_to_earlier(row, id) || add_to_earlier(row, identity)) return;
     const bool repeats =
         was_seen(identity) &&
         (id_key(row).empty() || (!row.book.isbn.empty() && !lists_quantities(options_.purpose)));
     if (was_seen(id) || repeats) row.problems.push_back(repetition_of(row));
+    if (options_.purpose == Purpose::prices && row.problems.size() == 1 &&
+        row.problems[0].code.starts_with("repeated"))
+        refuse_two_prices(row);
     bytes_ += waiting_bytes(row);
     BookRow& added = waiting_.emplace_back(std::move(row));
     for (const std::string* key : {&id, &identity})
-        if (!key->empty() && added.problems.empty() && adds_up()) by_key_.emplace(*key, &added);
+        if (!key->empty() && added.problems.empty() && holds_rows()) by_key_.emplace(*key, &added);
 }
 
 std::optional<BookRow> Repeats::pop() {

@@ -273,6 +273,11 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     values["refund_follows"] = order.by_totals && !order.lapsed;
     values["offers_withdrawal"] = settings.offers_withdrawal();
     if (entry.undone) values["undoes"].emplace_object()[entry.undone->step] = true;
+    if (entry.type == shop::entry_type::refund_undone) { // it reads like the undoing of that step
+        values["on"].emplace_object()["order_undone"] = true;
+        values["undoes"].emplace_object()[shop::step_kind::refund] = true;
+        values["entry"].as_object().erase("refund");
+    }
     // A former e-mail address may be a stranger's.
     if (!settings.url.empty() && entry.type != shop::entry_type::customer_changed)
         values["link"] = settings.url + "/#/order/" + std::to_string(number(order.number)) + "/" +

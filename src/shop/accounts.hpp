@@ -51,8 +51,11 @@ Purposes purposes_of(const OrderView& order);
 Purposes purposes_after(const OrderView& before, const OrderView& after, const Entry& entry,
                         Charges& returned);
 Charges charges_by_purposes(const OrderView& order, const Purposes& purposes);
+/// The part of a return's refund that pays for its copies, and so repeats no failed refund.
+std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
+                               const Charges& returned);
 /// OrderView::unsent for `after`, which follows `before`.
-std::int64_t unsent_after(const OrderView& before, const OrderView& after);
+std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies);
 /// Sets the members of a new payment that later charges depend on.
 void note_state_before(Payment& payment, const OrderView& order);
 /// Adjustment::lowers; empty if all adjustments together would exceed the price.

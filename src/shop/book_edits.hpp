@@ -82,9 +82,6 @@ inline std::int64_t stock_set_to(const Catalog& catalog, const StoredBook& book,
     return is_count || is_awaited ? std::max<std::int64_t>(copies - held_copies(catalog, book), 0) : copies;
 }
 
-/// The entry that has last set the book's stock; 0: there is none.
-EntryNumber last_count(const Catalog& catalog, ItemId item);
-
 /// Sums of these depend only on the copies of each book, and not on rows or batches.
 std::uint32_t delivery_checksum(const StockDelta& copies);
 

@@ -40,17 +40,6 @@ struct WithdrawnBook {
     }
 };
 
-/// The entry that has last set the stock of a book.
-struct CountedBook {
-    ItemId id{};
-    EntryNumber entry{};
-    EntryNumber relied_on{}; ///< the last order.undone that has left its copies to a count, which then stays
-    static constexpr auto fields() {
-        return list(field("id", &CountedBook::id), field("entry", &CountedBook::entry),
-                    field("relied_on", &CountedBook::relied_on, {.since = release_0_4_level}));
-    }
-};
-
 /// The changes to a book that stayed when their imports were undone. Undoing a later import completes that.
 struct KeptChanges {
     static constexpr std::size_t count_max = 10; ///< then the oldest is forgotten
@@ -124,6 +113,16 @@ struct Catalog {
     ShortBook shortfall(ItemId item) const {
         const ShortBook* row = shortfalls.find(item);
         return row == nullptr ? ShortBook{item} : *row;
+    }
+
+    CountedBook counted(ItemId item) const {
+        const CountedBook* row = counted_books.find(item);
+        return row == nullptr ? CountedBook{item} : *row;
+    }
+    void note(ItemId item, EntryNumber CountedBook::* member, EntryNumber entry) {
+        CountedBook row = counted(item);
+        row.*member = entry;
+        counted_books.put(row);
     }
 
     /// Limits of remembered outcomes: see CatalogState::memory_max().
@@ -253,6 +252,9 @@ void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, ba
 void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, const OrderView& before,
                  const OrderView& after);
 std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order);
+/// Whether copies were booked since a step without restocking. They may be the step's own, replace those, or
+/// be further ones.
+bool needs_count(const Catalog& catalog, const OrderView& order, const StaffStep& step);
 /// Enters the undoing of `step` into `entry`, but for its money. False: the shelf lacks the copies.
 bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& order, const StaffStep& step);
 
@@ -268,9 +270,9 @@ void queue_checkout(const Catalog& catalog, Entry& entry, const std::vector<Sold
                     std::int64_t sign);
 /// The same for an entry that changes a waiting order. Starts the time to pay when the order is complete.
 void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order);
-/// The same for a line that waits for `copies` more. `orderable` is added to the book.
-void queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
-                 std::int64_t copies, std::int64_t orderable = 0);
+/// The same for a line that waits for `copies` more.
+QueueDelta& queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
+                        std::int64_t copies);
 /// The deadline of an order that `entry` makes complete, if it has one.
 std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const Entry& entry,
                                                   const OrderView& order);

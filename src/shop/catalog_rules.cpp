@@ -122,16 +122,30 @@ CatalogOutcome decide(Catalog& catalog, const CountInvoicesByYear&) {
     return Done{};
 }
 
+void recall_awaited(Holdings& holdings, const AwaitedCopies& first) {
+    std::optional<HeldOrder> held = holdings.order(first.order);
+    if (!held || held->state.took_no_stock || held->state.lines.size() != first.copies.size()) return;
+    for (std::size_t i = 0; i < first.copies.size(); ++i)
+        if (OrderLine& line = held->state.lines[i]; first.copies[i] > 0 && line.waiting == 0 && !line.awaited)
+            line.awaited = first.copies[i];
+    holdings.put(std::move(*held));
+}
+
 CatalogOutcome decide(Catalog& catalog, const PackOrders& command) {
     if (record::check(command)) return InvalidCommand{};
     if (!catalog.file_tariff.empty()) catalog.file_tariff.erase(EntryNumber{1});
     if (command.plain_tariff) catalog.file_tariff.put({EntryNumber{1}, *command.plain_tariff});
     if (command.release_0_4) catalog.shop.release_0_4 = true;
-    if (catalog.holdings.packs_orders()) return Done{};
+    for (const AwaitedCopies& first : command.awaited)
+        recall_awaited(catalog.holdings, first);
+    if (command.is_last_page) catalog.shop.knows_awaited = true;
+    CatalogOutcome outcome =
+        command.release_0_4 && !catalog.shop.knows_awaited ? CatalogOutcome(Outdated{}) : Done{};
+    if (catalog.holdings.packs_orders()) return outcome;
     catalog.shop.packed_from = EntryNumber{number(catalog.journal.head().number) + 1};
     if (!catalog.imports.empty())
         catalog.shop.conditions_from = catalog.inventory.next_free().value_or(ItemId{});
-    return Done{};
+    return outcome;
 }
 
 CatalogOutcome decide(Catalog& catalog, const SetShopId& command) {

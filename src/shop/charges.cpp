@@ -92,8 +92,8 @@ Charges agreed_prices(const OrderView& order, const Purposes& purposes) {
     const auto is_for_copies = [](const RefundPart& part) { return part.item != ItemId{}; };
     const bool was_settled =
         sum_of(purposes.kept) > 0 || std::ranges::any_of(purposes.refunds, is_for_copies);
-    const Charges prices =
-        was_settled ? prices_of_rest(order) : lesser(prices_of_rest(order), billed_prices(order));
+    Charges prices = prices_of_rest(order);
+    if (!was_settled && !has_copies(order)) prices.back() = billed_prices(order).back();
     return plus(prices, lesser(with_tax(order, purposes.discounts), prices), -1);
 }
 
@@ -295,7 +295,9 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     std::int64_t repaid = std::min(debt, rest + fall);
     // Refunding a part payment only gives that back.
     if (after.is_cancelled() || before.is_unpaid()) repaid = std::max(repaid, rest);
-    if (!was_paid_in_full(after) && debt + written_off(after) < 0) repaid = goodwill;
+    if ((entry.type == entry_type::order_unpaid || before.is_unpaid()) && !was_paid_in_full(after) &&
+        debt + written_off(after) < 0)
+        repaid = goodwill;
     earmark(purposes, after, {}, std::min(repaid, goodwill));
     pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), purposes.kept));
     return purposes;
@@ -309,12 +311,27 @@ Charges charges_by_purposes(const OrderView& order, const Purposes& purposes) {
     return plus(charges, part_of(forgiven(order, purposes), charges), -1);
 }
 
-std::int64_t unsent_after(const OrderView& before, const OrderView& after) {
+std::optional<std::int64_t> forgiven_debt(const OrderView& order) {
+    if (!order.purposes || written_off(order) == 0) return std::nullopt;
+    return forgiven(order, *order.purposes);
+}
+
+std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
+                               const Charges& returned) {
+    if (before.unsent == 0) return 0;
+    Purposes purposes = purposes_of(before);
+    const std::int64_t price =
+        sum_of(entry.returned.empty() ? returned : remove_copies(purposes, before, after));
+    return std::clamp<std::int64_t>(price - std::max<std::int64_t>(goodwill_of(before, purposes), 0), 0,
+                                    entry.refund);
+}
+
+std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies) {
     std::int64_t failed = 0;
     for (const Refund& refund : after.refunds)
         failed += refund.failed ? refund.amount : 0;
     const std::int64_t sent = after.refunded.value_or(0) - after.unexplained;
-    return std::max<std::int64_t>(std::min(granted_refunds(before) - sent, failed), 0);
+    return std::max<std::int64_t>(std::min(granted_refunds(before) + for_copies - sent, failed), 0);
 }
 
 void note_state_before(Payment& payment, const OrderView& order) {

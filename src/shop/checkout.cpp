@@ -121,6 +121,7 @@ void count_waiting(OrderView& order, const QueueChange& queue, bool removes, std
         line->waiting += sign * change.waiting;
         line->arrives = sign > 0 ? change.arrives : change.former;
         if (change.awaited) line->awaited = sign > 0 ? change.awaited : std::nullopt;
+        if (auto& awaited = line->awaited) *awaited -= sign * change.unclaimed;
         if (removes) line->unsupplied -= sign * change.waiting;
     }
     if (queue.pay_by && order.pay_seconds == 0)
@@ -173,6 +174,7 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
         order.lapsed = !forwards;
         order.payment = payment_status::unpaid;
     }
+    if (type == customer_changed) order.corrections += sign;
     if (type == order_ready) order.ready_at = at;
     if (type == order_withdrawn) order.withdrawn_at = at;
     if (type == order_returned && order.withdrawn_at) order.returns_since_withdrawal += sign;
@@ -408,6 +410,10 @@ Refusal Refused::refusal() const {
         return {
             409, "order-state",
             "The step cannot be undone: its copies are reserved, have left the shop, or will never arrive."};
+    case Reason::count_first:
+        return {409, "count-first",
+                "The step has not restocked its copies, and copies were booked since; they may be the same "
+                "ones. Count these books, with any copies that lie aside for this order, and undo again."};
     case Reason::customer_erased:
         return {409, "order-state", "The customer is erased, so the step cannot be undone."};
     case Reason::method_off:

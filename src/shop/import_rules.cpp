@@ -219,7 +219,7 @@ private:
 
     std::int64_t stock_after_delivery(const StoredBook& book, std::int64_t copies,
                                       std::vector<std::string>& surprises) const {
-        if (is_correction(import_) && last_count(catalog_, book.id) > import_.replaces) {
+        if (is_correction(import_) && catalog_.counted(book.id).entry > import_.replaces) {
             surprises.emplace_back(surprise::counted);
             return book.stock;
         }
@@ -488,7 +488,7 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
     if (entry.import) {
         ImportMark& mark = *entry.import;
         mark.added = decision.result.result == import_result::added;
-        if (decision.counts) mark.former_count = last_count(catalog, decision.result.item);
+        if (decision.counts) mark.former_count = catalog.counted(decision.result.item).entry;
         if (old != nullptr && !mark.added) {
             std::vector<std::string> members = decision.edit.changed;
             std::erase(members, "stock");

@@ -13,11 +13,6 @@ EntryNumber entry_before(EntryNumber entry) {
     return EntryNumber{number(entry) - 1};
 }
 
-EntryNumber relied_on(const Catalog& catalog, ItemId item) {
-    const CountedBook* counted = catalog.counted_books.find(item);
-    return counted == nullptr ? EntryNumber{} : counted->relied_on;
-}
-
 void set_pending(ImportRecord& import, EntryNumber pending) {
     import.pending = pending;
     import.undone = pending < import.id;
@@ -49,7 +44,7 @@ void note_kept(Catalog& catalog, const ImportedChange& made, const record::Patch
                   [&](const std::string& name) { return reverted.has(name) || name == "description"; });
     // A book that a catalogue has added keeps its copies, for the corrected file.
     const bool keeps_copies = (!made.mark.added || !made.mark.purpose.empty()) &&
-                              last_count(catalog, made.stock.item) > made.entry &&
+                              catalog.counted(made.stock.item).entry > made.entry &&
                               (made.stock.delta != 0 || parse_purpose(made.mark.purpose) == Purpose::count);
     if ((members.empty() && !keeps_copies) || !catalog.has_release_0_3() ||
         catalog.imports.back().id == made.mark.id)
@@ -74,7 +69,7 @@ std::int64_t release_kept_copies(Catalog& catalog, ItemId item, ImportMark& mark
     std::int64_t copies = 0;
     for (KeptChanges::Change& earlier : kept.changes) {
         if (!earlier.copies || earlier.entry < mark.former_count) continue;
-        if (earlier.entry == mark.former_count && earlier.entry < relied_on(catalog, item)) break;
+        if (earlier.entry == mark.former_count && earlier.entry < catalog.counted(item).relied_on) break;
         copies += std::clamp(*earlier.copies, -amount_max, amount_max);
         earlier.copies.reset();
         mark.completes.push_back(earlier.entry);
@@ -126,8 +121,8 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     if (book == nullptr) return false; // lost in a recovery
     record::Patch<Book> patch = members_to_revert(catalog, *book, made);
     note_kept(catalog, made, patch);
-    EntryNumber standing = last_count(catalog, book->id);
-    if (standing == made.entry) standing = std::max(standing, relied_on(catalog, book->id));
+    EntryNumber standing = catalog.counted(book->id).entry;
+    if (standing == made.entry) standing = std::max(standing, catalog.counted(book->id).relied_on);
     const bool is_counted = standing > made.entry;
     const bool was_count = standing == made.entry; // its undoing needs an entry, too
     ImportMark& mark = entry.import.emplace(
@@ -179,16 +174,11 @@ std::uint32_t delivery_checksum(const StockDelta& copies) {
                                       static_cast<std::uint64_t>(copies.delta));
 }
 
-EntryNumber last_count(const Catalog& catalog, ItemId item) {
-    const CountedBook* counted = catalog.counted_books.find(item);
-    return counted == nullptr ? EntryNumber{} : counted->entry;
-}
-
 void enact_import(Catalog& catalog, const Entry& entry) {
     // Below release_0_4_level a count matters only to earlier imports.
     if (entry.count && (!catalog.imports.empty() || catalog.has_release_0_4()))
         for (const ItemId item : entry.count->items)
-            catalog.counted_books.put({item, entry.number, relied_on(catalog, item)});
+            catalog.note(item, &CountedBook::entry, entry.number);
     if (entry.book && entry.book->listed && catalog.withdrawn_books.find(entry.book->id) != nullptr)
         catalog.withdrawn_books.erase(entry.book->id);
     if (!entry.import) return;
@@ -197,8 +187,8 @@ void enact_import(Catalog& catalog, const Entry& entry) {
     if (undoes && mark.added && entry.book)
         catalog.withdrawn_books.put({entry.book->id, mark.id, mark.staying.value_or(-1)});
     for (const ItemId item : undoes ? entry.items() : std::vector<ItemId>())
-        if (last_count(catalog, item) == mark.undoes && relied_on(catalog, item) < mark.undoes)
-            catalog.counted_books.put({item, mark.former_count, relied_on(catalog, item)});
+        if (catalog.counted(item).entry == mark.undoes && catalog.counted(item).relied_on < mark.undoes)
+            catalog.note(item, &CountedBook::entry, mark.former_count);
     if (catalog.imports.find(mark.id) == nullptr) {
         if (undoes) return;
         if (catalog.imports.size() == ImportRecord::count_max)

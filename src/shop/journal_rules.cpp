@@ -64,11 +64,30 @@ void note_queues(Catalog& catalog, const Entry& entry, std::int64_t sign) {
     // A count after a wrong step has booked its copies as lost or found.
     const Undone& undone = *entry.undone;
     for (const StepLine& moved : undone.lines) {
-        const EntryNumber count = last_count(catalog, moved.item);
-        if (count <= undone.entry || moved.shelf == 0) continue;
+        if (catalog.counted(moved.item).entry <= undone.entry || moved.shelf == 0) continue;
         add_sold(catalog, moved.item, sign * moved.shelf);
-        catalog.counted_books.put({moved.item, count, sign > 0 ? entry.number : EntryNumber{}});
+        if (sign > 0) catalog.note(moved.item, &CountedBook::relied_on, entry.number);
     }
+}
+
+bool edits_stock(const Entry& entry) {
+    return (entry.type == entry_type::stock_changed || entry.type == entry_type::book_changed) &&
+           !entry.stock.empty();
+}
+
+void note_restocking(Catalog& catalog, const Entry& entry) {
+    if (!edits_stock(entry)) return;
+    for (const auto& [item, delta] : entry.stock)
+        if (delta > 0 && catalog.has_release_0_4() && catalog.counted(item).entry != entry.number)
+            catalog.note(item, &CountedBook::restocked, entry.number);
+}
+
+void note_former_counts(const Catalog& catalog, Entry& entry) {
+    if (!entry.undone && !edits_stock(entry)) return;
+    std::vector<ItemId> items = entry.undone ? std::vector<ItemId>() : entry.items();
+    if (entry.undone) std::ranges::transform(entry.undone->lines, std::back_inserter(items), &StepLine::item);
+    std::ranges::transform(items, std::back_inserter(entry.former_counts.emplace().books),
+                           [&](ItemId item) { return catalog.counted(item); });
 }
 
 void enact(Catalog& catalog, Entry& entry) {
@@ -92,6 +111,9 @@ void enact(Catalog& catalog, Entry& entry) {
 /// and enters the journal when the book is opened again.
 void undo(Catalog& catalog, const Entry& entry) {
     take_back_import(catalog, entry);
+    if (entry.former_counts)
+        for (const CountedBook& former : entry.former_counts->books)
+            catalog.counted_books.put(former);
     if (is_held(entry.subject())) {
         undo_holdings(catalog, entry);
     } else if (entry.subject() == Subject::settings) {
@@ -181,6 +203,7 @@ void take_over(Catalog& catalog, const StoredEntry& taken) {
 
     Entry entry = taken.entry;
     enact(catalog, entry);
+    note_restocking(catalog, entry);
     catalog.journal.skip_to(taken.cursor());
     // The order group may have been in the middle of an opening.
     if (entry.type == entry_type::stock_opened || entry.type == entry_type::shop_restored)
@@ -225,8 +248,10 @@ void publish(Catalog& catalog, Entry& entry, bool reserves) {
         entry.number = EntryNumber{number(catalog.journal.head().number) + 1};
         if (reserves) entry.reservation = entry.number;
     }
+    if (catalog.has_release_0_4()) note_former_counts(catalog, entry);
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);
+    note_restocking(catalog, entry);
     if (catalog.holdings.queues().empty() && catalog.shortfalls.empty()) return;
     catalog.touched.at = entry.at;
     for (const ItemId item : changed_books(entry))

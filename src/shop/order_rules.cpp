@@ -284,7 +284,7 @@ private:
         return made;
     }
 
-    CatalogOutcome done() const { return OrderChanged{last_}; }
+    CatalogOutcome done() const { return outcome_; }
 
     /// The change from the present charges.
     Charges change_to(const Charges& charges) const {
@@ -301,11 +301,14 @@ private:
 
     /// Replaces the change of the charges in `booking` by the one of charges.cpp or former_charges.cpp.
     void book_charges(const Entry& made, Booking& booking, OrderView& after) {
-        after.unsent = unsent_after(order_, after);
+        after.unsent = unsent_after(order_, after,
+                                    by_purposes() ? refund_for_copies(order_, after, made, returned_) : 0);
         booking.unsent = after.unsent - order_.unsent;
         if (!by_purposes()) {
             booking.charges = change_to(charges_by_totals(after));
         } else if (may_change_charges(made)) {
+            after.charges = order_.charges;
+            after.derive();
             const Purposes purposes = purposes_after(order_, after, made, returned_);
             booking.charges = change_to(charges_by_purposes(after, purposes));
             book_purposes(booking, purposes);
@@ -357,7 +360,7 @@ private:
         if (order_.has_account()) made.booking = std::move(booking);
         publish(catalog_, made);
         advance(order_, made);
-        last_ = made.number;
+        outcome_.entry = made.number;
         if (!has_rules_0_3_ && sum_of(order_.charges) < sum_of(before.charges))
             credit(invoice_between(before, order_));
         return done();
@@ -586,6 +589,7 @@ private:
     /// Each refund of the step has its own method, and so its own entry.
     CatalogOutcome undo() {
         const StaffStep step = *last_step(order_);
+        if (needs_count(catalog_, order_, step)) return Refused{Reason::count_first};
         Entry made = entry(entry_type::order_undone);
         if (!describe_undoing(catalog_, made, order_, step)) return Refused{Reason::copies_gone};
         for (const Refund& refund : refunds_of(order_, step))
@@ -607,6 +611,9 @@ private:
         if (waits) made.expires_at.reset();
         commit(std::move(made), std::move(booking));
         if (step.kind == step_kind::cancellation && sum_of(order_.charges) > 0) invoice_again();
+        for (const StepLine& moved : step.lines)
+            if (const StoredBook* book = catalog_.inventory.find(moved.item))
+                list_moves(catalog_, book->id, book->stock, outcome_.put_aside, outcome_.taken);
         return done();
     }
 
@@ -742,7 +749,7 @@ private:
     bool by_totals_ = false;        ///< the order has OrderView::by_totals, or gets it with the next entry
     std::optional<StaffStep> step_; ///< that the next entry begins
     Charges returned_;              ///< see purposes_after()
-    EntryNumber last_{};
+    OrderChanged outcome_;
 };
 
 } // namespace

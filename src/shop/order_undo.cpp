@@ -16,6 +16,18 @@ std::vector<std::int64_t> basis_of(const OrderView& order, const StaffStep& step
             order.charged_back(), sum_of(ordered_prices(order))};
 }
 
+/// A payment that is taken back depends on no step, unless the charges before the step have followed from it.
+bool is_superseded(const OrderView& order, const StaffStep& step) {
+    constexpr std::size_t received = 1, other_refunds = 2;
+    std::vector<std::int64_t> now = basis_of(order, step);
+    if (step.purposes && sum_of(step.purposes->kept) == 0 && now.size() > other_refunds &&
+        now.size() == step.basis.size() && now[other_refunds] == 0 &&
+        (step.kind == step_kind::write_off ||
+         std::ranges::none_of(order.adjustments, &Adjustment::write_off)))
+        now[received] = std::max(now[received], step.basis[received]);
+    return now != step.basis;
+}
+
 bool has_asked_stripe(const StaffStep& step) {
     return std::ranges::count(step.methods, money_method::stripe) > 0;
 }
@@ -48,7 +60,7 @@ bool restore_line(const Catalog& catalog, Entry& entry, const OrderView& order, 
     const auto moved = std::ranges::find(step.lines, line.item, &StepLine::item);
     if (book == nullptr || moved == step.lines.end() || MUTANT("undo-keeps-stock")) return true;
     // A later count has corrected the shelf already.
-    const std::int64_t found = last_count(catalog, line.item) > step.entry ? 0 : -moved->shelf;
+    const std::int64_t found = catalog.counted(line.item).entry > step.entry ? 0 : -moved->shelf;
     const std::int64_t held = copies_put_aside(order, line);
     const std::int64_t wanted = order.is_open() || entry.reopens() ? line.left() + moved->returned : 0;
     // The order's place in the queue gives it the free copies, and then those of newer orders.
@@ -60,10 +72,17 @@ bool restore_line(const Catalog& catalog, Entry& entry, const OrderView& order, 
     const std::int64_t copies = held + std::clamp<std::int64_t>(free + newer, 0, lacking);
     const std::int64_t stock = book->stock + found - (copies - held);
     if (stock != book->stock) set_stock(entry, *book, stock, true);
-    const std::int64_t waiting = wanted - copies - line.waiting,
-                       orderable = -std::min(moved->orderable, book->orderable);
+    const std::int64_t waiting = wanted - copies - line.waiting;
     if (waiting > 0 && book->book().arrives == arrives_never) return false;
-    if (waiting != 0 || orderable != 0) queue_again(entry, order, line, *book, waiting, orderable);
+    if (waiting != 0 || moved->orderable != 0) {
+        QueueDelta& change = queue_again(entry, order, line, *book, waiting);
+        change.orderable = -std::min(moved->orderable, book->orderable);
+        // Others have ordered the rest, so the line must not give it back a second time.
+        const std::int64_t claim = line.awaited.value_or(0) - line.unsupplied;
+        if (moved->orderable > book->orderable)
+            change.unclaimed = claim + moved->unsupplied - book->orderable -
+                               std::clamp<std::int64_t>(claim, 0, line.waiting);
+    }
     return stock >= -copies_in_orders(catalog, line.item);
 }
 
@@ -118,9 +137,18 @@ std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order) {
     const StaffStep* step = last_step(order);
     if (step == nullptr) return no_step;
     if (has_asked_stripe(*step)) return step_at_stripe;
-    if (step->basis != basis_of(order, *step)) return step_superseded;
+    if (is_superseded(order, *step)) return step_superseded;
     if (order.issued().size() >= Invoice::count_max) return too_many_records;
     return std::nullopt;
+}
+
+bool needs_count(const Catalog& catalog, const OrderView& order, const StaffStep& step) {
+    return step.kind != step_kind::shipment && std::ranges::any_of(step.lines, [&](const StepLine& moved) {
+               const CountedBook last = catalog.counted(moved.item);
+               const bool is_lost =
+                   moved.shelf < (order.status == order_status::completed ? moved.returned : 0);
+               return is_lost && last.restocked > step.entry && last.entry < step.entry;
+           });
 }
 
 bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& order, const StaffStep& step) {

@@ -130,15 +130,15 @@ void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order) 
     entry.expires_at = deadline_after_wait(catalog, entry, order);
 }
 
-void queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
-                 std::int64_t copies, std::int64_t orderable) {
+QueueDelta& queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
+                        std::int64_t copies) {
     QueueChange& queue = entry.queue ? *entry.queue : entry.queue.emplace();
     const bool waits = line.waiting + copies > 0;
-    queue.lines.push_back({line.item, copies, orderable, waits ? book.book().arrives : "", line.arrives,
-                           first_awaited(order, line)});
-    if (!waits) return;
-    queue.pay_by = order.pay_by;
-    queue.ready_at = order.ready_at;
+    queue.lines.push_back(
+        {line.item, copies, 0, waits ? book.book().arrives : "", line.arrives, first_awaited(order, line)});
+    if (waits) queue.pay_by = order.pay_by;
+    if (waits) queue.ready_at = order.ready_at;
+    return queue.lines.back();
 }
 
 /// The order's first deadline was the end of a day, so it moves by whole days.

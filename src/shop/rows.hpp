@@ -60,7 +60,7 @@ struct ShopRow {
     bool invoices_by_year = false;
     EntryNumber packed_from{};
     ItemId conditions_from{};
-    bool release_0_4 = false;
+    bool release_0_4 = false, knows_awaited = false;
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -89,7 +89,7 @@ struct ShopRow {
             field("invoices_by_year", &S::invoices_by_year, flag),
             field("packed_from", &S::packed_from, counter),
             field("conditions_from", &S::conditions_from, item_rules),
-            field("release_0_4", &S::release_0_4, flag));
+            field("release_0_4", &S::release_0_4, flag), field("knows_awaited", &S::knows_awaited, flag));
     }
 
     std::uint64_t memory_max() const { return memory == 0 ? 1u << 30 : memory; }

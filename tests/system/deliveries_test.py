@@ -50,6 +50,9 @@ class Corrections(DeliveryTest):
         delivery = self.deliver((self.item, 12))
         self.ship(*self.orders)
         self.assertRegex(self.ctl('import', '--undo'), f'3 copies of item {self.item}\n.*--replaces={delivery}')
+        said, twice = self.note([(self.item, 10)]), self.last_import()
+        self.assertRegex(said, f'count twice: .*--undo {twice}`.*--replaces={delivery}')
+        self.ctl('import', '--undo', str(twice))
         self.correct(delivery, 10)
         self.assertEqual(7, self.spare(self.item))
 

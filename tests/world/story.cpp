@@ -369,6 +369,24 @@ bool Story::count_after_wrong_shipment(std::size_t who) {
     });
 }
 
+bool Story::restock_after_wrong_loss(std::size_t who, std::size_t title, bool further) {
+    const Customer& customer = reality_.customers.at(who);
+    const std::int64_t copies = customer.piles[title].copies;
+    if (!customer.is_open() || customer.waits() || customer.by_card > 0 || copies == 0) return false;
+    const auto book = [&](const char* member, std::int64_t number) {
+        send("POST", "/v1/stock-changes",
+             filled(R"({"changes": [{"item": $, $: $}]})", title + 1, member, number));
+    };
+    post(customer, "cancellation", R"({"restock": false, "refund": "later"})");
+    book("delta", copies);
+    if (further) reality_.titles[title].shelf += copies;
+    if (shop_.staff.post(filled("/v1/orders/$/undo", customer.order), "{}").status() == 409) {
+        book("counted", reality_.titles[title].shelf);
+        post(customer, "undo");
+    }
+    return check();
+}
+
 bool Story::misread_delivery(std::size_t title, std::int64_t read, std::int64_t real,
                              const Event& meanwhile) {
     deliver(title, read);

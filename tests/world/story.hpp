@@ -60,6 +60,8 @@ public:
     bool cancel_wrong_order(std::size_t who, const Event& meanwhile);
     bool ship_wrong_order(std::size_t who, const Event& meanwhile);
     bool count_after_wrong_shipment(std::size_t who);
+    /// A cancellation without restocking, and then a delta: for the same copies, or for `further` ones.
+    bool restock_after_wrong_loss(std::size_t who, std::size_t title, bool further);
     bool misread_delivery(std::size_t title, std::int64_t read, std::int64_t real, const Event& meanwhile);
 
 private:

@@ -136,6 +136,8 @@ struct ShownOrder : shop::OrderView {
     std::string tracking_url = {}, delivery_label = {};
     std::optional<std::int64_t> reduced_total = {}; ///< the sum of the charges, unless that is `total`
     std::string undoes = {};                        ///< the shop::step_kind that an undo would take back
+    std::optional<std::int64_t> written_off = {};   ///< shop::forgiven_debt()
+    std::vector<shop::PutAside> put_aside = {}, taken = {}; ///< of other orders, in the answer to an undo
     static constexpr auto fields() {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
@@ -153,7 +155,10 @@ struct ShownOrder : shop::OrderView {
                     field("tracking_url", &S::tracking_url, added),
                     field("delivery_label", &S::delivery_label, added),
                     field("reduced_total", &S::reduced_total, added),
-                    field("undoes", &S::undoes, shop::rules_0_4));
+                    field("undoes", &S::undoes, shop::rules_0_4),
+                    field("written_off", &S::written_off, shop::rules_0_4),
+                    field("put_aside", &S::put_aside, shop::rules_0_4),
+                    field("taken_from_orders", &S::taken, shop::rules_0_4));
     }
 
     /// Adds what follows from the account.

@@ -113,7 +113,7 @@ struct Catalog;
 ///       descriptions_digest   the part of the digest that the table `descriptions` has
 ///       invoices_by_year   1 after CountInvoicesByYear
 ///       packed_from   the first entry after PackOrders
-///       release_0_4   1 after PackOrders::release_0_4
+///       release_0_4, knows_awaited   1 after PackOrders::release_0_4 and PackOrders::is_last_page
 ///       conditions_from   books below this id may have been imported without their condition or volume
 ///       invoice_restore   the last shop.restored before the last invoice
 ///       invoice_year, invoice_count   the last series from before CountInvoicesByYear, and its last number
@@ -132,7 +132,7 @@ struct Catalog;
 ///       the last 1,000 imports
 ///   withdrawn_books(id, import, staying)
 ///       books that are unlisted because their import was undone
-///   counted_books(id, entry)
+///   counted_books(id, entry, relied_on, restocked)
 ///       the last count of each book, which no undoing of an earlier import reverses
 ///   kept_changes(id, changes)
 ///       values of undone imports that a later import had replaced

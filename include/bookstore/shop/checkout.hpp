@@ -152,7 +152,8 @@ struct OrderLine : SoldLine {
     std::string arrives = {};                           ///< of those, as the customer was last told
     bool special = false;
     std::int64_t unsupplied = 0; ///< the part of `returned` that has left the order while it waited
-    /// The copies that it has waited for at first. Set when `waiting` changes, from release_0_4_level on.
+    /// The copies that it has taken from Book::orderable. Set when `waiting` changes, from release_0_4_level
+    /// on.
     std::optional<std::int64_t> awaited = {};
     static constexpr auto fields() {
         return SoldLine::fields() +
@@ -170,6 +171,14 @@ struct OrderLine : SoldLine {
     bool operator==(const OrderLine&) const = default;
     std::int64_t left() const { return quantity - returned.value_or(0); }
     std::int64_t on_shelf() const { return left() - waiting; } ///< while the order is open
+};
+
+/// OrderLine::awaited for each line. An order that was served below release_0_4_level has forgotten it.
+struct AwaitedCopies {
+    OrderNumber order{};
+    std::vector<std::int64_t> copies = {};
+    static constexpr auto fields() { return list(&AwaitedCopies::order, &AwaitedCopies::copies); }
+    bool operator==(const AwaitedCopies&) const = default;
 };
 
 /// The lines of a checkout with the facts that `terms` records.
@@ -311,6 +320,7 @@ struct OrderView {
     bool may_prepay = false;               ///< it was placed so, and has not lost a copy that had really come
     std::optional<Purposes> purposes = {}; ///< with `by_totals`, from the first change of its money on
     std::vector<StaffStep> steps = {};     ///< that are not undone
+    std::int64_t corrections = 0;          ///< its entries customer.changed
 
     static constexpr auto fields() {
         using O = OrderView;
@@ -350,7 +360,8 @@ struct OrderView {
             field("purposes", &O::purposes, hidden_rules_0_4),
             field("prepays", &O::prepays, hidden_rules_0_4),
             field("may_prepay", &O::may_prepay, hidden_rules_0_4),
-            field("steps", &O::steps, hidden_rules_0_4));
+            field("steps", &O::steps, hidden_rules_0_4),
+            field("corrections", &O::corrections, hidden_rules_0_4));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;

@@ -133,17 +133,40 @@ struct Count {
     bool operator==(const Count&) const = default;
 };
 
+/// The entry that has last set the stock of a book.
+struct CountedBook {
+    ItemId id{};
+    EntryNumber entry{};
+    EntryNumber relied_on{}; ///< the last order.undone that has left its copies to a count, which then stays
+    EntryNumber restocked{}; ///< the last entry that has added copies without a count
+    static constexpr auto fields() {
+        return list(field("id", &CountedBook::id), field("entry", &CountedBook::entry),
+                    field("relied_on", &CountedBook::relied_on, {.since = release_0_4_level}),
+                    field("restocked", &CountedBook::restocked, {.since = release_0_4_level}));
+    }
+    bool operator==(const CountedBook&) const = default;
+};
+
+/// The rows before a change of stock or an undoing. A recovery that discards the entry puts them back.
+struct FormerCounts {
+    std::vector<CountedBook> books;
+    static constexpr auto fields() { return list(field("books", &FormerCounts::books)); }
+    bool operator==(const FormerCounts&) const = default;
+};
+
 struct QueueDelta {
     ItemId item{};
     std::int64_t waiting = 0, orderable = 0;  ///< added to the order's line, and to the book
     std::string arrives = {}, former = {};    ///< OrderLine::arrives after and before the change
     std::optional<std::int64_t> awaited = {}; ///< sets OrderLine::awaited
+    std::int64_t unclaimed = 0;               ///< lowers it
     static constexpr auto fields() {
         using Q = QueueDelta;
         return list(
             field("item", &Q::item, item_rules), field("waiting", &Q::waiting, delta_rules),
             field("orderable", &Q::orderable, delta_rules), field("arrives", &Q::arrives, {.optional = true}),
-            field("former", &Q::former, {.optional = true}), field("awaited", &Q::awaited, hidden_rules_0_4));
+            field("former", &Q::former, {.optional = true}), field("awaited", &Q::awaited, hidden_rules_0_4),
+            field("unclaimed", &Q::unclaimed, hidden_rules_0_4));
     }
     bool operator==(const QueueDelta&) const = default;
 };
@@ -241,6 +264,7 @@ struct EntryDetails {
     std::optional<Shortfall> shortfall;
     std::optional<StaffStep> step; ///< that the entry begins or undoes
     std::optional<Undone> undone;
+    std::optional<FormerCounts> former_counts;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -274,7 +298,8 @@ struct EntryDetails {
             field("adjustment", &E::adjustment, rules_0_3), field("taxed", &E::taxed, rules_0_3),
             field("count", &E::count, hidden_rules_0_3), field("queue", &E::queue, rules_0_3),
             field("shortfall", &E::shortfall, rules_0_4), field("step", &E::step, hidden_rules_0_4),
-            field("undone", &E::undone, rules_0_4));
+            field("undone", &E::undone, rules_0_4),
+            field("former_counts", &E::former_counts, hidden_rules_0_4));
     }
     bool operator==(const EntryDetails&) const = default;
     std::span<const QueueDelta> queue_deltas() const {

@@ -42,6 +42,9 @@ std::vector<std::int64_t> prices_of_rest(const OrderView& order);
 std::vector<std::int64_t> adjusted_amounts(const OrderView& order);
 /// Above 0: the customer owes. Below 0: the shop owes. A lost dispute is the shop's loss, not a debt.
 std::int64_t balance_of(const OrderView& order);
+/// The part of the write-offs that no later payment has taken back. Nothing: the order has none, or lacks
+/// OrderView::purposes, so that they count in full.
+std::optional<std::int64_t> forgiven_debt(const OrderView& order);
 /// The most that a return can refund.
 std::int64_t refund_max(const OrderView& order);
 /// The refund that leaves the shop no money for returned copies, once `returned` have come back, too. It

@@ -330,8 +330,12 @@ struct PaymentNoted {
     bool operator==(const PaymentNoted&) const = default;
 };
 struct OrderChanged {
-    EntryNumber entry{}; ///< 0: the order was in that state already
-    static constexpr auto fields() { return list(&OrderChanged::entry); }
+    EntryNumber entry{};                              ///< 0: the order was in that state already
+    std::vector<PutAside> put_aside = {}, taken = {}; ///< only by an undoing
+    static constexpr auto fields() {
+        return list(&OrderChanged::entry, field(&OrderChanged::put_aside, rules_0_4),
+                    field(&OrderChanged::taken, rules_0_4));
+    }
     bool operator==(const OrderChanged&) const = default;
 };
 /// Nothing changed: the command rests on an old read. The proposer reads and proposes again.
@@ -384,11 +388,12 @@ struct Refused {
         step_at_stripe,
         copies_gone,
         customer_erased,
+        count_first,
     };
     friend constexpr auto levels_of(Reason) {
         return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,
                           10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u,
-                          11u, 11u, 11u, 11u, 12u, 12u, 12u, 12u, 12u, 12u};
+                          11u, 11u, 11u, 11u, 12u, 12u, 12u, 12u, 12u, 12u, 12u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }

@@ -178,6 +178,18 @@ public:
                                    : "do not book it again"));
     }
 
+    /// The copies that an undoing could not take back are still booked.
+    void warn_of_undone_delivery() const {
+        const auto last = std::ranges::find(earlier_, "delivery", &shop::ImportRecord::purpose);
+        if (report_.purpose != shop::Purpose::delivery || last == earlier_.end() || last->gone.empty())
+            return;
+        context_.warn(
+            "copies of the undone delivery " + decimal(last->id) +
+            " are shipped or reserved. If this is its corrected note, they count twice: " +
+            (saving_ ? "run `bookstorectl import --undo " + decimal(report_.import) + "`, and " : "") +
+            "book it with --replaces=" + decimal(last->original()));
+    }
+
     /// `rows`: the same file again.
     awaitable<void> save(CatalogFile rows, std::uint64_t total) {
         if (plan_.empty()) co_return;
@@ -634,6 +646,7 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
                                    : report.text(context.style))
                 << std::flush;
     importer.warn_of_same_delivery();
+    importer.warn_of_undone_delivery();
     if (!context.json()) {
         const std::string moved =
             co_await show_moved_copies(context, report.put_aside, report.taken, report.booked);

@@ -10,6 +10,7 @@
 #include <bookstore/base/money.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 
+#include "ctl/shop/books.hpp"
 #include "ctl/shop/orders.hpp"
 
 namespace bookstore::ctl {
@@ -83,7 +84,15 @@ awaitable<int> ship_order(Context& context) {
 
 awaitable<int> undo_last_step(Context& context) {
     const http::ClientRequest request = order_change(context, Action::undo);
-    return change_and_print(context, request, remedy_by_key(request));
+    const int decimals = co_await shown_decimals(context);
+    const http::Response response = co_await send_order_change(context, request, remedy_by_key(request));
+    print_order(context, response, decimals);
+    if (context.json()) co_return 0;
+    const auto order = parse<roles::ShownOrder>(response);
+    const std::vector<Book> no_titles; // the order above has them
+    const std::string moved = co_await show_moved_copies(context, order.put_aside, order.taken, no_titles);
+    context.out << moved;
+    co_return 0;
 }
 
 awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
@@ -242,6 +251,7 @@ boost::json::object customer_members(std::span<const std::string> arguments, Emp
 
 awaitable<int> correct_customer(Context& context) {
     http::ClientRequest request = request_to(http::Verb::patch, order_path(context) + "/customer");
+    request.headers.emplace_back("Idempotency-Key", context.random.uuid());
     request.body = boost::json::serialize(
         customer_members(std::span(context.options.arguments).subspan(1), EmptyField::removed));
     return change_and_print(context, std::move(request), "");
@@ -518,8 +528,8 @@ const Command undo_command{
         "The step is a shipment, a cancellation, a return, a refund, an adjustment or a write-off. A\n"
         "customer who was told of it gets a mail. The shop refuses if a later change depends on the step,\n"
         "if Stripe was asked to move money for it, or if the customer is erased.\n"
-        "Other orders that have got its copies wait again: see `orders --waiting`.\n"
-        "If you have corrected the stock with `restock` since the step, count the book afterwards.\n"
+        "Other orders that have got its copies wait again, and the command names them.\n"
+        "If you have corrected the stock with `restock` since the step, count the book first.\n"
         "`paid --undo` takes back a payment. Needs the admin credential when the shop has one.\n",
     .options = undo_options,
     .arguments_min = 1,

@@ -215,7 +215,9 @@ awaitable<void> print_paper(Context& context, std::string target, std::string ty
 }
 
 std::string order_state_text(const ShownOrder& order) {
-    TextLines words{order.status, order.payment};
+    const bool is_forgiven =
+        order.written_off != 0 && std::ranges::any_of(order.adjustments, &shop::Adjustment::write_off);
+    TextLines words{order.status, is_forgiven && !order.is_unpaid() ? "written off" : order.payment};
     if (std::ranges::any_of(order.lines, [](const shop::OrderLine& line) { return line.returned > 0; }))
         words.emplace_back("returns");
     if (order.waits()) words.emplace_back("waiting");

@@ -22,7 +22,7 @@ constexpr base::Duration follower_pause = base::milliseconds(25);
 constexpr base::Duration follower_interval = base::milliseconds(500);
 /// More in one confirmation would delay the catalog's loop.
 constexpr std::uint64_t confirmed_at_once = 1'000;
-constexpr std::size_t handed_over_max = 500;
+constexpr std::size_t handed_over_max = 500, recalled_at_once = 50;
 
 } // namespace
 
@@ -103,13 +103,7 @@ awaitable<bool> Follower::step() {
     // A running shop goes on without an id, for example while a full disk refuses the command.
     if (!identified && catalog->waiting) co_return false;
     // Both groups need the level: this one answers for the reservations that the catalog then forgets.
-    if (const std::uint64_t level = std::min(catalog->level, replica_.feature_level());
-        level > rules_level_ && level >= shop::PackOrders::feature_level) {
-        shop::CatalogCommand pack = shop::PackOrders{shop::tariff_at_counter(context_.config.settings),
-                                                     level >= shop::release_0_4_level};
-        const bool packed = co_await propose(std::move(pack));
-        if (packed) rules_level_ = level;
-    }
+    co_await set_rules(std::min(catalog->level, replica_.feature_level()), catalog->waiting);
 
     const bool linked = catalog->journal.started && catalog->page.after == cursor_;
     if (linked && (!catalog->page.entries.empty() || !catalog->waiting))
@@ -133,6 +127,38 @@ awaitable<bool> Follower::step() {
         if (handed || handed.error() != base::Errc::not_found) co_return handed.has_value();
     }
     co_return co_await close_gap(std::move(*catalog));
+}
+
+awaitable<void> Follower::set_rules(std::uint64_t level, bool catalog_waits) {
+    const bool is_new = level > rules_level_, recalls = !is_new && recalled_ && !catalog_waits;
+    if (level < shop::PackOrders::feature_level || (!is_new && !recalls)) co_return;
+    shop::PackOrders pack{shop::tariff_at_counter(context_.config.settings),
+                          level >= shop::release_0_4_level};
+    std::vector<shop::OrderNumber> orders;
+    if (recalls)
+        orders = replica_.state().open_orders(recalled_.value_or(shop::OrderNumber{}), recalled_at_once);
+    for (const shop::OrderNumber order : orders) {
+        const auto first =
+            co_await read_entries(replica_, shop::OrderState::select_entries({}, 1, order), deadline());
+        if (!first) co_return;
+        if (first->entries.empty()) continue; // lost in a gap
+        const auto sale = first->entries.front().entry.checkout.value_or(shop::CheckoutTerms()).sale;
+        if (!sale || std::ranges::none_of(sale->lines, &shop::LineFacts::waiting)) continue;
+        pack.awaited.push_back({order});
+        std::ranges::transform(sale->lines, std::back_inserter(pack.awaited.back().copies),
+                               &shop::LineFacts::waiting);
+    }
+    pack.is_last_page = recalls && orders.size() < recalled_at_once;
+    std::string command = shop::encode(shop::CatalogCommand(std::move(pack)));
+    const auto applied = co_await numbers_.propose(std::move(command));
+    if (!applied && applied.error() != base::Errc::overloaded) co_return;
+    const bool wants_more =
+        applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Outdated{}});
+    if (!wants_more && (!applied || applied->outcome != shop::encode(shop::CatalogOutcome{shop::Done{}})))
+        co_return report("the catalog refuses a command");
+    rules_level_ = level;
+    recalled_.reset();
+    if (wants_more) recalled_ = orders.empty() ? shop::OrderNumber{} : orders.back();
 }
 
 awaitable<bool> Follower::share_shop_id(std::uint64_t catalog_level) {

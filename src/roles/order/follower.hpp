@@ -26,6 +26,8 @@ public:
 
 private:
     boost::asio::awaitable<void> run();
+    /// Proposes the next shop::PackOrders, if one is due.
+    boost::asio::awaitable<void> set_rules(std::uint64_t level, bool catalog_waits);
 
     // These return false when something failed or nothing is left to do. The follower pauses then.
     boost::asio::awaitable<bool> step();
@@ -64,8 +66,9 @@ private:
     base::LogLimit log_limit_{};
     std::uint64_t applied_term_ = 0; ///< this leader has applied all entries before this term
     bool shares_shop_id_ = false;
-    std::uint64_t rules_level_ = 0; ///< of the last shop::PackOrders
-    shop::Cursor cursor_;           ///< of the group, when the step began
+    std::uint64_t rules_level_ = 0;             ///< of the last shop::PackOrders
+    std::optional<shop::OrderNumber> recalled_; ///< the catalog wants the open orders after this one
+    shop::Cursor cursor_;                       ///< of the group, when the step began
     base::TimePoint next_reconciliation_{}, next_confirmation_{};
     LeaderTask task_;
 };

@@ -175,14 +175,100 @@ TEST_CASE("money after a write-off is no second sale", "[api][mistakes]") {
     Office at;
     at.place("{}");
     at.post("shipment").expect(200);
-    at.post("adjustments", R"({"write_off": true})").expect(201);
-    at.post("payment", R"({"amount": 1070})").expect(200, R"({"balance": 0})");
+    at.post("adjustments", R"({"write_off": true})").expect(201, R"({"written_off": 1070})");
+    at.post("payment", R"({"amount": 1070})").expect(200, R"({"balance": 0, "written_off": 0})");
     for (const std::string basis : {"", "&basis=supply"})
         at.staff.get("/v1/reports/sales?from=2026-01-31&to=2026-01-31" + basis)
             .expect(200, R"({"total": {"copies": 1, "takings": 1070, "refunds": 0, "tax": 70}})");
 }
 
+TEST_CASE("copies that were booked after a step without restocking need a count", "[api][mistakes]") {
+    Office at;
+    at.place(counter::book_and_map);
+    const auto [is_shipped, route] =
+        GENERATE(table<bool, std::string>({{false, "cancellation"}, {false, "returns"}, {true, "returns"}}));
+    if (is_shipped) at.post("shipment").expect(200);
+    const std::string lost = R"({"restock": false})";
+    at.post(route, route == "returns" ? copies_of(2, 1, lost) : lost);
+    at.move_maps(1);
+    at.post("undo").expect(409, R"({"type": "urn:bookstored:count-first"})");
+    at.staff
+        .post("/v1/stock-changes", filled(R"({"changes": [{"item": 2, "counted": $}]})", is_shipped ? 0 : 1))
+        .expect(200);
+    at.post("undo").expect(200, R"({"lines": [{}, {"returned": 0, "waiting": null}]})");
+    CHECK(at.stock(1) == 9);
+    CHECK(at.stock(2) == 0);
+}
+
+TEST_CASE("an undo names the orders that lose or get copies", "[api][mistakes]") {
+    Office at;
+    at.place(copies_of(2));
+    at.post("cancellation").expect(200);
+    at.order_from(1, copies_of(2)).expect(201);
+    const Client once = at.staff.new_key();
+    for (int attempt = 0; attempt < 2; ++attempt)
+        once.post(at.path + "/undo")
+            .expect(200, R"({"taken_from_orders": [{"order": 2, "item": 2, "quantity": 1}]})");
+    at.move_maps(1);
+    at.staff.post("/v1/orders/2/shipment").expect(200);
+    at.move_maps(-1);
+    at.staff.post("/v1/orders/2/undo")
+        .expect(200, R"({"put_aside": [{"order": 1}], "taken_from_orders": null})");
+}
+
+TEST_CASE("a step can be undone after an earlier payment was taken back", "[api][mistakes]") {
+    Office at("invoices = always\n");
+    at.place("{}");
+    at.post("payment", R"({"amount": 500})").expect(200);
+    at.post("adjustments",
+            GENERATE(as<std::string>(), R"({"write_off": true})", R"({"item": 1, "amount": -100})"))
+        .expect(201);
+    at.staff.remove(at.path + "/payment").expect(200);
+    at.post("undo").expect(200, R"({"balance": 1070, "payment": "unpaid", "written_off": null})");
+    CHECK(at.accounts() == Office::Sums{{"assets:receivable", 1070},
+                                        {"income:sales:home:7", -1000},
+                                        {"liabilities:tax:home:7", -70}});
+}
+
+TEST_CASE("the customer is told once of a refund that is taken back", "[api][mistakes]") {
+    Office at;
+    at.place("{}");
+    at.post("payment").expect(200);
+    const std::string id = at.post("returns", R"({"lines": [], "refund": 300})").text("/refunds/0/id");
+    CHECK_THAT(at.new_mails(), Contains("€3.00"));
+    (GENERATE(false, true) ? at.post("undo") : at.staff.remove(at.path + "/refunds/" + id)).expect(200);
+    at.shop.run_for(base::seconds(2));
+    CHECK(at.shop.outside.mails_to(reader).size() == 1);
+    CHECK_THAT(at.new_mails(),
+               Contains("A correction") && Contains("We entered a refund") && !Contains("€3.00"));
+}
+
+TEST_CASE("a corrected tax does not ask for goodwill back", "[api][mistakes]") {
+    Office at("prices = without-tax\n");
+    at.place(R"({"delivery": "post"})");
+    at.post("payment", R"({"amount": 1455})").expect(200, R"({"balance": 107})");
+    at.post("adjustments", R"({"item": 1, "amount": -100})").expect(201, R"({"balance": 0})");
+    at.post("returns", R"({"lines": [], "refund": 500})").expect(201, R"({"balance": 0})");
+    at.staff.patch(at.path + "/customer", R"({"address": {"country": "AT", "postal_code": "1010"}})")
+        .expect(200, R"({"balance": 41})");
+}
+
 // ---- Orders that wait ----
+
+TEST_CASE("a set stock is a count for the books that orders awaited before the upgrade", "[api][mistakes]") {
+    Office at("[consensus]\nfeature-level-max = 11\n[checkout]\nunpaid-per-client-max = 0\n");
+    at.await_map();
+    at.staff.patch("/v1/books/1", R"({"stock": 100})").expect(200);
+    for (int order = 0; order < 50; ++order) // a page of open orders
+        at.place("{}");
+    at.by_card(mixed_cart);
+    at.place(mixed_cart);
+    at.staff.patch("/v1/books/2", R"({"stock": 5})").expect(200, R"({"stock": 3})");
+    at.restart_with(counter::settings);
+    at.shop.run_for(base::seconds(2));
+    at.staff.patch("/v1/books/2", R"({"stock": 5})").expect(200, R"({"stock": 3})");
+    at.staff.patch("/v1/books/1", R"({"stock": 5})").expect(200, R"({"stock": 5})");
+}
 
 TEST_CASE("a customer whose order waits again is told, and may cancel", "[api][mistakes]") {
     Office at;
@@ -330,6 +416,54 @@ TEST_CASE("a correction is in the history, and cannot overwrite another one unse
     CHECK_THAT(history.response.body, !Contains("Ring"));
 }
 
+TEST_CASE("an interrupted correction has one entry, and a tag of its own", "[api][mistakes]") {
+    Office at;
+    at.place("{}");
+    const std::string route = at.path + "/customer", ann = R"({"name": "Ann"})";
+    const auto entries = [&] {
+        const Json all = at.shop.peer.at("order-0").get("/v1/journal").json("/entries");
+        return std::ranges::count_if(all.as_array(),
+                                     [](const Json& one) { return one.as_object().contains("order"); });
+    };
+    const Client clerk = at.staff.key("the-key-of-one-correction");
+    at.shop.set_round_trip("frontend-0", base::milliseconds(100));
+    clerk.begin("PATCH", route, ann);
+    at.shop.run_until([&] { return entries() == 2; });
+    at.shop.restart("frontend-0");
+    const Client between =
+        at.staff.with("If-Match", at.shows(R"({"customer": {"name": "A Reader"}})").header("ETag"));
+
+    const Client after = at.staff.with("If-Match", clerk.patch(route, ann).expect(200).header("ETag"));
+    CHECK(entries() == 2);
+    between.patch(route, R"({"name": "A Reader", "phone": "1"})").expect(412);
+    between.post(at.path + "/shipment").expect(412);
+    between.remove(route).expect(412);
+    for (int attempt = 0; attempt < 2; ++attempt)
+        after.key("ship").post(at.path + "/shipment").expect(200);
+
+    // A key that is used again hides no correction.
+    clerk.patch(route, R"({"name": "A Reader"})").expect(200);
+    const Client last = at.staff.with("If-Match", clerk.patch(route, ann).expect(200).header("ETag"));
+    CHECK(entries() == 5);
+    for (int attempt = 0; attempt < 2; ++attempt)
+        last.remove(route).expect(204);
+}
+
+TEST_CASE("a former e-mail address is told although its confirmation still waits", "[api][mistakes]") {
+    Office at;
+    int status = 450;
+    at.shop.outside.mail_server = [&](const std::string&) {
+        return outside::Reply{status, filled("$ mailbox", status)};
+    };
+    at.place("{}");
+    at.new_mails();
+    at.staff.patch(at.path + "/customer", R"({"email": "clerk@mail.example"})").expect(200);
+    status = 250;
+    at.shop.restart_all();
+    at.shop.run_until([&] { return !at.shop.outside.mails_to(reader).empty(); });
+    CHECK_THAT(at.shop.outside.mails_to(reader).front().text, Contains("removed this e-mail address"));
+}
+
 TEST_CASE("a former e-mail address is told, but gets neither the link nor personal data", "[api][mistakes]") {
     Office at;
     at.place("{}");
@@ -354,9 +488,6 @@ TEST_CASE("a former e-mail address is told, but gets neither the link nor person
         CHECK_THAT(mails[0].message + mails[0].text, Contains("removed this e-mail address from order 1") &&
                                                          !Contains(at.key) && !Contains("A Reader") &&
                                                          !Contains("clerk"));
-    }
-    SECTION("unless it does not exist") {
-        CHECK(mails_after(550).empty());
     }
     SECTION("unless the customer is erased") {
         at.staff.remove(at.path + "/customer").expect(204);

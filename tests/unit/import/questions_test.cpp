@@ -52,6 +52,15 @@ CatalogFile finished(Purpose purpose, std::string_view file) {
     return read;
 }
 
+TEST_CASE("neither of two prices for one book is taken", "[import]") {
+    const std::string file = "ISBN,Price\n#,9.00\n@,7.00\n#,9.50";
+    CHECK(numbers(prices, file) == "? 700 ?");
+    CHECK(numbers(prices, file, {{"2", "skip"}}) == "- 700 950");
+    CHECK(numbers(prices, file, {{"4", "skip"}}) == "900 700 -");
+    CHECK(numbers(prices, "id,Price\n1,9.00\n1,9.50") == "? ?");
+    CHECK(numbers(prices, "ISBN,Price\n#,9.00\n#,9.00") == "900 ?");
+}
+
 TEST_CASE("files that leave nothing open need no answer", "[import]") {
     const auto [purpose, file, expected] = GENERATE(table<Purpose, const char*, const char*>(
         {{delivery, "Line,ISBN,Binding,Qty,RRP,Discount,VAT,Notes\n1,#,PB,2,9,35,7,\n2,@,HB,3,9,40,7,",

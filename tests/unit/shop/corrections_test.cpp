@@ -442,6 +442,55 @@ TEST_CASE_METHOD(Shop, "a count that has corrected an undone step stays when its
     copies();
 }
 
+TEST_CASE("a recovery that discards a count restores the one before it", "[shop][corrections]") {
+    const bool was_counted = GENERATE(false, true);
+    const ChangeStock count{"", {{.item = book, .counted = 50}}};
+    Shop shop, other;
+    for (Shop* one : {&shop, &other}) {
+        one->take(one->place({{book, 2}}), {shipping});
+        if (was_counted) one->state.apply(count);
+    }
+    shop.state.apply(count);
+    other.restock(map, 1);
+    shop.take_over(other);
+    shop.take(OrderNumber{1}, {undoing});
+    CHECK(shop.shelf(book) == Numbers{48, 2, 0});
+}
+
+TEST_CASE_METHOD(Shop, "an order makes no more copies orderable than it has taken", "[shop][corrections]") {
+    const std::int64_t arrived = GENERATE(0, 2);
+    const std::int64_t left = GENERATE(0, 1);
+    const ChangeOrder step = GENERATE(false, true) ? cancelling : returning({{novel, 2}});
+    const OrderNumber first = place({{novel, 5}});
+    restock(novel, arrived);
+    take(first, {step});
+    EditBook ordered_by_others{novel, {{}, {"orderable"}}};
+    ordered_by_others.patch.values.orderable = left;
+    state.apply(ordered_by_others);
+    const std::int64_t still_claimed = order(first).lines[0].waiting;
+    take(first, {undoing, cancelling, undoing, cancelling});
+    CHECK(state.find(novel)->orderable == left + still_claimed);
+}
+
+TEST_CASE_METHOD(Shop, "a payment that is taken back leaves no trace in the bill", "[shop][corrections]") {
+    const ChangeOrder unpaying{Action::undo_payment}, one_back = returning({{book, 1}});
+    CHECK(take(place({{book, 2}}), {paying(1'070), paying(1'070), shipping, one_back, unpaying}).balance ==
+          0);
+    CHECK(take(place({{book, 2}}), {paying(2'140, "cash"), shipping, one_back, unpaying, paying(2'140),
+                                    undoing, lowering(book, 100)})
+              .balance == -100);
+}
+
+TEST_CASE_METHOD(Shop, "the refund of a return repeats no failed one", "[shop][corrections]") {
+    const OrderNumber first = place({{book, 1}, {map, 1}});
+    Refund refund = take(first, {paying(2'260), shipping, returning({{map, 1}}, 1'190)}).refunds.at(0);
+    refund.failed = true;
+    CHECK(take(first, {{.action = Action::note_refund, .refund = refund}, returning({{book, 1}}, 1'070)})
+              .balance == -1'190);
+    CHECK(take(first, {returning({}, 1'190)}).balance == 0);
+    CHECK(ledger().empty());
+}
+
 TEST_CASE_METHOD(Shop, "the return of a plain purchase can be undone", "[shop][corrections]") {
     const OrderNumber plain = std::get<Sold>(state.apply(Sell{"plain", {{book, 2}}, now})).number;
     const Balances before = ledger();

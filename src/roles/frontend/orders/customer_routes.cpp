@@ -1,6 +1,7 @@
 // PATCH and DELETE /v1/orders/{number}/customer.
 #include <boost/algorithm/string/join.hpp>
 
+#include <bookstore/base/hash.hpp>
 #include <bookstore/protocol/customer_patch.hpp>
 #include <bookstore/shop/customers.hpp>
 
@@ -10,6 +11,7 @@ namespace bookstore::roles::frontend {
 namespace {
 
 constexpr int tax_tries_max = 3;
+constexpr std::size_t secret_bytes_min = 20;
 
 /// Each invoice that was made on request has its recipient in a row of its own.
 Handling erase_recipients(const RouteContext& context, const shop::OrderView& order,
@@ -83,7 +85,8 @@ Checking<void> store_former_email(const RouteContext& context, const shop::Chang
     const MailsRequest wanted{correction.order};
     CO_TRY(unsent, co_await context.link.ask(method::unsent_mails, wanted, deadline));
     for (const shop::UnsentMail& mail : unsent.mails)
-        if (mail.about == shop::entry_type::order_placed && !mail.is_for_staff()) co_return Checked<void>();
+        if (mail.about == shop::entry_type::order_placed && !mail.is_for_staff() && !mail.is_waiting())
+            co_return Checked<void>();
     const shop::StoreCustomer former{shop::Customers::former_email_key(correction.terms.key),
                                      {"former address", std::move(email)},
                                      correction.terms.at};
@@ -93,8 +96,9 @@ Checking<void> store_former_email(const RouteContext& context, const shop::Chang
 }
 
 /// Enters the correction of `before` into the journal, and gives the order in `found` its new version. The
-/// entry precedes the change, so no failure can leave a change without one.
-Checking<void> note_correction(const RouteContext& context, const http::Request& request,
+/// entry precedes the change, so no failure can leave a change without one. Attempts with the same `secret`
+/// share their entry, unless another correction lies between them.
+Checking<void> note_correction(const RouteContext& context, const http::Request& request, std::string secret,
                                shop::Customer before, ReadOrderAnswer& found) {
     const shop::Customer after = patched_customer(before, request.body).value.value_or(before);
     if (!found.order || after == before || !context.levels.has(shop::release_0_4_level))
@@ -103,21 +107,27 @@ Checking<void> note_correction(const RouteContext& context, const http::Request&
                               boost::join(corrected_members(before, after), " ")};
     command.opens_account = true;
     command.terms.author = author_of(context.node, request);
-    command.terms.key = context.node.random.uuid();
+    const shop::OrderView known = *found.order;
+    command.terms.key = base::sha256_hex(
+        record::to_json(std::vector{secret, known.key, command.text, before.email, request.body}));
     command.terms.at = command.terms.author.at;
-    if (request.header("If-Match").value_or("*") != "*")
-        command.terms.expected.emplace(1, found.order->version);
+    if (request.header("If-Match").value_or("*") != "*") command.terms.expected.emplace(1, known.version);
     if (before.email != after.email)
         CO_CHECK(co_await store_former_email(context, command, before.email, request.deadline));
     CO_TRY(noted, co_await make_order_change(context, std::move(command), request.deadline));
-    found.order = std::move(noted.order);
+    const shop::OrderView then = noted.order.value_or(known);
+    if (then.corrections < known.corrections)
+        co_return co_await note_correction(context, request, context.node.random.uuid(), std::move(before),
+                                           found);
+    if (then.version > known.version) found.order = then;
     co_return Checked<void>();
 }
 
-/// A correction raises the version, so its repetition needs no match (RFC 9110, 13.1.1).
+/// A correction or an erasure changes the tag, so its repetition needs no match (RFC 9110, 13.1.1).
 Checked<void> check_version(const http::Request& request, const ReadOrderAnswer& found) {
     if (!found.order) return unknown_order();
-    if (!fails_if_match(request, entity_tag(found.order->version))) return {};
+    if (!fails_if_match(request, entity_tag(tag_number(found)))) return {};
+    if (request.verb == http::Verb::delete_ && found.order->corrections > 0 && found.erased) return {};
     if (request.verb == http::Verb::patch && found.customer &&
         patched_customer(*found.customer, request.body).value == found.customer)
         return {};
@@ -128,8 +138,14 @@ Checked<void> check_version(const http::Request& request, const ReadOrderAnswer&
 Handling edit_customer_of_order(const RouteContext& context, http::Request& request, Erasure path) {
     std::optional<std::string> patch;
     if (request.verb == http::Verb::patch) patch = request.body;
+    // A frontend that knows no level yet would make no entry.
+    if (patch) CO_CHECK(co_await context.levels.require(shop::checkout_level, request.deadline));
     if (patch) CO_CHECK(context.levels.check_customer_patch(*patch));
-    const ReadOrder wanted{path.order, "", {}, patch || !path.keep.empty()};
+    const bool is_conditional = request.header("If-Match").value_or("*") != "*";
+    const ReadOrder wanted{.number = path.order,
+                           .with_customer = patch || !path.keep.empty() || is_conditional,
+                           .with_erasure =
+                               !patch && is_conditional && context.levels.has(shop::release_0_4_level)};
     auto found = co_await context.link.read(wanted, request.deadline);
     if (!found) co_return found.error();
     CO_CHECK(check_version(request, *found));
@@ -139,14 +155,19 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
     const shop::OrderView order = found->order.value_or(shop::OrderView());
     if (!path.keep.empty()) patch = reduce_to_recipient(order, found->customer);
     EditCustomer edit{order.customer, patch, patch ? found->customer : std::nullopt};
+    // The journal gets a hash of this and of personal data, which a short key would let somebody guess.
+    std::string secret(request.header("Idempotency-Key").value_or(""));
+    if (secret.size() < secret_bytes_min) secret = context.node.random.uuid();
     base::result<EditCustomerAnswer> answer;
     for (bool again = true; again; edit.seen = answer ? answer->customer : std::nullopt) {
         const shop::Customer seen = edit.seen.value_or(shop::Customer());
         if (edit.seen && path.keep.empty())
-            CO_CHECK(co_await note_correction(context, request, seen, *found));
+            CO_CHECK(co_await note_correction(context, request, secret, seen, *found));
         const auto call = edit.seen ? method::edit_seen_customer : method::edit_customer;
         answer = co_await context.link.ask(call, edit, request.deadline);
         again = answer ? answer->outdated : edit.seen && lacks_method(answer);
+        if (again && answer && is_conditional && context.levels.has(shop::release_0_4_level))
+            co_return http::problem(412, "The order has changed; read it again.");
     }
     if (!answer) co_return answer.error();
     if (!answer->problem.empty()) co_return http::problem(400, answer->problem);
@@ -176,8 +197,17 @@ Handling correct_customer(const RouteContext& context, http::Request& request, O
 
 } // namespace
 
+std::uint64_t tag_number(const ReadOrderAnswer& found) {
+    if (!found.order) return 0;
+    const bool is_corrected = found.order->corrections > 0 && found.customer;
+    // The number stays exact in JavaScript.
+    const std::uint64_t hash = is_corrected ? base::hash64(record::encode(found.customer)) >> 32U : 0;
+    return hash * order_versions_max + found.order->version;
+}
+
 void customer_routes(Routes& routes, const RouteContext& context) {
-    constexpr RouteRules rules{for_staff.access, for_staff.level, BodyType::any};
+    RouteRules rules{for_staff.access, for_staff.level, BodyType::any};
+    rules.time = 2 * context.node.config.http.request_time; // it makes several writes to both groups in turn
     const auto route = routes.of(context);
     route(http::Verb::patch, "/v1/orders/{number}/customer", rules, &correct_customer);
     route(http::Verb::delete_, "/v1/orders/{number}/customer", rules, &edit_customer_of_order);

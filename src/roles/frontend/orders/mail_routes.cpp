@@ -41,9 +41,8 @@ Handling confirm_again(const RouteContext& context, http::Request& request, OrEm
                        OrderPath path) {
     const ReadOrder read{.number = path.order, .with_customer = true};
     CO_TRY(found, co_await context.link.read(read, request.deadline));
-    const auto& order = found.order;
-    if (!order) co_return unknown_order();
-    if (fails_if_match(request, entity_tag(order->version)))
+    if (!found.order) co_return unknown_order();
+    if (fails_if_match(request, entity_tag(tag_number(found))))
         co_return http::problem(412, "The order has changed; read it again.");
     if (found.customer.value_or(shop::Customer()).email.empty())
         co_return http::problem(409, "The order has no e-mail address.", "no-email");

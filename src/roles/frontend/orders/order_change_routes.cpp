@@ -65,8 +65,9 @@ Handling change_order(const RouteContext& context, const http::Request& request,
                 "unknown-order");
         command.terms.key.clear(); // the checkout has used it
     }
-    CO_TRY(made, co_await make_order_change(context, std::move(command), request.deadline));
-    co_return shown_order(context, std::move(made), request, status);
+    shop::OrderChanged change;
+    CO_TRY(made, co_await make_order_change(context, std::move(command), request.deadline, &change));
+    co_return shown_order(context, std::move(made), request, status, change);
 }
 
 /// Stores the recipient of an invoice: the given one, or else the order's customer. Returns the id for
@@ -238,12 +239,22 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
 }
 
 Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::ChangeOrder command,
-                                            base::TimePoint deadline) {
+                                            base::TimePoint deadline, shop::OrderChanged* change) {
+    // The catalog knows only versions. It refuses an outdated tag, unless the key has made its change
+    // already.
+    if (auto tags = command.terms.expected.value_or(std::vector<std::uint64_t>());
+        !tags.empty() && std::ranges::max(tags) >= order_versions_max) {
+        const ReadOrder present{.number = command.order, .with_customer = true};
+        CO_TRY(before, co_await context.link.read(present, deadline));
+        std::ranges::replace(tags, tag_number(before), tag_number(before) % order_versions_max);
+        command.terms.expected = std::move(tags);
+    }
     const bool repeatable = command.is_repeatable();
     const auto outcome = co_await context.link.change(command, deadline);
     if (!outcome) co_return order_change_failure(outcome.error(), repeatable);
     const auto* changed = std::get_if<shop::OrderChanged>(&*outcome);
     if (changed == nullptr) co_return change_response(*outcome, 0);
+    if (change != nullptr) *change = *changed;
     const ReadOrder wanted{command.order, "", changed->entry, true};
     auto found = co_await context.link.read(wanted, deadline);
     if (!found || !found->order) co_return order_change_failure(base::Errc::outcome_unknown, repeatable);

@@ -221,6 +221,7 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
     const bool staff = is_staff(context.config, request);
     order.complete(context.config.currency, staff);
     if (order.is_checkout()) papers::describe_delivery(settings, order);
+    order.written_off = shop::forgiven_debt(order);
     if (!staff) return;
     auto actions = shop::actions_of(order, context.levels.has_accounts(), context.levels.has_totals());
     if (order.customer != 0 && !order.person) std::erase(actions, "undo");
@@ -232,11 +233,14 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
 }
 
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
-                           int status) {
+                           int status, const shop::OrderChanged& change) {
+    const std::string tag = entity_tag(tag_number(found));
     auto order = ShownOrder::of(std::move(found.order).value_or(shop::OrderView()), std::move(found.customer),
                                 std::move(found.unsent_mails));
     complete_order(context, context.settings.last()->settings, order, request);
-    return Reply(order, status).with("ETag", entity_tag(order.version));
+    order.put_aside = change.put_aside;
+    order.taken = change.taken;
+    return Reply(order, status).with("ETag", tag);
 }
 
 } // namespace bookstore::roles::frontend

@@ -16,12 +16,16 @@ inline shop::Destination destination_of(const shop::Customer& customer) {
 /// Adds the members that frontends derive. A person gets no key, which would outlive their removal.
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
                     const http::Request& request);
+/// The number in an order's entity tag. A correction raises the version before it changes the customer, so
+/// from then on the tag also has a hash of the customer, as a multiple of order_versions_max.
+std::uint64_t tag_number(const ReadOrderAnswer& found);
+inline constexpr std::uint64_t order_versions_max = 1'000'000;
 /// The order that `found` has, with its entity tag.
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
-                           int status = 200);
+                           int status = 200, const shop::OrderChanged& change = {});
 /// Returns the order as the command has left it.
 Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::ChangeOrder command,
-                                            base::TimePoint deadline);
+                                            base::TimePoint deadline, shop::OrderChanged* change = nullptr);
 /// Gives the order in `found` the tax of its corrected customer's address. After a failure, the request can
 /// be repeated.
 Checking<void> follow_country(const RouteContext& context, const http::Request& request,
