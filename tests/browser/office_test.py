@@ -420,6 +420,27 @@ class BackOffice(unittest.TestCase):
         office.find('.notice', 'Changed books')
         self.assertEqual(16, self.now(book)['stock'])
 
+    def test_a_corrected_note_books_only_the_differences(self):
+        office, one, two = self.office, self.add('Gaff', stock=0), self.add('Halyard', stock=0)
+        note = [{'id': one['id'], 'stock': 12}, {'id': two['id'], 'stock': 2}]
+        delivery = self.staff('post', '/v1/book-batches', {'purpose': 'delivery', 'books': note})['import']
+        self.staff('post', '/v1/orders', {'lines': [{'item': one['id'], 'quantity': 3}]})
+        self.staff('post', f'/v1/imports/{delivery}/undo', {})
+
+        def correct(shown):
+            office.click(f'#replaces option[value="{delivery}"]')
+            office.find('.rows.quantities tr', shown)
+            office.click('.confirm button', 'Book the delivery')
+            office.find('.notice', 'Changed books')
+            return [self.now(book)['stock'] for book in (one, two)]
+        self.upload(f'ISBN,Qty\n{one["isbn"]},10\n{two["isbn"]},2\n', purpose='delivery')
+        office.find('.notice', 'count twice')
+        self.assertFalse(office.find('.confirm button', 'Book the delivery').is_enabled())
+        self.assertEqual([7, 2], correct('3 → 10'))
+        office.click('button', 'Choose another file')
+        self.upload(f'ISBN,Title,Qty\n{one["isbn"]},,5\n,Gaff,4\n', purpose='delivery')
+        self.assertEqual([6, 0], correct('10 → 9'))
+
     def test_a_catalogue_changes_the_chosen_fields_and_a_price_list_the_price(self):
         office, book = self.office, self.add('Fathom')
         text = 'isbn,title,topic,publisher,price,stock\n' + book['isbn'] + ',Fathoms,Depths,Quay Press,{},3\n'

@@ -338,7 +338,15 @@ class Work(unittest.TestCase):
         office.find('.action', 'those wait for the book again')
         office.click(CONFIRM)
         office.find('.history', 'Books put back')
+        office.find('.rows.put-aside', f'Order {newer}')
         wait_until(lambda: self.listed('needs=books') == [newer], what='the newer order to wait')
+
+    def test_an_order_that_is_written_off_is_not_shown_as_paid(self) -> None:
+        number = self.place(self.add('Villette', 1))
+        self.ask('POST', f'/v1/orders/{number}/shipment', {})
+        self.ask('POST', f'/v1/orders/{number}/adjustments', {'write_off': True})
+        self.office.open(f'/office?order={number}')
+        self.assertNotIn('Paid', self.office.find('.pills', 'Written off').text)
 
     def test_the_counter_asks_for_each_copy_whether_it_is_used(self) -> None:
         office = self.office

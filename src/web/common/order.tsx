@@ -19,6 +19,9 @@ export function added_tax({lines, total, reduced_total, shipping = 0, tax = [], 
     return parts || amount > 0 ? {amount, label: rates.length > 0 ? `${word} (${rates.join(' / ')})` : word} : undefined;
 }
 
+/** `payment` is 'paid' also when the shop has forgiven the debt. */
+export const is_written_off = ({written_off, adjustments = []}: Pick<Order, 'written_off' | 'adjustments'>) => written_off !== 0 && adjustments.some(one => one.write_off);
+
 /** The name of a paper's text. A correction raises the amount of its invoice. */
 export const invoice_kind = ({corrects, total}: {corrects?: string; total: number}) => !corrects ? 'invoice' : total > 0 ? 'correction' : 'credit_note';
 

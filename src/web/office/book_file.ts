@@ -43,6 +43,7 @@ export interface Answers {
     rows?: Record<string, string | undefined>; ///< by line, or for 'all' questions: 'take', 'skip' or the copies
     counted?: boolean; ///< a catalogue's stock includes the copies of open orders
     take_from_orders?: boolean;
+    replaces?: number; ///< the delivery that the note corrects; 0: none
 }
 
 const headers_max = 50;

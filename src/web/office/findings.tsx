@@ -34,8 +34,8 @@ function useFindings(): Findings | undefined {
 function Entry({first, findings}: {first: Finding; findings: Finding[]}): preact.JSX.Element {
     const all = findings.filter(({code}) => code === first.code);
     const text = texts[first.code], since = all.map(finding => finding.since).sort()[0];
-    // "Customers notice nothing" is false beside a graver finding.
-    const effect = first.effect !== 'none' || findings[0]?.effect === 'none' ? t.findings.effects[first.effect] : '';
+    // The effect is that on the whole shop, so it is said once.
+    const effect = first === findings[0] ? t.findings.effects[first.effect] : '';
     return (
         <li class={first.severity}>
             <p><strong lang={text ? undefined : 'en'}>{text?.problem ?? first.problem}</strong></p>

@@ -15,8 +15,9 @@ import {latest_list} from './orders';
 import {Card, PageHead} from './parts';
 import {deselect, has_changed, selected} from './selection';
 import {staff_request} from './session';
-import {Shop, date_text, day_text, has_adjustments, time_text} from './shop';
+import {Shop, day_text, has_adjustments, time_text} from './shop';
 import {t} from './texts';
+import {MovedCopies} from './waiting';
 
 const all_actions = {...order_actions, ...customer_actions};
 type OrderAction = keyof typeof all_actions;
@@ -124,7 +125,7 @@ function UnsentMails({order}: {order: Order}) {
                 <strong>{mails.title}</strong>
                 {order.unsent_mails.map(mail => (
                     <p key={mail.id}>
-                        {time_text(mail.since)} · {mail.recipient === 'staff' ? mails.to_staff : mails.to_customer} {mail.status === 'waiting' && mails.waiting} <span lang="en">({mail.reason})</span>
+                        {time_text(mail.since)} · {mail.recipient === 'staff' ? mails.to_staff : mail.about === 'customer.changed' ? mails.to_former : mails.to_customer} {mail.status === 'waiting' && mails.waiting} <span lang="en">({mail.reason})</span>
                     </p>
                 ))}
             </Notice>
@@ -168,7 +169,7 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
             <Form order={order} shop={shop} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked} send={send} close={() => open()} />,
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
             : current && result && is_among(names, result.name) &&
-                (result.problem ? <OrderProblem problem={result.problem} /> : <Notice kind="info">{t.orders.done[result.name as OrderAction]}</Notice>),
+                (result.problem ? <OrderProblem problem={result.problem} /> : <><Notice kind="info">{t.orders.done[result.name as OrderAction]}</Notice><MovedCopies {...result.answer} /></>),
     };
 }
 
@@ -183,7 +184,7 @@ function situation(order: Order, collected: boolean) {
     if (is_waiting(order)) return situations.waiting;
     if (!is_unpaid) return collected ? situations.hand_over : situations.ship;
     const waiting = collected ? situations.pays_at_counter : situations.unpaid;
-    return order.pay_by ? `${waiting} ${situations.pay_by(date_text(order.pay_by))}` : waiting;
+    return order.pay_by ? `${waiting} ${situations.pay_by(time_text(order.pay_by))}` : waiting;
 }
 
 /** The next order takes this one's place in the browser's history, so that Back still leads to their list. */

@@ -3,7 +3,7 @@ import {ComponentChildren} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Order, Problem} from '../common/api';
-import {added_tax, full_title, is_collected} from '../common/order';
+import {added_tax, full_title, is_collected, is_written_off} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
@@ -77,7 +77,8 @@ export function Pills({order, shop}: {order: Order; shop: Shop}) {
             {status === 'open' ? <span class="pill lead">{is_waiting(order) ? t.orders.tabs.books.label : order.ready_at ? pills.ready : pills.open}</span> : <span class="pill">{status === 'cancelled' ? pills.cancelled : completed}</span>}
             {late_lines(order).length > 0 && <span class="pill bad">{t.waiting.late}</span>}
             {balance > 0 && <span class="pill warn">{paid > 0 ? pills.partly_paid : pills.unpaid}</span>}
-            {order.payment === 'paid' && balance <= 0 && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
+            {is_written_off(order) && <span class="pill">{pills.written_off}</span>}
+            {order.payment === 'paid' && !is_written_off(order) && balance <= 0 && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
             {refunded > 0 && <span class="pill">{refunded < paid ? pills.partly_refunded : pills.refunded}</span>}
             {refunded === 0 && status === 'completed' && order.lines.some(line => line.returned) && <span class="pill">{pills.returned}</span>}
             {order.customer?.note && <span class="pill">{t.orders.forms.parts.note}</span>}

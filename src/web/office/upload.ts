@@ -4,6 +4,7 @@ import type {Book, Import, Problem} from '../common/api';
 import {Refusal} from '../common/request';
 import {signal} from '../common/signal';
 import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, sentence_of} from './book_file';
+import {Correction, differences, read_booked} from './booked';
 import {byte_count, shown_value} from './fields';
 import {make, new_key, persist, staff_request, unless_upgrading} from './session';
 import {t} from './texts';
@@ -23,8 +24,8 @@ interface Result {
 export interface OrderCopies { order: number; item: number; quantity: number }
 interface Moved { put_aside: OrderCopies[]; taken_from_orders: OrderCopies[] }
 interface Imported extends Partial<Moved> { results: Result[]; planned?: boolean; import?: number; checksum?: number }
-/** `match`: the book that the row means; 0: a new one. */
-export interface Row extends Partial<Result> { line: number; book: Contents['rows'][0]['book']; match?: number }
+/** `match`: the book that the row means; 0: a new one. `booked`: its copies in the delivery that is corrected. */
+export interface Row extends Partial<Result> { line: number; book: Contents['rows'][0]['book']; match?: number; booked?: number }
 export interface Refused { line: number; reason: string; title?: string }
 
 /** Row::match by line. */
@@ -46,6 +47,8 @@ export interface Preview extends Moved {
     lacks_held: boolean; ///< a count has fewer copies than open orders hold
     contents: Contents;
     same_delivery?: Import; ///< it has booked the same copies of the same books
+    deliveries?: Import[]; ///< with their corrections, the latest first
+    correction?: Correction;
 }
 
 export type Step =
@@ -97,7 +100,7 @@ const refusal_of = ({line, book, reason = '', problem = ''}: Row): Refused =>
 /** The id in the file may be another system's, which would turn the book into another one. */
 export const has_doubtful_id = (row: Row) => row.reason === 'other_book' || row.surprises?.includes('other_title');
 
-type Level = Pick<Preview, 'planned' | 'takes_fields'>;
+type Level = Pick<Preview, 'planned' | 'takes_fields' | 'correction'>;
 
 /** The staff decides about a doubtful id and an outdated row. Of the rows about one book, only quantities all count. */
 function as_shown(row: Row, {purpose}: Answers): Row {
@@ -138,10 +141,10 @@ function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matc
     };
 }
 
-function body_of(batch: Row[], {defaults, counts_shelf}: Contents, {purpose, add_new, counted = counts_shelf, take_from_orders}: Answers, {planned}: Level) {
-    const matches = batch.flatMap(({match}, row) => match === undefined ? [] : [{row, item: match || undefined}]);
+function body_of(batch: Row[], {defaults, counts_shelf}: Contents, {purpose, add_new, counted = counts_shelf, take_from_orders}: Answers, {planned, correction}: Level) {
+    const matches = batch.flatMap(({match, booked}, row) => match === undefined ? [] : [{row, item: match || undefined, booked}]);
     const books = batch.map(({book}) => purpose === 'prices' ? {...book, keeps_cost: undefined} : book); // as_shown() asks instead
-    return {books, defaults, ...take_from_orders && {take_from_orders}, ...planned && {counted, matches}, ...purpose !== 'catalogue' && {purpose, add_new}};
+    return {books, defaults, ...correction, ...take_from_orders && {take_from_orders}, ...planned && {counted, matches}, ...purpose !== 'catalogue' && {purpose, add_new}};
 }
 
 const dry_run = (body: object) => staff_request<Imported>('v1/book-batches?dry_run=true', {method: 'POST', body, timeout_ms: 20_000});
@@ -165,6 +168,9 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
         const contents = await read_as_remembered(file, answers);
         // The staff's answer replaces what the row says about its book's id and version.
         const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined, exported: undefined}, match: matches[row.line]} : row);
+        const {imports} = answers.purpose === 'delivery' ? await persist(() => staff_request<{imports: Import[]}>('v1/imports')) : {imports: []};
+        const replaced = answers.replaces ? await read_booked(answers.replaces, imports) : undefined;
+        level.correction = replaced?.correction;
         const moved: Moved = {put_aside: [], taken_from_orders: []};
         const judge = async (given: Row[]) => {
             const judged: Row[] = [];
@@ -173,7 +179,7 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
                 if (upload.value?.answers !== answers) break;
                 show(meanwhile({name: 'comparing', done: judged.length, total: given.length}));
                 const answer = await persist(() => dry_run({...body_of(batch, contents, answers, level), ...is_catalogue && {update: true, update_stock: true}}));
-                judged.push(...batch.map(({line, book, match}, index) => ({line, book, match, ...answer.results[index]})));
+                judged.push(...batch.map(({line, book, match, booked}, index) => ({line, book, match, booked, ...answer.results[index]})));
                 for (const list of ['put_aside', 'taken_from_orders'] as const)
                     moved[list] = [...moved[list].filter(({item}) => !answer.results.some(one => one.item === item)), ...answer[list] ?? []];
                 if (answer.checksum) checksums.push(((checksums.at(-1) ?? 0) + answer.checksum) % 2 ** 32);
@@ -182,14 +188,19 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
         };
         // The shop sees one batch at a time, so it gets the rows that share a book again, together.
         const {groups, checksums} = await judge(ids_first(rows)), shared = await judge(groups.filter(group => group.length > 1).flat());
-        const judged = by_book([...groups.filter(group => group.length === 1), ...shared.groups].flat()).flatMap(group => {
+        let judged = by_book([...groups.filter(group => group.length === 1), ...shared.groups].flat()).flatMap(group => {
             const holder = group.find(row => row.reason === undefined); // a row that has lost one book may have found a taken one
             return group.map(row => as_shown(row === holder ? row : {reason: 'repeated', ...row}, answers));
         });
-        const {imports} = checksums.length === 0 ? {imports: []} : await persist(() => staff_request<{imports: Import[]}>('v1/imports'));
+        if (replaced) {
+            const is_known = (row: Row) => row.item && row.result !== 'refused';
+            moved.put_aside = [];
+            const changes = await judge(differences(judged.filter(is_known), replaced.copies));
+            judged = [...judged.filter(row => !is_known(row)), ...changes.groups.flat()];
+        }
         const corrected = ({id}: Import) => imports.reduce((sum, one) => (one.replaces ?? one.id) === id && !one.undone ? (sum + (one.checksum ?? 0)) % 2 ** 32 : sum, 0);
-        const same_delivery = imports.find(one => !one.undone && !one.replaces && [one.checksum ?? -1, corrected(one)].some(sum => checksums.includes(sum)));
-        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), ...moved, same_delivery}});
+        const same_delivery = replaced ? undefined : imports.find(one => !one.undone && !one.replaces && [one.checksum ?? -1, corrected(one)].some(sum => checksums.includes(sum)));
+        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), ...moved, same_delivery, deliveries: imports.filter(one => one.purpose === 'delivery')}});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});
     }

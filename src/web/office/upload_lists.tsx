@@ -6,7 +6,7 @@ import {edition_label, full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
 import {locale} from '../common/settings';
-import type {Purpose} from './book_file';
+import type {Answers, Purpose} from './book_file';
 import {shown_value} from './fields';
 import {count_text} from './numbers';
 import {Explained, Paged} from './parts';
@@ -20,7 +20,7 @@ export const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeS
 export function Surprises({preview: {differing, added, same}}: {preview: Preview}) {
     const draw = ({line, book, former, surprises = []}: Row) => (
         <tr key={line}>
-            <td>{former?.title ?? name_of(book)}<LeaveOut line={line} /></td>
+            <td>{former?.title ?? name_of(book)}{line > 0 && <LeaveOut line={line} />}</td>
             <td>
                 {surprises.map(kind => <p key={kind}>{(t.surprises as Record<string, string>)[kind]}</p>)}
                 {former && surprises.some(kind => kind.startsWith('price')) && <strong>{shown_value(former, 'cost')} → {shown_value(book, 'cost')}</strong>}
@@ -78,7 +78,7 @@ export function OpenRows({preview: {open, matches: given}}: {preview: Preview}) 
 function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; orders?: OrderCopies[]}) {
     const ids = rows.flatMap(row => row.item ?? []);
     const {value} = useAnswer<{books: Book[]}>(ids.length > 0 ? `v1/books?ids=${[...new Set(ids)].join()}` : null);
-    return rows.map(({line, item, book, result, reason, former, stock: after = book.stock ?? 0}) => {
+    return rows.map(({line, item, book, result, reason, former, booked, stock: after = book.stock ?? 0}) => {
         const known = value?.books.find(({id}) => id === item);
         const on_sale = (copies: number) => Math.max(0, orders.reduce((left, line) => left - (line.item === item ? line.quantity : 0), copies));
         const before = reason === 'repeated' ? on_sale(after - (book.stock ?? 0)) : former?.stock ?? 0;
@@ -86,23 +86,45 @@ function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; 
             <tr key={line}>
                 <td>
                     {full_title(known ?? {...book, title: former?.title ?? name_of(book) ?? ''})} {result === 'added' && <span class="pill good">{t.counts.added}</span>}
-                    {stock ? <LeaveOut line={line} /> : <p class="soft small">{t.row} {line}</p>}
+                    {stock ? line > 0 && <LeaveOut line={line} /> : <p class="soft small">{t.row} {line}</p>}
                 </td>
-                {stock && <td class="amount">{count_text(book.stock ?? 0)}</td>}
+                {stock && <td class="amount">{booked !== undefined && `${count_text(booked)} → `}{count_text(book.stock ?? 0)}</td>}
                 {stock && <td class="amount">{result === 'same' ? t.counts.same : <>{count_text(before)} → <strong>{count_text(on_sale(after))}</strong></>}</td>}
             </tr>
         );
     });
 }
 
-export function Quantities({preview: {differing, added, same, put_aside}, purpose}: {preview: Preview; purpose: 'delivery' | 'count'}) {
+export function Quantities({preview: {differing, added, same, put_aside, correction}, purpose}: {preview: Preview; purpose: 'delivery' | 'count'}) {
     const rows = [...differing, ...added].sort(by_line), is_count = purpose === 'count';
     return (
         <>
             <Paged title={t.purposes[purpose].rows} kind="quantities" all={is_count ? [...rows, ...same] : rows} heads={[t.book, t.how_many, t.fields.stock]}
                 draw={page => <QuantityRows rows={page} stock orders={put_aside} />} />
-            <Paged title={t.not_delivered} kind="missing" all={is_count ? [] : same} heads={[t.book]} draw={page => <QuantityRows rows={page} stock={false} />} />
+            <Paged title={t.not_delivered} kind="missing" all={is_count || correction ? [] : same} heads={[t.book]} draw={page => <QuantityRows rows={page} stock={false} />} />
         </>
+    );
+}
+
+/** Copies that the undoing of the last delivery could not take back would count twice, unless the note corrects it. */
+export const may_be_corrected_note = ({deliveries}: Preview, {replaces}: Answers) => replaces === undefined && deliveries?.[0]?.gone !== undefined;
+
+/** Asks whether the note corrects an earlier delivery. */
+export function Replaces({preview, answers}: {preview: Preview; answers: Answers}) {
+    const originals = preview.deliveries?.filter(one => !one.replaces) ?? [], is_open = may_be_corrected_note(preview, answers);
+    const label = ({at, by, undone}: Import) =>
+        [t.imports.corrects(times.format(new Date(at))), by, undone && t.imports.undo_entry].filter(Boolean).join(' · ');
+    return originals.length > 0 && (
+        <div class="labelled">
+            {is_open && <Notice kind="warn">{t.imports.ask_correction}</Notice>}
+            <label for="replaces">{t.imports.note_is}</label>
+            <select id="replaces" class="field" value={is_open ? '' : answers.replaces ?? 0} onChange={event => revise({replaces: Number(event.currentTarget.value)})}>
+                {is_open && <option value="" disabled />}
+                <option value={0}>{t.imports.new_delivery}</option>
+                {originals.map(one => <option key={one.id} value={one.id}>{label(one)}</option>)}
+            </select>
+            {preview.correction && <p class="small soft">{t.imports.correction_hint}</p>}
+        </div>
     );
 }
 

@@ -11,7 +11,7 @@ import {count_text} from './numbers';
 import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from './parts';
 import {t} from './texts';
 import {Preview, Refused, Row, Step, examine, file_bytes_max, name_of, option_for, revise, rows_to_save, save_upload, upload} from './upload';
-import {EarlierImports, OpenRows, Quantities, Surprises, Undo, times} from './upload_lists';
+import {EarlierImports, OpenRows, Quantities, Replaces, Surprises, Undo, may_be_corrected_note, times} from './upload_lists';
 import {CopiesOfOrders, LeaveOut, Remarks} from './upload_remarks';
 import {PutAside} from './waiting';
 
@@ -226,12 +226,12 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
     const [agreed, setAgreed] = useState<Preview>(), leaves_out = agreed === preview; // another preview refuses other rows
     const [books_again, setBooksAgain] = useState(false), {same_delivery} = preview;
     const has_open_text = preview.remarks.some(({book, number, outcome}) => outcome === 'asked' && !book && !number);
-    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = has_open_text || (asks && !leaves_out) || (same_delivery && !books_again);
+    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = has_open_text || (asks && !leaves_out) || (same_delivery && !books_again) || may_be_corrected_note(preview, answers);
     if (step.name === 'preview' && step.outdated) return <><p role="status">{t.reading}</p><progress aria-label={t.reading} /></>;
     const copies = rows.reduce((sum, row) => sum + (row.book.stock ?? 0), 0);
     return (
         <>
-            {lists_quantities(purpose) && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(new Set(rows.map(row => row.item ?? row)).size)}</span></p>}
+            {lists_quantities(purpose) && !preview.correction && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(new Set(rows.map(row => row.item ?? row)).size)}</span></p>}
             {preview.contents.coded_notes?.filter(({code}) => warnings.includes(code)).map(note => <Notice key={note.text} kind="warn">{note_text(note)}</Notice>)}
             {same_delivery && <Notice kind="warn">{t.imports.same_delivery(times.format(new Date(same_delivery.at)))}</Notice>}
             {same_delivery && <Switch name="book-again" label={t.imports.book_again} hint="" checked={books_again} change={setBooksAgain} />}
@@ -288,6 +288,7 @@ function Previewed({preview}: {preview: Preview}) {
             <CopiesOfOrders preview={preview} takes_stock={is_taken('stock')} />
             <Card>
                 {purpose === 'catalogue' && <FieldChoice preview={preview} chosen={chosen} choose={setChosen} />}
+                <Replaces preview={preview} answers={upload.value!.answers} />
                 <Confirmation preview={preview} chosen={chosen} />
             </Card>
             {notes.length > 0 && <Card title={t.notes}><ul class="notes soft">{notes.map(note => <li key={note} class="reason">{note}</li>)}</ul></Card>}

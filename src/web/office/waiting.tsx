@@ -102,6 +102,12 @@ export const PutAside = () => (
     </>
 );
 
+/** The other orders that an undone step has taken copies from, or given copies to. */
+export const MovedCopies = (served: Served) => ([[words.taken, served.taken_from_orders], [words.put_aside, served.put_aside]] as const).map(([title, rows = []]) => (
+    <Paged key={title} title={title} kind="put-aside" all={rows} heads={[t.book, t.customer]}
+        draw={page => page.map(row => <PutAsideRow {...row} key={`${row.order} ${row.item}`} />)} />
+));
+
 function download(books: Book[]) {
     save_csv(words.file, [
         ['isbn', 'sku', 'title', 'variant', 'authors', 'publisher', 'arrives', 'quantity'],

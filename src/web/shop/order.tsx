@@ -4,7 +4,7 @@ import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {CheckoutChoices, Order} from '../common/api';
 import {billing_lines} from '../common/customer';
-import {Sheets, invoice_kind, is_collected, read_papers} from '../common/order';
+import {Sheets, invoice_kind, is_collected, read_papers, is_written_off} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {repeat, request, request_keyed} from '../common/request';
 import {date, name, prices_in} from '../common/settings';
@@ -36,14 +36,14 @@ interface Shown {
     collected: boolean;
 }
 
-function State({order: {status, payment, refunded = 0, total, paid = total, ready_at, lines}, collected}: Shown) {
+function State({order: {status, payment, refunded = 0, total, paid = total, ready_at, lines, ...rest}, collected}: Shown) {
     const progress = status === 'cancelled' ? t.states.cancelled
         : status === 'open' ? (ready_at ? t.states.ready : waits(lines) ? t.states.waiting : t.states.open) : payment === undefined ? t.states.completed : collected ? t.states.collected : t.states.shipped;
     return (
         <p class="states">
             <span class={`pill ${status === 'cancelled' ? 'bad' : status === 'open' ? 'lead' : 'good'}`}>{progress}</span>
             {refunded > 0 ? <span class="pill">{refunded < paid ? t.states.partly_refunded : t.states.refunded}</span>
-                : payment === 'paid' ? <span class="pill good">{t.states.paid}</span>
+                : payment === 'paid' ? !is_written_off(rest) && <span class="pill good">{t.states.paid}</span>
                 : payment === 'unpaid' && status !== 'cancelled' && <span class="pill warn">{t.states.unpaid}</span>}
         </p>
     );
