@@ -146,6 +146,7 @@ std::vector<shop::StockDelta> StateAudit::add_entry(const shop::Entry& entry) {
     if (entry.type == type::shop_restored) restored_ = entry.number;
     if (entry.type == type::reservation_created) reservations_[entry.number] = entry.stock;
     if (entry.type == type::reservation_released) close_reservation(entry);
+    note_counts(entry);
     if (entry.invoice) add_invoice(entry, entry.invoice->number);
     if (entry.type != type::order_placed) {
         if (entry.order != shop::OrderNumber{}) add_change(entry);
@@ -166,6 +167,17 @@ std::vector<shop::StockDelta> StateAudit::close_reservation(const shop::Entry& e
         faults_.add(entry_label(entry) + " closes reservation " + std::to_string(number(entry.reservation)) +
                     ", which is not open");
     return {};
+}
+
+/// The journal's JSON does not tell a count from another change of the stock.
+void StateAudit::note_counts(const shop::Entry& entry) {
+    if (entry.type == shop::entry_type::stock_changed || entry.type == shop::entry_type::book_changed)
+        for (const shop::StockDelta& change : entry.stock)
+            corrected_[change.item] = entry.number;
+    const shop::Undone undone = entry.undone.value_or(shop::Undone());
+    for (const shop::StepLine& line : undone.lines)
+        if (std::max(corrected_[line.item], restored_) > undone.entry)
+            counted_.emplace(entry.number, line.item);
 }
 
 void StateAudit::add_invoice(const shop::Entry& entry, const std::string& invoice) {
@@ -207,18 +219,20 @@ void StateAudit::add_change(const shop::Entry& entry) {
     }
 }
 
-std::string_view StateAudit::broken_undo_rule(const Step& step, const Step& undoing,
-                                              const shop::OrderView& after) {
+std::string_view StateAudit::broken_undo_rule(const Step& step, const Step& undoing, shop::EntryNumber entry,
+                                              const shop::OrderView& after) const {
     const shop::OrderView& former = step.before;
-    // Money may have moved since a shipment.
+    // Money may have moved since a shipment. After another step, a payment may have been taken back.
     const bool was_shipment = former.is_open() && undoing.before.status == shop::order_status::completed;
     if (after.status != former.status || after.adjustments != former.adjustments ||
         lines_left(after) != lines_left(former) ||
         shop::charges_of(after) != shop::charges_of(was_shipment ? undoing.before : former) ||
-        (!was_shipment && after.refundable() != former.refundable()))
+        (!was_shipment && (after.received() > former.received() ||
+                           after.received() - after.refundable() != former.received() - former.refundable())))
         return "the order is not as it was before the step";
     for (std::size_t i = 0; i < step.shelf.size(); ++i)
-        if (undoing.shelf[i] != -step.shelf[i] && undoing.shelf[i] != 0) // a later count stands
+        if (undoing.shelf[i] != -step.shelf[i] &&
+            (undoing.shelf[i] != 0 || !counted_.contains({entry, after.lines[i].item})))
             return "it moves other copies than the step";
     return {};
 }
@@ -232,7 +246,8 @@ void StateAudit::apply(Unexplained& order, const shop::Entry& entry) {
     std::string_view rule = broken_rule(step.before, entry);
     if (rule.empty() && entry.undone) {
         const auto undone = order.steps.extract(entry.undone->entry);
-        rule = undone.empty() ? "the order has no such step" : broken_undo_rule(undone.mapped(), step, after);
+        rule = undone.empty() ? "the order has no such step"
+                              : broken_undo_rule(undone.mapped(), step, entry.number, after);
         // A count between the step and its undoing has moved these copies.
         for (std::size_t i = 0; i < step.shelf.size() && !undone.empty(); ++i)
             put_back_[number(after.lines[i].item)] -= undone.mapped().shelf[i] + step.shelf[i];

@@ -5,6 +5,7 @@
 /// I/O.
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -58,8 +59,9 @@ private:
     /// True when the entries so far give the shown state. Then it also checks the invoices.
     bool settle(const Unexplained& order);
     void add_change(const shop::Entry& entry);
-    static std::string_view broken_undo_rule(const Step& step, const Step& undoing,
-                                             const shop::OrderView& after);
+    void note_counts(const shop::Entry& entry);
+    std::string_view broken_undo_rule(const Step& step, const Step& undoing, shop::EntryNumber entry,
+                                      const shop::OrderView& after) const;
     void apply(Unexplained& order, const shop::Entry& entry);
 
     shop::EntryNumber restored_{};
@@ -67,7 +69,9 @@ private:
     std::map<shop::EntryNumber, std::vector<shop::StockDelta>> reservations_; ///< the open ones
     std::map<shop::OrderNumber, std::vector<shop::Entry>> early_; ///< entries whose order has not come yet
     std::map<shop::OrderNumber, Unexplained> unexplained_;
-    std::map<std::string, std::uint64_t> invoices_; ///< the last number of each series
+    std::map<std::string, std::uint64_t> invoices_;                ///< the last number of each series
+    std::map<shop::ItemId, shop::EntryNumber> corrected_;          ///< the staff's last change of each stock
+    std::set<std::pair<shop::EntryNumber, shop::ItemId>> counted_; ///< undoings that may follow a count
     Copies put_back_;
     FirstTexts faults_;
 };

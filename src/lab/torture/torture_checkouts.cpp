@@ -79,8 +79,6 @@ std::string effect_text(std::string_view type, std::int64_t total, std::int64_t 
 }
 
 std::string effect_text(const json::value& entry) {
-    // A correction has no key, so each attempt may have an entry; below feature level 12, none has.
-    if (entry.at("type").as_string() == "customer.changed" && entry.at("stock").as_array().empty()) return "";
     std::int64_t copies = 0;
     for (const json::value& change : entry.at("stock").as_array())
         copies += change.at("delta").as_int64();
@@ -97,7 +95,8 @@ struct ExpectedOrder {
     std::string_view method, status = "open";
     bool paid = false, erased = false;
     unsigned corrections = 0;
-    std::string entries; ///< the effect_text() of each
+    std::size_t correction_attempts = 0; ///< they have no key, so each may have an entry
+    std::string entries;                 ///< the effect_text() of each other entry
 
     std::string name() const { return "Torture " + std::to_string(corrections); }
     std::string target() const { return "/v1/orders/" + std::to_string(number); }
@@ -133,6 +132,7 @@ struct Checkouts::Shared {
     http::Client plain_http; ///< the stand-in has no TLS
     net::Endpoint stand_in;
     bool has_stand_in = false;
+    bool enters_corrections = false; ///< the shop had feature level 12 from the start
     json::array deliveries;
     std::vector<Scenario> scenarios;
     std::int64_t common_book = 0, common_stock = first_stock;
@@ -150,7 +150,7 @@ public:
     awaitable<json::value> call(http::ClientRequest request) {
         const base::TimePoint began = load_.context.scheduler.now();
         for (;;) {
-            const Attempt attempt = co_await load_.send(frontend_++, rng_, request);
+            const Attempt attempt = co_await load_.send(frontend_ + attempts_++, rng_, request);
             // A customer compares a stock with one value, so an answer that may be old is of no use.
             if (attempt.oldest_allowed < attempt.call && request.target.starts_with("/v1/books/")) continue;
             if (attempt.outcome == AttemptOutcome::answered) co_return body_of(request, attempt.response);
@@ -181,6 +181,7 @@ public:
 
     /// Attempts that the shop may still execute.
     std::size_t unknown_outcomes() const { return unknown_outcomes_; }
+    std::size_t attempts() const { return attempts_; }
 
 private:
     static json::value body_of(const http::ClientRequest& request, const http::Response& response) {
@@ -195,7 +196,7 @@ private:
     Load& load_;
     base::Random rng_;
     std::size_t frontend_;
-    std::size_t unknown_outcomes_ = 0;
+    std::size_t attempts_ = 0, unknown_outcomes_ = 0;
 };
 
 /// Also does the staff's work on its orders. Each step first changes the expected order, then the real one.
@@ -388,9 +389,10 @@ private:
     awaitable<void> correct() {
         ++order_.corrections;
         auto request = as_staff(http::Verb::patch, "customer", R"({"name":")" + order_.name() + "\"}");
-        const std::size_t unknown_before = session_.unknown_outcomes();
+        const std::size_t unknown_before = session_.unknown_outcomes(), attempts_before = session_.attempts();
         const json::value answer = co_await session_.call(std::move(request));
         correction_may_repeat_ = session_.unknown_outcomes() != unknown_before;
+        order_.correction_attempts += session_.attempts() - attempts_before;
         require_order(order_, answer, "in the answer to a correction");
     }
 
@@ -420,14 +422,22 @@ private:
     awaitable<void> read_entries(const ExpectedOrder& order) {
         const std::string number = std::to_string(order.number);
         std::string entries;
+        std::size_t corrections = 0;
         for (std::int64_t after = order.checkout - 1; entries.size() <= order.entries.size();) {
             const json::value page =
                 co_await session_.get("/v1/journal?order=" + number + "&after=" + std::to_string(after));
             if (page.at("entries").as_array().empty()) break;
             for (const json::value& entry : page.at("entries").as_array())
-                entries += effect_text(entry);
+                if (const std::string effect = effect_text(entry); effect == "[customer.changed]")
+                    ++corrections;
+                else
+                    entries += effect;
             after = page.at("next").as_int64();
         }
+        if (corrections > order.correction_attempts ||
+            (shared_.enters_corrections && corrections < order.corrections))
+            throw CommandFailed("the journal of order " + number + " has " + std::to_string(corrections) +
+                                " corrections, expected " + std::to_string(order.corrections));
         if (entries != order.entries)
             throw CommandFailed("the journal of order " + number + " is " + entries + ", expected " +
                                 order.entries);
@@ -510,6 +520,12 @@ awaitable<void> Checkouts::prepare(std::optional<std::size_t> wanted, std::uint6
         throw CommandFailed(
             "--checkouts needs a shop with [checkout] payment = later, or the --config of a shop "
             "whose stand-in for Stripe runs on this host");
+    const http::Response status = co_await fetch(context.shop, "/v1/status");
+    shared_->enters_corrections = with_json(status, [](const json::value& shown) {
+        return std::ranges::all_of(shown.at("groups").as_array(), [](const json::value& group) {
+            return number_or_zero(group, "feature_level") >= 12;
+        });
+    });
     shared_->common_book = co_await add_book(0, common_cost);
     base::Random seeds(seed);
     for (std::size_t i = 0; i < wanted.value_or(customers_default); ++i) {

@@ -55,15 +55,29 @@ struct Position {
         unsupplied = copies_of(state.unsupplied, line.item);
     }
     std::int64_t with_tax(std::int64_t amount) const { return share_of(price, amount, ordered * cost); }
-    /// The price of the copies that are left.
-    std::int64_t agreed() const { return with_tax(left * cost - discount); }
+    /// The price of the copies that are left. A price and its discount each have whole cents.
+    std::int64_t agreed() const { return with_tax(left * cost) - with_tax(discount); }
 };
 
-/// The cents by which one charge may differ, because the shop rounds shares in its own way.
+/// Tax on top does not divide evenly among copies, so the money kept for returned ones may be a cent off.
 std::int64_t rounding_of(const Ledger::Order& order, const Ledger::OrderState& state) {
-    const bool shares_discount =
-        state.by_purposes && !state.returned.empty() && sum_of_amounts(state.named) > 0;
-    return shares_discount || !tax_added_by(*order.placed).empty() ? 2 : 0;
+    const bool is_divided_twice =
+        state.is_repriced || !state.unsupplied.empty() || sum_of_amounts(state.named) > 0;
+    return !tax_added_by(*order.placed).empty() && !state.returned.empty() && is_divided_twice ? 1 : 0;
+}
+
+/// Whether the charges do not tell which part of them is written off, refunded, or kept for returned copies.
+bool has_mixed_reductions(const Ledger::OrderState& state) {
+    return state.has_older_charges ||
+           (sum_of_amounts(state.written_off) > 0 && (state.ever_refunded > 0 || state.is_repriced));
+}
+
+/// The price of the copies that the customer has, and the money that the shop keeps for returned ones.
+std::int64_t full_price(const Ledger::Order& order, const Ledger::OrderState& state) {
+    std::int64_t price = 0;
+    for (std::size_t i = 0; i < state.charges.size(); ++i)
+        price += std::max(Position(order, state, i).agreed(), state.charges[i]);
+    return price;
 }
 
 bool has_any_copy(const Ledger::Order& order, const Ledger::OrderState& state) {
@@ -108,9 +122,12 @@ std::int64_t kept_earlier(const shop::Entry& entry, const Ledger::Order& order,
     const Ledger::OrderState& before = order.before(entry);
     const Position was(order, before, i), is(order, state, i);
     // Then the former charge does not tell that money.
-    if (entry.type == shop::entry_type::refund_undone || before.status == "cancelled" ||
-        sum_of_amounts(before.written_off) > 0 || state.has_older_charges)
-        return is.with_tax((was.ordered - was.left - was.unsupplied) * was.cost);
+    if (entry.type == shop::entry_type::refund_undone || has_mixed_reductions(before) ||
+        (before.status == "cancelled" && state.is_repriced))
+        return is.with_tax((was.ordered - was.unsupplied) * was.cost) - is.with_tax(was.left * was.cost);
+    if (entry.type == shop::entry_type::order_unpaid && order.placed->payment_id.empty() &&
+        state.money() < before.charged && !state.is_repriced)
+        return 0; // a customer who has not paid owes nothing for returned copies
     const std::int64_t beyond_rest =
         entry.adjustment ? state.named[i] - before.named[i] - (is.discount - was.discount) : 0;
     return above_zero(share_of(above_zero(before.charges[i] - was.agreed()), is.price, was.price) -
@@ -121,11 +138,50 @@ std::int64_t kept_earlier(const shop::Entry& entry, const Ledger::Order& order,
 std::vector<std::int64_t> prices_of_return(const shop::Entry& entry, const Ledger::Order& order,
                                            const Ledger::OrderState& state) {
     std::vector<std::int64_t> prices(state.prices.size());
-    for (std::size_t i = 0; i < prices.size() && order.before(entry).payment == "paid"; ++i) {
-        const Position was(order, order.before(entry), i), is(order, state, i);
-        prices[i] = share_of(was.agreed(), was.left - is.left - (is.unsupplied - was.unsupplied), was.left);
+    const Ledger::OrderState& before = order.before(entry);
+    const bool is_forgiven = sum_of_amounts(before.written_off) > 0 && !has_mixed_reductions(before) &&
+                             before.charged < full_price(order, before);
+    for (std::size_t i = 0; i < prices.size() && before.payment == "paid" && !is_forgiven; ++i) {
+        const Position was(order, before, i), is(order, state, i);
+        const std::int64_t gone = was.left - is.left;
+        prices[i] =
+            share_of(above_zero(was.agreed() - is.agreed()), gone - (is.unsupplied - was.unsupplied), gone);
     }
     return prices;
+}
+
+/// The money that `entry` gives the customer, apart from the repetition of a failed refund.
+std::int64_t refund_of(const shop::Entry& entry) {
+    using namespace shop::entry_type;
+    const bool refunds = entry.type == order_returned || entry.type == order_refunded;
+    return refunds ? entry.refund - entry.booking->unexplained + entry.booking->unsent : 0;
+}
+
+/// Feature level 12: the sum of the charges, from the customer's purse. `price` is the full price after
+/// `entry`, which has refunded `for_copies` for returned copies. Nothing: the sum depends on the purposes of
+/// earlier refunds, and so has only bounds.
+std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Order& order,
+                                     const Ledger::OrderState& state, std::int64_t price,
+                                     std::int64_t for_copies) {
+    using namespace shop::entry_type;
+    const Ledger::OrderState& before = order.before(entry);
+    const std::int64_t paid = sum_of_amounts(state.payments), written_off = sum_of_amounts(state.written_off),
+                       held = paid - state.refunded() + state.unexplained - state.unsent;
+    if (has_mixed_reductions(state) || entry.type == refund_undone || (held < 0 && entry.tax_change) ||
+        (state.charged_back > 0 && paid > *order.placed->total))
+        return std::nullopt;
+    const bool is_plain = state.ever_refunded == 0 && !state.is_repriced;
+    if (is_plain && has_any_copy(order, state)) return std::clamp(held, price - written_off, price);
+    if (entry.type == order_unpaid || entry.type == order_reopened || written_off > 0) return std::nullopt;
+    // The shipping leaves an unpaid bill with the last copy.
+    if (!has_any_copy(order, state) && (before.payment == "unpaid" || state.charges.back() == 0) &&
+        order.placed->checkout->shipping > 0 && paid < *order.placed->total + state.ever_refunded)
+        return is_plain && before.payment == "unpaid" ? std::optional<std::int64_t>(0) : std::nullopt;
+    // A lower price lowers the charges, and so does a refund beyond the shop's debt. Earlier goodwill counts
+    // towards a debt, but a payment does not take it back.
+    const std::int64_t goodwill = before.payment == "unpaid" ? 0 : refund_of(entry) - for_copies;
+    const std::int64_t least = before.charged - (full_price(order, before) - price) - goodwill;
+    return above_zero(std::max(least, std::min({held, price, before.charged - for_copies})));
 }
 
 /// Feature level 12: a charge is above its agreed price only for returned copies that are not refunded, and
@@ -133,11 +189,13 @@ std::vector<std::int64_t> prices_of_return(const shop::Entry& entry, const Ledge
 void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
     const std::vector<std::int64_t> back = prices_of_return(entry, order, state);
     const std::int64_t rounding = rounding_of(order, state), written_off = sum_of_amounts(state.written_off);
-    // The refund of a return pays for its copies, unless it repeats one that has failed.
-    const std::int64_t for_copies =
-        state.has_failed_refund
-            ? 0
-            : std::min(above_zero(entry.refund - entry.booking->unexplained), sum_of_amounts(back));
+    // The refund of a return pays for its copies, as far as earlier goodwill does not.
+    const Ledger::OrderState& before = order.before(entry);
+    const std::int64_t unpaid = sum_of_amounts(back) - (full_price(order, before) - before.charged);
+    require(has_mixed_reductions(state) ||
+                refund_of(entry) >= std::min(entry.refund, unpaid) - rounding * std::ssize(back),
+            entry, "takes the refund of its copies for the repetition of a failed one");
+    const std::int64_t for_copies = std::min(refund_of(entry), sum_of_amounts(back));
     std::int64_t price = -for_copies, reduced = 0, kept = 0;
     for (std::size_t i = 0; i < state.charges.size(); ++i) {
         const std::int64_t agreed = Position(order, state, i).agreed(),
@@ -153,6 +211,13 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
     const bool is_overpaid = sum_of_amounts(state.payments) - state.ever_refunded > state.charged;
     require(reduced <= state.ever_refunded + (is_overpaid ? 0 : written_off), entry,
             "charges less than was agreed");
+    // A refund by several methods has several entries. Only the first one names the copies.
+    const bool continues =
+        entry.type == shop::entry_type::order_returned && !entry.step && entry.returned.empty();
+    if (const auto fair = fair_sum(entry, order, state, price, for_copies))
+        require(state.charged <= *fair + rounding * std::ssize(back) &&
+                    state.charged >= *fair - rounding * std::ssize(back) - (continues ? entry.refund : 0),
+                entry, "charges " + std::to_string(state.charged) + " instead of " + std::to_string(*fair));
     if (written_off > 0)
         return require(state.charged <=
                            above_zero(std::max(price - written_off + rounding * std::ssize(back),
@@ -188,9 +253,11 @@ void check_charges(const shop::Entry& entry, const Ledger::Order& order, const L
     using namespace shop::entry_type;
     const std::array changing{order_returned, order_refunded, order_adjusted, order_cancelled,
                               order_reopened, order_paid,     order_unpaid,   refund_undone};
-    const bool may_change =
-        std::ranges::count(changing, entry.type) > 0 ||
-        (entry.tax_change && (entry.booking->purposes || state.prices != order.before(entry).prices));
+    // A corrected address may also be the first change under the rules of feature level 12.
+    const Ledger::OrderState& before = order.before(entry);
+    const bool adopts_rules = entry.booking->purposes && (!before.by_purposes || state.has_older_charges);
+    const bool may_change = std::ranges::count(changing, entry.type) > 0 ||
+                            (entry.tax_change && (adopts_rules || state.prices != before.prices));
     require(entry.booking->charges.empty() || may_change ||
                 (!has_level_12 && is_dispute_of_level_11(entry, order, state)),
             entry, "changes the charges");
@@ -213,11 +280,12 @@ void note_adjustment(const shop::Entry& entry, const Ledger::Order& order, Ledge
         require(lowered == -made.amount && lowered == state.balance() - state.unexplained, entry,
                 "writes off another amount than is owed");
         std::ranges::transform(state.written_off, made.lowers, state.written_off.begin(), std::plus());
+        state.has_older_charges = state.has_older_charges || !entry.step;
         return;
     }
+    const Position line(order, state, own);
     require(lowered == made.lowers.at(own) &&
-                std::abs(lowered - Position(order, state, own).with_tax(-made.amount)) <=
-                    rounding_of(order, state),
+                lowered == line.with_tax(state.named[own] - made.amount) - line.with_tax(state.named[own]),
             entry, "lowers other charges than it names");
     state.named[own] -= made.amount;
     state.discounts[own] -= made.amount;
@@ -281,6 +349,7 @@ void change_charges(const shop::Entry& entry, const Ledger::Order& order, Ledger
     for (std::size_t i = 0; i < std::min(changes.size(), state.charges.size()); ++i)
         require((state.charges[i] += changes[i]) >= 0, entry, "makes a charge negative");
     require((state.unexplained += entry.booking->unexplained) >= 0, entry, "uses a lost refund twice");
+    state.unsent += entry.booking->unsent;
 }
 
 void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {

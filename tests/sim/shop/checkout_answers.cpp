@@ -93,19 +93,22 @@ private:
                          seen_.tax_on_top);
     }
 
-    /// Whether a refusal names the total with this postage, under any tax classes.
+    /// Whether a refusal names the total with this postage, and the tax classes of now or of a later time.
     bool names_total_with(std::int64_t postage) const {
         const std::vector<shop::Line> lines = lines_in(sent_.body);
         const std::int64_t shipping = shipping_for(sent_.body, postage);
-        for (unsigned classes = 0; classes < 1U << lines.size(); ++classes) {
+        if (member_is(sent_.answer, "total", total_for(books_, lines, shipping, seen_.tax_on_top)))
+            return true;
+        std::map<shop::ItemId, bool> is_gift;
+        for (const shop::Line& line : lines)
+            is_gift[line.item] = find_book(books_, number(line.item))->contains("tax_class");
+        for (const auto& [edited, book] : ledger_.edited_books) {
+            if (edited <= entry_ || !seen_.tax_on_top) continue;
+            is_gift[book->id] = !book->tax_class.empty();
             std::int64_t plain = 0, gifts = 0;
-            for (std::size_t i = 0; i < lines.size(); ++i)
-                ((classes >> i) % 2 == 0 ? plain : gifts) +=
-                    lines[i].quantity * book_number(lines[i], "cost");
-            if (member_is(sent_.answer, "total",
-                          seen_.tax_on_top ? total_with_tax(plain, gifts, shipping)
-                                           : plain + gifts + shipping))
-                return true;
+            for (const shop::Line& line : lines)
+                (is_gift[line.item] ? gifts : plain) += line.quantity * book_number(line, "cost");
+            if (member_is(sent_.answer, "total", total_with_tax(plain, gifts, shipping))) return true;
         }
         return false;
     }
@@ -259,7 +262,8 @@ private:
 
     bool allows_undoing(const Ledger::Order& order, const Ledger::OrderState& state) const {
         const Ledger::Step* step = state.last_step();
-        if (step == nullptr || order.is_final(*step, state)) return false;
+        if (step == nullptr || order.is_final(*step, state) || ledger_.needs_count(*step, entry_))
+            return false;
         // A key that the shop has forgotten can give one customer several orders.
         const auto erases = [&](const Exchange& other) {
             return other.kind == Exchange::Kind::erase_customer && other.call <= sent_.returned &&

@@ -173,14 +173,25 @@ const Ledger::Step* Ledger::OrderState::last_step() const {
 
 bool Ledger::Order::is_final(const Step& step, const OrderState& state) const {
     if (step.first->type == entry_type::order_shipped) return false;
-    const auto facts = [&](const OrderState& one) {
-        std::int64_t other_refunds = 0;
+    const auto other_refunds = [&](const OrderState& one) {
+        std::int64_t sum = 0;
         for (const auto& [id, amount] : one.refunds)
-            other_refunds += step.refunds.contains(id) ? 0 : amount;
-        return std::tuple(one.status, left(one), one.money() + one.refunded(), one.charged_back,
-                          other_refunds, std::reduce(one.prices.begin(), one.prices.end()));
+            sum += step.refunds.contains(id) ? 0 : amount;
+        return sum;
     };
-    return step.at_stripe || facts(state) != facts(*states.at(number(step.first->number)));
+    const auto facts = [&](const OrderState& one) {
+        return std::tuple(one.status, left(one), one.charged_back, other_refunds(one),
+                          std::reduce(one.prices.begin(), one.prices.end()));
+    };
+    const OrderState& then = *states.at(number(step.first->number));
+    // A payment may have been taken back since, unless the former charges have depended on it.
+    const std::optional<shop::Purposes>& former = step.first->step->purposes;
+    const bool may_have_less = former && std::ranges::none_of(former->kept, std::identity()) &&
+                               other_refunds(state) == 0 &&
+                               (step.first->step->kind == shop::step_kind::write_off ||
+                                std::ranges::none_of(state.written_off, std::identity()));
+    const std::int64_t more = state.money() + state.refunded() - then.money() - then.refunded();
+    return step.at_stripe || facts(state) != facts(then) || more > 0 || (more < 0 && !may_have_less);
 }
 
 Ledger::ByItem Ledger::Order::put_aside(const OrderState& state) const {
@@ -207,6 +218,7 @@ Ledger::Ledger(const Entries& entries) {
             level_12_from = std::min(level_12_from, number(entry.number));
         note_counts(entry);
         if (entry.settings) save_settings(entry);
+        if (entry.book) edited_books[number(entry.number)] = &*entry.book;
         if (entry.staff) staff.push_back(&entry);
         if (entry.refund > 0 && entry.refund_id.empty())
             asked_refunds.insert(std::to_string(number(entry.number)));
@@ -225,10 +237,28 @@ Ledger::Ledger(const Entries& entries) {
 
 void Ledger::note_counts(const Entry& entry) {
     for (const shop::ItemId item : entry.count.value_or(shop::Count()).items)
-        counted_[item] = entry.number;
+        shelf_work_[item].change(entry).counted = entry.number;
+    if (entry.type == entry_type::stock_changed || entry.type == entry_type::book_changed)
+        for (const auto& [item, delta] : entry.stock)
+            if (ShelfWork& last = shelf_work_[item].change(entry); delta > 0 && last.counted != entry.number)
+                last.restocked = entry.number;
     if (!entry.import || entry.import->undoes == shop::EntryNumber{}) return;
-    if (shop::EntryNumber& last = counted_[entry.items().at(0)]; last == entry.import->undoes)
+    if (shop::EntryNumber& last = shelf_work_[entry.items().at(0)].change(entry).counted;
+        last == entry.import->undoes)
         last = entry.import->former_count;
+}
+
+bool Ledger::needs_count(const Step& step, std::uint64_t entry) const {
+    const Entry& first = *step.first;
+    if (first.type == entry_type::order_shipped || !first.stock.empty()) return false;
+    const bool was_shipped = orders.at(number(first.order)).before(first).status == "completed";
+    return std::ranges::any_of(shelf_work_, [&](const auto& book) {
+        const ShelfWork* last = book.second.at(entry);
+        const bool is_lost = was_shipped
+                                 ? std::ranges::count(first.returned, book.first, &shop::Line::item) > 0
+                                 : copies_of(step.shelf, book.first) < 0;
+        return is_lost && last != nullptr && last->restocked > first.number && last->counted < first.number;
+    });
 }
 
 void Ledger::save_settings(const Entry& entry) {
@@ -353,10 +383,15 @@ void Ledger::change_order(const Entry& entry) {
     if (entry.type == order_returned) take_copies_back(entry, order, state);
     if (entry.type == order_cancelled || entry.type == order_shipped || entry.type == order_reopened)
         change_status(entry, state);
-    if (entry.undone) undo_last_step(entry, order, state);
+    if (entry.undone) {
+        undo_last_step(entry, order, state);
+        require(!needs_count(order.before(entry).steps.at(state.steps.size()), number(entry.number)), entry,
+                "may bring back copies that the staff has restocked");
+    }
     follow_queue(entry, state);
     note_step(entry, move_copies(entry, order, state), state);
 
+    if (entry.type == customer_changed) ++state.corrections;
     if (entry.type == order_disputed) state.dispute = entry.dispute;
     if (entry.type == order_shipped || entry.type == tracking_changed) {
         require(state.status == "completed", entry, "tracks an order that is not shipped");
@@ -397,7 +432,7 @@ Ledger::ByItem Ledger::move_copies(const Entry& entry, const Order& order, const
             expected[back.item] = back.quantity;
     // A count after the step has corrected the shelf already, but not the number of sold copies.
     for (const auto& [item, added] : entry.undone ? before.steps.at(state.steps.size()).shelf : ByItem()) {
-        if (counted_[item] > entry.undone->entry)
+        if (shelf_work_[item].change(entry).counted > entry.undone->entry)
             copies[item].change(entry).sold += added;
         else
             expected[item] = -added;

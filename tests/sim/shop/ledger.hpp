@@ -70,7 +70,7 @@ struct Ledger {
         std::optional<base::WallTime> pay_by;
 
         bool by_totals = false, by_purposes = false; ///< the rules of feature levels 11 and 12
-        bool has_older_charges = false;              ///< an undoing has restored charges from before both
+        bool has_older_charges = false;              ///< from an earlier write-off, or restored by an undoing
         bool has_failed_refund = false, is_repriced = false;
         // For each charge.
         std::vector<std::int64_t> prices; ///< as ordered, with the present tax
@@ -82,6 +82,8 @@ struct Ledger {
         std::set<std::string>
             final_refunds;              ///< the shop has not noted their method, so they cannot be taken back
         std::int64_t ever_refunded = 0; ///< with failed refunds
+        std::int64_t unsent = 0;        ///< of failed refunds, and not sent again
+        std::int64_t corrections = 0;   ///< of the customer's data
 
         std::int64_t refunded() const;
         /// The money that the shop has received and still has.
@@ -131,8 +133,11 @@ struct Ledger {
     // After `entry`.
     std::uint64_t settings_version(std::uint64_t entry) const;
     std::int64_t postage(std::uint64_t entry) const;
+    /// Whether the staff may have booked by hand the copies that `step` has not restocked.
+    bool needs_count(const Step& step, std::uint64_t entry) const;
 
     std::map<std::uint64_t, const shop::Settings*, std::greater<>> settings; ///< by entry
+    std::map<std::uint64_t, const shop::Book*> edited_books;                 ///< by entry
     std::vector<const shop::Entry*> staff;
     std::map<std::uint64_t, Hold> holds; ///< by id
     std::map<std::uint64_t, Order> orders;
@@ -166,7 +171,11 @@ private:
     void count(const shop::Entry& entry, const shop::Entry& made, std::int64_t Copies::* kind, int sign);
 
     std::map<std::string, std::uint64_t> invoice_counts_; ///< by series
-    std::map<shop::ItemId, shop::EntryNumber> counted_;   ///< the last count that is not undone
+    struct ShelfWork {
+        shop::EntryNumber counted{};   ///< the last count that is not undone
+        shop::EntryNumber restocked{}; ///< the last other entry that has added copies
+    };
+    std::map<shop::ItemId, Timeline<ShelfWork>> shelf_work_;
 };
 
 /// The changes of the stock, as if it could fall below 0.

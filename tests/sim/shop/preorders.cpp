@@ -1,9 +1,12 @@
 // Shops whose books have not arrived. They have clients of their own, for promises 1, 5, 10 and 14.
 
+#include <numeric>
 #include <ranges>
 
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 
+#include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/ledger.hpp>
 
 #include "sim/shop/payment_checker.hpp"
@@ -163,31 +166,47 @@ private:
         if (!made.answer.contains("import")) co_return;
         const auto import = made.answer.at("import").to_number<std::uint64_t>();
         co_await pause(time_to_notice);
-        std::int64_t entries = 1;
         if (sim::one_in(context_.random, 2)) {
-            const boost::json::object undone = co_await undo_import(import);
-            if (undone.empty() || sim::one_in(context_.random, 2)) co_return;
-            entries += undone.at("reverted").as_int64();
-            if (entries > 1)
-                booked = undone.contains("gone") ? undone.at("gone").at(0).at("quantity").as_int64() : 0;
+            const bool is_undone = co_await undo_import(import);
+            if (!is_undone || sim::one_in(context_.random, 2)) co_return;
         }
+        const std::vector<std::int64_t> deltas = co_await read_delivery(item, import);
+        if (deltas.empty()) co_return;
+        booked = std::reduce(deltas.begin(), deltas.end());
         co_await post("/v1/book-batches", note + to_string(random_number(0, 6)) + R"(}],"replaces":)" +
                                               to_string(import) + R"(,"replaced_entries":)" +
-                                              to_string(entries) + R"(,"matches":[{"row":0,"item":)" + item +
-                                              R"(,"booked":)" + to_string(booked) + "}]}");
+                                              to_string(deltas.size()) + R"(,"matches":[{"row":0,"item":)" +
+                                              item + R"(,"booked":)" + to_string(booked) + "}]}");
         if (sim::one_in(context_.random, 3)) co_await undo_import(import);
     }
 
-    /// Returns the import's record; empty: it may not be undone yet.
-    awaitable<boost::json::object> undo_import(std::uint64_t import) {
+    /// The copies that each entry of the delivery has booked. Like bookstorectl, it asks the journal.
+    awaitable<std::vector<std::int64_t>> read_delivery(std::string item, std::uint64_t import) {
+        http::Request read = make_request(http::Verb::get, "/v1/journal");
+        read.query = {{"item", item}, {"after", to_string(import - 1)}, {"limit", "1000"}};
+        const auto response = co_await request(random_frontend(), std::move(read));
+        std::vector<std::int64_t> deltas;
+        if (!response || response->status != 200) co_return deltas;
+        const boost::json::value page = boost::json::parse(response->body);
+        for (const boost::json::value& shown : page.at("entries").as_array()) {
+            if (!shown.as_object().contains("import")) continue;
+            const shop::Entry entry =
+                record::parse_json<shop::Entry>(serialize(shown), record::Source::own).value.value();
+            if (number(entry.import->id) == import) deltas.push_back(net_deltas(entry).begin()->second);
+        }
+        co_return deltas;
+    }
+
+    /// False: the import may not be undone yet.
+    awaitable<bool> undo_import(std::uint64_t import) {
         const SentChange undo{SentChange::Kind::undo, import};
         context_.seen.changes.push_back(undo);
         for (int step = 0; step < 2; ++step) { // the first may undo a correction
             const SentChange made = co_await send("/v1/imports/" + to_string(import) + "/undo", "{}");
             if (made.status != 200) break;
-            if (made.answer.at("undone") == true) co_return made.answer;
+            if (made.answer.at("undone") == true) co_return true;
         }
-        co_return boost::json::object();
+        co_return false;
     }
 
     awaitable<void> post(std::string path, std::string body) {

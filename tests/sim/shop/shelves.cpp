@@ -13,7 +13,7 @@ namespace {
 
 class ShelfModel {
 public:
-    ShelfModel(const Ledger& ledger, const Observations& seen) : ledger_(ledger), seen_(seen) {
+    ShelfModel(const Ledger& ledger, const Observations& seen) : ledger_(ledger) {
         for (const SentChange& sent : seen.changes)
             requests_[sent.key] = &sent.body;
     }
@@ -54,6 +54,8 @@ private:
 
     struct Share {
         std::int64_t has = 0, lacks = 0;
+        std::int64_t resold =
+            0;                 ///< of its claim to `orderable`: others have ordered these after a wrong step
         bool has_lost = false; ///< a copy that it had
     };
     struct Title {
@@ -125,9 +127,7 @@ private:
                 ? -book.delivered.at(mark.undoes)
                 : requests_.at(entry.key)->at("books").at(0).at("stock").as_int64() - book.booked[original];
         require(book.counted < (undoes ? mark.undoes : original), entry, "overrules a later count");
-        // The client takes the booked copies from the record of an undoing, which a recovery may lose.
-        const bool is_misled = !undoes && original != mark.id && seen_.may_forget();
-        require(moved == std::max(wanted, -book.within_reach({})) || is_misled, entry,
+        require(moved == std::max(wanted, -book.within_reach({})), entry,
                 "books other copies than have come");
         book.booked[original] += book.delivered[entry.number] = moved;
     }
@@ -194,20 +194,30 @@ private:
     void follow_orderable(const shop::Entry& entry, const Ledger::Order& order, shop::ItemId item,
                           std::int64_t leaving) {
         Title& book = books_[item];
-        if (entry.undone) book.orderable -= std::min(book.given_back[entry.undone->entry], book.orderable);
+        Share& share = book.orders[entry.order];
+        const auto claim_in = [&](const Ledger::OrderState& state) {
+            return copies_of(order.states.at(number(order.placed->number))->waiting, item) -
+                   copies_of(state.unsupplied, item) - share.resold;
+        };
+        const std::int64_t claim = claim_in(order.before(entry));
+        if (entry.undone) {
+            const std::int64_t given = book.given_back[entry.undone->entry],
+                               taken = std::min(given, book.orderable);
+            book.orderable -= taken;
+            if (taken < given)
+                share.resold += claim_in(*order.states.at(number(entry.number))) - taken -
+                                std::clamp<std::int64_t>(claim, 0, share.lacks);
+        }
         if (leaving <= 0 || book.never || entry.type == shop::entry_type::order_allocated) return;
-        const std::int64_t claim = copies_of(order.states.at(number(order.placed->number))->waiting, item) -
-                                   copies_of(order.before(entry).unsupplied, item);
         std::int64_t copies = std::clamp<std::int64_t>(claim, 0, leaving);
         // An order of feature level 11 does not remember how many copies it has waited for at first.
-        if (number(order.placed->number) < ledger_.level_12_from && book.orders[entry.order].has_lost)
+        if (number(order.placed->number) < ledger_.level_12_from && share.has_lost)
             for (const shop::QueueDelta& change : entry.queue_deltas())
                 if (change.item == item) copies = std::min(copies, change.orderable);
         book.orderable += book.given_back[entry.number] = copies;
     }
 
     const Ledger& ledger_;
-    const Observations& seen_;
     std::map<std::string, const boost::json::object*> requests_; ///< by key
     std::map<shop::ItemId, Title> books_;
     std::map<shop::EntryNumber, Ledger::ByItem> holds_;        ///< the copies that each open one lacks

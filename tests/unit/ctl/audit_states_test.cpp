@@ -223,7 +223,7 @@ TEST_CASE("a discount, a refund or a write-off that loses its purpose is named",
 /// Undoes entry 2.
 shop::Entry undoing_entry(std::string_view kind, std::int64_t delta, std::vector<std::int64_t> charges) {
     shop::Entry entry = booked(change_entry(step::order_undone, delta), std::move(charges));
-    entry.undone = {std::string(kind), "", shop::EntryNumber{2}};
+    entry.undone = {std::string(kind), "", shop::EntryNumber{2}, {{novel}}};
     return entry;
 }
 
@@ -240,6 +240,8 @@ TEST_CASE("an undoing or a shortfall that makes or loses copies or money is name
     const shop::Entry cancelled = booked(change_entry(step::order_cancelled, 2), {-200, -50});
     const shop::Entry shipped = booked(change_entry(step::order_shipped));
     const shop::Entry unshipped = undoing_entry(shipment, 0, {});
+    shop::Entry counted = change_entry(step::stock_changed, 2);
+    counted.order = {};
     shop::Entry prepaid = booked(change_entry(step::order_paid));
     prepaid.booking.value().prepays = true;
     shop::Entry unrefunded = booked(change_entry(step::refund_undone, 0, 10));
@@ -250,6 +252,8 @@ TEST_CASE("an undoing or a shortfall that makes or loses copies or money is name
              {{cancelled, undoing_entry(cancellation, -2, {200, 0})}, "not as it was before the step"},
              {{shipped, booked(change_entry(step::order_paid)), unshipped}, ""},
              {{shipped, undoing_entry(shipment, 2, {})}, "it moves other copies than the step"},
+             {{shipped, counted, undoing_entry(shipment, -2, {})}, ""},
+             {{shipped, undoing_entry(shipment, -2, {}), counted}, "it moves other copies than the step"},
              {{shipped, unshipped, unshipped}, "the order has no such step"},
              {{unrefunded}, "a refund that Stripe has"},
              {{losing_entry(1, 1)}, ""},
