@@ -63,6 +63,7 @@ constexpr Kind kinds[] = {
     {"work-stuck"},
     {.code = "cannot-connect", .is_mailed = false}, // stuck work is mailed if no host can
     {"mails-unsent", minutes(4)},
+    {"sign-in-mail-failed"},
     {"mails-waiting", hours(24)},
 
     // backups.cpp

@@ -70,12 +70,12 @@ Effect effect_of(const Facts& facts) {
 
 boost::asio::awaitable<Visit> visit_shop(outside::Network& network, std::string url, base::TimePoint now) {
     constexpr base::Duration time_max = base::seconds(12); // Caddy waits for a frontend for up to 8 s
-    // The query keeps the requests out of an access log.
+    // The query keeps this request out of an access log.
     outside::HttpCall call{http::Verb::get, url + "/healthz?entrance"};
     const outside::Reply pages = co_await network.call(call, now + time_max);
     Visit visit{.has_answer = pages.status != 0};
     if (pages.status == 200 && pages.body == "ok\n") {
-        call.url = url + "/v1/shop/ready?entrance";
+        call.url = url + "/v1/shop/ready";
         const outside::Reply orders = co_await network.call(call, now + 2 * time_max);
         visit.effect = Effect::reachable;
         if (orders.status != 503) co_return visit;

@@ -195,8 +195,10 @@ TEST_CASE("a mail that has failed for good is reported to the owner", "[api][fin
         return to.starts_with("reader") ? outside::Reply{550, "550 5.1.1 User unknown"} : outside::Reply{250};
     };
     check_out(shop).expect(201);
+    shop.staff.post("/v1/staff", R"({"name": "Kim", "email": "reader@books.example"})").expect(201);
+    shop.guest.post("/v1/sign-in-links", R"({"email": "reader@books.example"})").expect(202);
     shop.run_for(minutes(5));
-    CHECK(subjects(shop) == Texts{"Some mails were not sent"});
+    CHECK(subjects(shop) == Texts{"A link to sign in could not be mailed", "Some mails were not sent"});
 }
 
 // The sentence about customers. tests/system/true_alarms_test.py has the faults that need real processes.

@@ -4,6 +4,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <prometheus/gauge.h>
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
@@ -224,6 +225,11 @@ private:
             if (result == outside::MailResult::sent) co_return;
             base::log::error("cannot mail a link to sign in",
                              {{"person", person}, {"reason", outside::describe_mail_failure(reply)}});
+            if (result == outside::MailResult::refused || pause == minute)
+                node.metrics
+                    .gauge("bookstored_sign_in_mail_failed_timestamp_seconds",
+                           "When a link to sign in was last refused, or a minute late.")
+                    .Set(base::unix_seconds(clock.wall_now()));
             if (result == outside::MailResult::refused) co_return;
             co_await net::sleep_until(clock, clock.now() + pause);
             const auto view = co_await context_.settings.read(clock.now() + minute);
