@@ -29,10 +29,11 @@ base::TimePoint Retry::next_round(base::TimePoint now) {
 }
 
 void Retry::succeeded() {
-    if (budget_ != nullptr) budget_->succeeded();
+    if (budget_ != nullptr) budget_->succeeded(timeouts_);
 }
 
 void Retry::record(boost::system::error_code why) {
+    if (why == Errc::timed_out) ++timeouts_;
     if (why == Errc::timed_out && policy_.attempt_max < base::Duration::max() / 2) policy_.attempt_max *= 2;
     if (!base::outcome_is_unknown(failure_) || base::outcome_is_unknown(why)) failure_ = why;
 }

@@ -63,11 +63,13 @@ void Core::tick_leader() {
     send_timeout_now();
 }
 
-// The pause grows because all links may be slow, and then no other node would do better.
+// A majority is late if it leaves less than T/3 of the lease: the longest requests then need nearly all their
+// time. The pause grows because all links may be slow, and then no other node would do better.
 bool Core::is_too_slow() {
     const auto beat = options.heartbeat_interval;
     const bool awaits_answers = majority_heard() + beat < leadership->next_heartbeat;
-    const bool is_late = awaits_answers && lease_until() < now + beat && !MUTANT("keeps-slow-leader");
+    const bool is_late =
+        awaits_answers && lease_until() < now + options.election_timeout / 3 && !MUTANT("keeps-slow-leader");
     auto& late_for = leadership->late_for;
     late_for = std::max(late_for + (is_late ? beat : -beat), base::Duration::zero());
     if (MUTANT("forgives-late-majority") && lease_until() > now) late_for = {};

@@ -63,18 +63,19 @@ void beat_with_late_answers(Group& group, base::Duration delay) {
 
 } // namespace
 
-TEST_CASE("hand-overs become rare if all links are slow, and need a lease with gaps", "[read][lease]") {
-    const bool has_gaps = GENERATE(true, false);
+TEST_CASE("hand-overs become rare if all links are slow, and there are none if they are only distant",
+          "[read][lease]") {
+    const bool is_slow = GENERATE(true, false);
     Group group(3);
     group.elect(1);
     const auto hand_overs_in_a_minute = [&] {
         const auto before = number(group.raft(1).term());
         for (const auto end = group.now + base::seconds(60); group.now < end;)
-            beat_with_late_answers(group, base::milliseconds(has_gaps ? 240 : 190));
+            beat_with_late_answers(group, base::milliseconds(is_slow ? 190 : 140));
         return number(group.raft(1).term()) - before;
     };
-    CHECK((hand_overs_in_a_minute() > 5) == has_gaps);
-    CHECK(hand_overs_in_a_minute() <= (has_gaps ? 3 : 0));
+    CHECK((hand_overs_in_a_minute() > 5) == is_slow);
+    CHECK(hand_overs_in_a_minute() <= (is_slow ? 3 : 0));
 }
 
 TEST_CASE("the pause before a hand-over grows up to a limit", "[lease]") {

@@ -27,7 +27,8 @@ public:
     /// `reserve`: retries; `share`: retries earned by one success.
     RetryBudget(double reserve, double share) : reserve_(reserve), share_(share), left_(reserve) {}
 
-    void succeeded() { left_ = std::min(left_ + share_, reserve_); }
+    /// A call that succeeds returns the retries that its `timeouts` have cost: slowness is no outage.
+    void succeeded(int timeouts = 0) { left_ = std::min(left_ + share_ + timeouts, reserve_); }
     bool take() {
         if (left_ < 1) return false;
         left_ -= 1;
@@ -77,6 +78,7 @@ private:
     Repeat repeat_;
     RetryBudget* budget_;
     base::Duration pause_;
+    int timeouts_ = 0;
     boost::system::error_code failure_ = base::Errc::not_ready;
 };
 

@@ -14,8 +14,9 @@ using base::seconds;
 constexpr base::Duration healthy_time = seconds(2);
 constexpr base::Duration first_wait_max = seconds(5); ///< of promise 12
 constexpr base::Duration observed_time = seconds(3);  ///< after that wait
-/// The most round trips that one request may take, with those of the writes before it.
-constexpr int round_trips_max = 12;
+/// The most round trips that one request may take: a correction of a customer, with those of the writes
+/// before it.
+constexpr int round_trips_max = 30;
 
 std::string in_ms(base::Duration time) {
     return std::to_string(time / milliseconds(1)) + " ms";
@@ -141,12 +142,17 @@ void Simulation::require_service(LastingFault fault, const Host& frontend, base:
     const base::Duration wait_max = fault == LastingFault::narrow_link ? first_wait_max
                                     : fault == LastingFault::slow_disk ? scenario_.config.timings.lease
                                                                        : scenario_.config.timings.slow();
-    std::size_t served = 0;
+    std::size_t served = 0, unlucky = 0;
     for (const Visit& visit : seen_.visits) {
         if (visit.frontend != frontend.id() || visit.began < from) continue;
         if (fault == LastingFault::no_order_majority && !visit.needs_only_catalog) continue;
         const std::string what = visit.request + " at " + frontend.name() + ", " + in_ms(visit.began - from) +
                                  " after the shop should be as usual, ";
+        // Any request may lose its packets again and again, so promise 12 does not cover that fault.
+        if (visit.failed && fault == LastingFault::lost_packets) {
+            ++unlucky;
+            continue;
+        }
         if (visit.failed) return fail(what + "has failed");
         const base::Duration took = visit.took.value_or(schedule_.now() - visit.began);
         if (took > wait_max + round_trips_max * tolerated_delay() && !visit.may_wait)
@@ -154,6 +160,7 @@ void Simulation::require_service(LastingFault fault, const Host& frontend, base:
         if (visit.took) ++served;
     }
     if (served == 0) fail(frontend.name() + " has served nobody");
+    if (unlucky > served / 4) fail(frontend.name() + " has failed more than a fifth of its requests");
 }
 
 /// A minority, mostly with a leader, and never the host of the only frontend.
@@ -227,8 +234,8 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault, unsi
 }
 
 void Simulation::delay_machine(unsigned machine) {
-    // The shop's rules change between 150 and 300 ms, so half of the round trips are there.
-    const std::uint64_t mean_ms = one_in(2) ? 150 + random_.below(151) : random_.below(1'001);
+    // The shop's rules change between 100 and 300 ms, so half of the round trips are there.
+    const std::uint64_t mean_ms = one_in(2) ? 100 + random_.below(201) : random_.below(1'001);
     const base::Duration mean = milliseconds(mean_ms);
     const base::Duration spread =
         milliseconds(one_in(2) ? 0 : random_.below(std::min(mean_ms, 1'000 - mean_ms) + 1));

@@ -89,6 +89,16 @@ TEST_CASE("a refusal by an unavailable server costs nothing of the budget", "[cl
     CHECK(retry.may_repeat(Errc::not_ready));
 }
 
+TEST_CASE("slow calls that succeed do not use up the budget", "[cluster][retry]") {
+    RetryBudget budget(1, 0.2);
+    for (int call = 0; call < 10; ++call) {
+        Retry retry({}, start, Repeat::always, &budget);
+        retry.record(Errc::timed_out);
+        REQUIRE(retry.may_repeat(Errc::timed_out));
+        retry.succeeded();
+    }
+}
+
 TEST_CASE("a later refusal never hides an unknown outcome", "[cluster][retry]") {
     Retry retry({}, start, Repeat::always);
     CHECK(retry.failure() == Errc::not_ready);
