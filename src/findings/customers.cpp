@@ -84,9 +84,9 @@ boost::asio::awaitable<Visit> visit_shop(outside::Network& network, std::string 
         visit.effect = books.status == 200 ? Effect::no_orders : Effect::closed;
         co_return visit;
     }
-    visit.failure = visit.has_answer
-                        ? "another server answers /healthz with status " + std::to_string(pages.status)
-                        : pages.problem;
+    visit.failure = visit.has_answer ? "/healthz gets status " + std::to_string(pages.status) +
+                                           " without the shop's answer"
+                                     : pages.problem;
     // A redirect or a check for robots may let browsers in.
     if (pages.status == 0 || pages.status >= 500) visit.effect = Effect::closed;
     co_return visit;

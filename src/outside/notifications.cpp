@@ -164,7 +164,9 @@ std::string describe_mail_failure(const Reply& reply) {
     if (const std::string code = enhanced_code(reply); !code.empty()) text += " " + code;
     if (names_quota(reply)) return text + " and names a limit; check the quota at your provider";
     if (refuses_sender(reply)) return text + " to the sender; check that [mail] user may send as [mail] from";
-    if (names_bad_mailbox(reply)) return text + " to the recipient";
+    if (names_bad_mailbox(reply))
+        return text + (text.ends_with(".2.2") ? " to the recipient, whose mailbox is full"
+                                              : " to the recipient; check the address");
     if (!reply.body.empty()) return text + " to the recipient; check the address, and your provider's quota";
     if (reply.status == 534 || reply.status == 535)
         return text +

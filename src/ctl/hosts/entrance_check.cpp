@@ -185,6 +185,13 @@ awaitable<std::optional<Check>> examine_entrance(Context& context, const Facts& 
                         .has_local_proxy = listener && net::is_loopback(*listener),
                         .survives_a_host = hosts.size() >= 3};
     facts.domain_addresses = co_await addresses_of_host(context, site.host);
+    if (url.starts_with("https") && !std::filesystem::exists(public_authorities)) {
+        Check check = judge_entrance(facts);
+        check.findings.push_back({"not-checked", Severity::unknown, url,
+                                  std::string("this host lacks ") + public_authorities,
+                                  "install the package ca-certificates"});
+        co_return check;
+    }
     if (visits && !facts.domain_addresses.empty()) {
         const auto network = outside::make_curl_network(context.scheduler);
         visit = co_await findings::visit_shop(*network, url, context.scheduler.now());
