@@ -62,6 +62,8 @@ private:
         if (!outage.pause.ends_after(now - outage.since)) return;
         outage.since = now;
         if (!replica_.hand_over()) return;
+        for (auto& [name, other] : outages_) // this hand-over counts for the other failing servers, too
+            if (name != server && other.term == outage.term) other.pause.ends_after(base::Duration::max());
         base::log::warning("transferring leadership: this host cannot connect", {{"server", server}});
         node_.metrics
             .gauge("bookstored_cannot_connect_timestamp_seconds",

@@ -113,6 +113,7 @@ TEST_CASE("in an outage for all hosts, sales go on and hand-overs become rare", 
     const auto hourly = hand_overs_in_outage(3, minutes(60));
     CAPTURE(hourly);
     CHECK(hourly[0] >= 3);
+    CHECK(hourly[0] <= 21); // each host waits 10, 20, ... 640 s
     CHECK(hourly[2] <= 3);
 }
 
