@@ -78,13 +78,13 @@ asio::awaitable<base::result<Stream>> connect_tcp(asio::io_context& loop, base::
 
 asio::awaitable<base::result<Stream>> connect(asio::io_context& loop, base::Scheduler& scheduler,
                                               const ConnectOptions& options, Endpoint to,
-                                              base::TimePoint deadline) {
+                                              base::TimePoint deadline, base::Duration handshake_extra) {
     auto stream = co_await connect_tcp(loop, scheduler, to, deadline);
     if (!stream) co_return stream.error();
     error_code ignored;
     stream->socket().set_option(tcp::no_delay(true), ignored);
     if (options.tls != nullptr) {
-        const StreamDeadline limit(scheduler, *stream, deadline);
+        const StreamDeadline limit(scheduler, *stream, deadline + handshake_extra);
         const error_code refused = co_await stream->connect_tls(*options.tls, to.host);
         if (refused.category() == tls_category()) co_return refused;
         if (refused) co_return base::Errc::unreachable;

@@ -15,9 +15,10 @@ namespace bookstore::net {
 /// Connects to the first address of `to` that answers; a name's addresses come from the loop's Resolver.
 /// Errc::unreachable when none answers before the deadline; an error of lookup_category() when no address is
 /// known; one of tls_category() when one side refuses the other. References outlive the call.
+/// The TLS handshake may end `handshake_extra` after the deadline.
 asio::awaitable<base::result<Stream>> connect(asio::io_context& loop, base::Scheduler& scheduler,
                                               const ConnectOptions& options, Endpoint to,
-                                              base::TimePoint deadline);
+                                              base::TimePoint deadline, base::Duration handshake_extra = {});
 
 /// The address of the other side; unspecified (0.0.0.0) when the stream has ended.
 asio::ip::address remote_address(Stream& stream);

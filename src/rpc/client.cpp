@@ -59,6 +59,8 @@ constexpr base::Duration unused_time = base::seconds(60);
 constexpr base::Duration address_check_interval = base::seconds(1);
 /// TCP repeats its first packet ever more rarely, so a longer attempt would notice a repaired link later.
 constexpr int connect_factor_max = 8;
+/// A peer that has accepted the connection is only slow, and a second handshake would add to its work.
+constexpr int handshake_factor = 16;
 
 /// The time to `deadline`, rounded up: 0 only when it has passed.
 std::uint64_t milliseconds_left(base::TimePoint now, base::TimePoint deadline) {
@@ -120,12 +122,21 @@ std::optional<std::uint64_t> Client::append(const Frame& frame) {
     return queued_.size();
 }
 
-void Client::connect() {
-    state_ = connect_factor_ == 1 ? State::connecting : State::connecting_longer;
-    INVARIANT(queued_.empty());
+void Client::begin_queue() {
+    queued_ = {};
     greeted_ = 0;
     if (!context_->fingerprint.empty())
         append_frame(queued_, {.method = fingerprint_method, .payload = context_->fingerprint});
+}
+
+void Client::connect() {
+    state_ = State::connecting;
+    begin_queue();
+    queue_timer_ = context_->scheduler.after(context_->limits.connect_time, [this] {
+        state_ = State::connecting_longer;
+        begin_queue();
+        pending_.fail_all(0);
+    });
     auto task = [self = shared_from_this()] { return open(self); };
     net::spawn(context_->loop.get_executor(), "peer connection", task);
 }
@@ -133,8 +144,10 @@ void Client::connect() {
 asio::awaitable<void> Client::open(std::shared_ptr<Client> self) {
     auto& context = *self->context_;
     const auto deadline = context.scheduler.now() + self->connect_factor_ * context.limits.connect_time;
-    auto stream = co_await open_stream(context.loop, context.scheduler, context.connect, self->peer_,
-                                       context.credential, deadline);
+    auto stream =
+        co_await open_stream(context.loop, context.scheduler, context.connect, self->peer_,
+                             context.credential, deadline, handshake_factor * context.limits.connect_time);
+    self->queue_timer_.reset();
     if (self->state_ == State::closed) co_return;
     const bool has_expired = !stream && context.scheduler.now() >= deadline;
     self->connect_factor_ = has_expired ? std::min(2 * self->connect_factor_, connect_factor_max) : 1;
@@ -199,7 +212,6 @@ void Client::retry_later() {
     const auto now = context_->scheduler.now();
     if (now - last_used_ > unused_time) {
         state_ = State::unused;
-        connect_factor_ = 1;
         return;
     }
     state_ = State::backing_off;
@@ -235,6 +247,7 @@ void Client::report_state(bool connected) {
 
 void Client::close() {
     state_ = State::closed;
+    queue_timer_.reset();
     retry_timer_.reset();
     address_timer_.reset();
     queued_ = {};

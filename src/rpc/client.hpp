@@ -55,7 +55,7 @@ private:
 
 /// Loop thread only. Connects when first used, and again whenever the stream breaks, until nothing has been
 /// sent for a while. Frames queue while a connection is being made; they fail at once between a failed
-/// attempt and the next, and during an attempt with a prolonged time limit.
+/// attempt and the next, and when an attempt has outlasted Limits::connect_time.
 class Client : public std::enable_shared_from_this<Client> {
 public:
     /// The stream for urgent methods leaves the log and the state handlers to the other one.
@@ -78,6 +78,7 @@ private:
 
     std::optional<std::uint64_t> send(const Frame& frame);
     std::optional<std::uint64_t> append(const Frame& frame);
+    void begin_queue();
     void connect();
     static asio::awaitable<void> open(std::shared_ptr<Client> self);
     void on_opened(OpenedStream stream);
@@ -100,7 +101,7 @@ private:
     base::Duration back_off_;
     int connect_factor_ = 1; ///< of Limits::connect_time
     base::TimePoint last_used_;
-    std::unique_ptr<base::Timer> retry_timer_;
+    std::unique_ptr<base::Timer> retry_timer_, queue_timer_;
     std::unique_ptr<base::Timer> address_timer_; ///< while the stream is up
     bool last_connect_failed_ = false;
 };

@@ -69,13 +69,14 @@ asio::awaitable<base::result<std::string>> read_answer(net::Stream& stream) {
 
 asio::awaitable<base::result<OpenedStream>> open_stream(asio::io_context& loop, base::Scheduler& scheduler,
                                                         const net::ConnectOptions& options, net::Endpoint to,
-                                                        std::string credential, base::TimePoint deadline) {
-    auto connected = co_await net::connect(loop, scheduler, options, to, deadline);
+                                                        std::string credential, base::TimePoint deadline,
+                                                        base::Duration handshake_extra) {
+    auto connected = co_await net::connect(loop, scheduler, options, to, deadline, handshake_extra);
     if (!connected) co_return connected.error();
     auto stream = std::move(*connected);
     base::result<std::string> read_ahead;
     {
-        const net::StreamDeadline limit(scheduler, stream, deadline);
+        const net::StreamDeadline limit(scheduler, stream, deadline + handshake_extra);
         const std::string request = upgrade_request(to, credential);
         co_await asio::async_write(stream, asio::buffer(request), as_result);
         read_ahead = co_await read_answer(stream); // also after a failed write: an alert may say why

@@ -113,6 +113,7 @@ struct OpenedStream {
 /// net::tls_category(): a certificate was refused.
 asio::awaitable<base::result<OpenedStream>> open_stream(asio::io_context& loop, base::Scheduler& scheduler,
                                                         const net::ConnectOptions& options, net::Endpoint to,
-                                                        std::string credential, base::TimePoint deadline);
+                                                        std::string credential, base::TimePoint deadline,
+                                                        base::Duration handshake_extra);
 
 } // namespace bookstore::rpc

@@ -160,7 +160,7 @@ TEST_CASE("connecting to a silent peer ends at the time limit", "[rpc][fault]") 
     fixture.run(scenario);
 }
 
-TEST_CASE("the time limit for connecting grows after it has expired", "[rpc][fault]") {
+TEST_CASE("a slow handshake goes on after the time limit, but not for ever", "[rpc][fault]") {
     LoopFixture fixture;
     auto limits = impatient();
     limits.connect_time = milliseconds(20);
@@ -168,10 +168,10 @@ TEST_CASE("the time limit for connecting grows after it has expired", "[rpc][fau
     boost::asio::ip::tcp::acceptor silent(fixture.loop, {boost::asio::ip::address_v4::loopback(), 0});
     const net::Endpoint where{"127.0.0.1", silent.local_endpoint().port()};
     const auto scenario = [&]() -> awaitable<void> {
-        const auto not_before = fixture.in((1 + 2 + 4 + 8 + 8) * limits.connect_time);
+        const auto not_before = fixture.in((1 + 16 + 2 + 16) * limits.connect_time);
         here.transport.notify(where, echo, "");
         std::vector<boost::asio::ip::tcp::socket> attempts;
-        while (attempts.size() < 6)
+        while (attempts.size() < 3)
             attempts.push_back(co_await silent.async_accept(boost::asio::use_awaitable));
         CHECK(fixture.scheduler->now() >= not_before);
     };

@@ -87,8 +87,9 @@ TEST_CASE("a peer's alert is reported although it resets the connection", "[rpc]
     const auto scenario = [&]() -> awaitable<void> {
         const net::ConnectOptions options{&wrong};
         const std::string credential(16u << 20, 'x'); // more than the sockets hold, so the write fails
-        const auto opened = co_await rpc::open_stream(fixture.loop, *fixture.scheduler, options, where,
-                                                      credential, fixture.in(base::seconds(15)));
+        const auto opened =
+            co_await rpc::open_stream(fixture.loop, *fixture.scheduler, options, where, credential,
+                                      fixture.in(base::seconds(15)), base::Duration());
         CHECK(net::is_alert(opened.error()));
     };
     fixture.run(scenario);
