@@ -30,6 +30,7 @@ endforeach()
 set_tests_properties(system_story_test PROPERTIES LABELS "system;quick" COST 100)
 # It needs the programs of the last release in RELEASED_BIN.
 set_tests_properties(system_upgrade_test PROPERTIES LABELS "system;long")
+set_tests_properties(system_postfix_test PROPERTIES LABELS "system;long")
 
 # A core has four slots. These tests keep a core busy, or half of one; the others mostly wait.
 foreach(name bench_day bench_growth bench_orders bench_reads bench_writes generated_client overload)
