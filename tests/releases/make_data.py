@@ -183,7 +183,7 @@ class Story:
             'Bookstore-Unsettled', headers.get('Bookstore-Unconfirmed')))
         journal = {'journal': entries.journal_of(self.shop)} if self.has_journal else {}
         if self.has_checkouts:
-            orders = entries.read(self.shop, '/v1/orders')['orders']
+            orders = releases.orders_of(self.shop)
             journal.update(checkouts=[order for order in orders if 'payment' in order],
                            payments=entries.read(self.shop, '/v1/payments')['payments'])
         if self.has_settings:
@@ -309,7 +309,7 @@ class Checkouts:
 
 
 class Office:
-    """The additions of feature levels 10 and 11."""
+    """The additions of feature levels 10 to 12."""
 
     def __init__(self, checkouts: Checkouts) -> None:
         self.checkouts, self.send = checkouts, checkouts.send
@@ -376,6 +376,39 @@ class Office:
         self.send('PATCH', '/v1/books/5', {'arrives': '2099-04-15'})
         assert self.checkouts.shop.wait_leader('order').request('DELETE', '/v1/backup-followed').status == 204
 
+    def use_level_12(self) -> None:
+        self.send('PATCH', '/v1/settings', {'withdrawal': False})
+        owner = {'Authorization': f'Bearer {self.checkouts.story.office["tokens"]["owner"]}'}
+        partner = {'name': 'partner', 'role': 'owner', 'email': 'partner@books.example'}
+        assert http.request(self.checkouts.shop.frontend().address, 'POST', '/v1/staff', partner, owner).status == 201
+
+        undo, back = ('undo', None), ('returns', {'lines': [{'item': 1, 'quantity': 1}], 'refund': 100})
+        order = self.checkouts.order(
+            'undone', ('invoices', None), ('cancellation', {'restock': False}), undo, ('shipment', None), undo,
+            ('adjustments', {'write_off': True}), undo, ('adjustments', {'item': 1, 'amount': -50}),
+            ('payment', None), ('shipment', None), back, undo, back)
+        self.send('PATCH', f'{order}/customer', {'email': 'moved@example.org'})
+
+        self.send('POST', '/v1/books', {'id': 6, 'title': 'Miscounted', 'topic': 'gs', 'cost': 700, 'stock': 0,
+                                        'orderable': 1})
+        cart = {'lines': [{'item': 6, 'wait': True}], 'delivery': 'pickup'}
+        first = f'/v1/orders/{self.send("POST", "/v1/checkouts", cart)["order"]}'
+        for step in ('payment', 'invoices', 'cancellation'):
+            self.send('POST', f'{first}/{step}')
+        self.send('POST', '/v1/checkouts', cart)
+        self.send('POST', f'{first}/undo')
+        note = self.send('POST', '/v1/book-batches', {'purpose': 'delivery', 'books': [{'id': 6, 'stock': 12}]})
+        self.send('POST', f'{first}/shipment')
+        assert self.send('POST', f'/v1/imports/{note["import"]}/undo')['gone']
+        self.send('POST', '/v1/book-batches', {
+            'purpose': 'delivery', 'replaces': note['import'], 'replaced_entries': 2,
+            'books': [{'id': 6, 'stock': 2}], 'matches': [{'row': 0, 'item': 6, 'booked': 1}]})
+        self.send('POST', '/v1/stock-changes', {'take_from_orders': True, 'changes': [{'item': 6, 'delta': -1}]})
+        self.send('POST', '/v1/book-batches', {'purpose': 'count', 'take_from_orders': True,
+                                               'books': [{'id': 6, 'stock': 1}]})
+        assert self.send('POST', f'{first}/undo')['taken_from_orders']
+        self.send('PATCH', '/v1/books/6', {'delta': 1})
+
     def use(self, days: int) -> None:
         """Nothing listens at the mail server's port, so the mails stay in the outbox."""
         self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',
@@ -385,6 +418,8 @@ class Office:
         self.import_books()
         if 35 in releases.COMMANDS[self.checkouts.story.folder.name]['catalog']:
             self.use_level_11()
+        if self.checkouts.story.folder.name not in ('level10', 'level11'):
+            self.use_level_12()
         shops.wait_until(lambda: self.send('GET', '/v1/mails')['mails'])
         self.send('POST', '/v1/mails/retry')
 
