@@ -102,9 +102,9 @@ class Ce5ceac(ReleaseTest):
         """One group at a time: together they would record the order of the last sale."""
         for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
             # At a higher level the catalog would change its rules for keys or invoices, and with them its digest.
-            limit = '--consensus.feature-level-max=' + {'ce5ceac': '4', 'level11': '11'}.get(self.release, '10')
+            level = {'ce5ceac': 4, 'level11': 11, 'level12': 12}.get(self.release, 10)
             for process in processes:
-                process.start(limit)
+                process.start(f'--consensus.feature-level-max={level}')
             for process in shop.of(role):
                 wait_until(process.ready, what=f'{process.name} being ready')
                 wait_until(lambda: process.get('/heartbeat').json()['version'] > shown[role]['version'])
@@ -220,7 +220,7 @@ class Level10(Level9):
         orders = read(shop, '/v1/orders')['orders']
         numbers = [paper['number'] for order in orders for paper in order.get('invoices', [])]
         self.assertCountEqual(set(numbers), numbers)
-        kept = shown['answers']['/v1/imports']['imports'][2 if self.release == 'level11' else 1]
+        kept = shown['answers']['/v1/imports']['imports'][{'level10': 1, 'level11': 2, 'level12': 5}[self.release]]
         undone = shop.post(f'/v1/imports/{kept["id"]}/undo', headers={'Idempotency-Key': 'undo'})
         self.assertNotIn('publisher', read(shop, '/v1/books/2'), undone.text)
         return new_types
@@ -237,6 +237,18 @@ class Level11(Level10):
                               headers={'Idempotency-Key': 'delivery'})
         self.assertEqual([{'order': first, 'item': 5, 'quantity': 1}], delivered.json()['put_aside'])
         self.assertEqual([second], [order['order'] for order in read(shop, '/v1/orders?needs=books')['orders']])
+        return new_types
+
+
+class Level12(Level11):
+    """It has undone steps, and steps that can still be undone."""
+    release = 'level12'
+
+    def check_shop(self, shop: Shop, shown: dict[str, Any], later_keys: Any = ()) -> Any:
+        new_types = super().check_shop(shop, shown, later_keys)
+        order, = read(shop, '/v1/orders?email=moved@example.org')['orders']
+        undone = shop.post(f'/v1/orders/{order["order"]}/undo', {}, headers={'Idempotency-Key': 'undo-step'}).json()
+        self.assertEqual([0, 0, 'shipment'], [undone.get(name) for name in ('refunded', 'balance', 'undoes')], undone)
         return new_types
 
 
