@@ -38,6 +38,8 @@ void Database::Close::operator()(sqlite3* handle) const {
 }
 
 Database::Database(std::string path, Access access) : path_(std::move(path)) {
+    // SQLite's statistics take a lock for each allocation. The call has no effect once SQLite is in use.
+    [[maybe_unused]] static const int configured = sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
     sqlite3* handle = nullptr;
     const int use =
         access == Access::write ? SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE : SQLITE_OPEN_READONLY;

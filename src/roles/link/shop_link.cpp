@@ -91,7 +91,7 @@ Call<ShopLink::PricedOutcome> ShopLink::quote(QuoteRequest wanted, base::TimePoi
     co_return priced_outcome(std::move(outcome));
 }
 
-Call<ShopLink::PricedOutcome> ShopLink::reserve(shop::Reserve command, base::TimePoint deadline) {
+Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, base::TimePoint deadline) {
     const std::string bytes = shop::encode(shop::CatalogCommand(command));
     if (missing_level(bytes)) co_return base::Errc::not_ready;
     base::result<std::string> answer = std::string();

@@ -63,8 +63,9 @@ public:
         bool other_settings = false;
     };
     Call<PricedOutcome> quote(QuoteRequest wanted, base::TimePoint deadline);
-    /// Errors as propose(), except for NotReady. The outcome is never AlreadySold.
-    Call<PricedOutcome> reserve(shop::Reserve command, base::TimePoint deadline);
+    /// Errors as propose(), except for NotReady. The outcome is never AlreadySold. `command` outlives the
+    /// call.
+    Call<PricedOutcome> reserve(const shop::Reserve& command, base::TimePoint deadline);
     Call<shop::OrderOutcome> store(const shop::StoreCustomer& command, base::TimePoint deadline);
     /// So many more checkouts may store their customer before the catalog has agreed. Only a checkout that is
     /// made adds to it, so that refused ones cannot fill the order group.

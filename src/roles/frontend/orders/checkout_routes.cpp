@@ -285,8 +285,8 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
 
 /// The first call only asks whether the checkout can be made, so a refused one stores no personal data.
 /// A checkout whose copies the cache shows needs no such call.
-Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve command,
-                         shop::StoreCustomer customer, base::TimePoint deadline) {
+Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve& command,
+                         shop::StoreCustomer& customer, base::TimePoint deadline) {
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
     shop::NewCheckout& terms = command.checkout.value();
     std::uint64_t& allowance = context.link.unasked_allowance;
@@ -365,14 +365,13 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
         attempt = co_await repeat_checkout(context, *body, *earlier, std::move(customer), request.deadline);
     } else {
         INVARIANT(command.value.has_value());
-        shop::Reserve reserve = std::move(*command.value);
+        shop::Reserve& reserve = *command.value;
         reserve.key = key;
         reserve.author.at = caller.now;
         CO_CHECK(context.levels.check(customer.customer));
         if (caller.accounts && settings.always_invoices())
             customer.customer.billing = customer.customer.as_billing();
-        attempt =
-            co_await make_checkout(context, *body, std::move(reserve), std::move(customer), request.deadline);
+        attempt = co_await make_checkout(context, *body, reserve, customer, request.deadline);
     }
     if (request.person) hide_key(attempt);
     attempt.with("Idempotency-Key", key);
