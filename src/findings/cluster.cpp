@@ -323,7 +323,7 @@ void check_votes(const Facts& facts, Check& check) {
         const std::string where = std::string(group) + " group";
         if (leaders == 0)
             check.error(std::string(group) + "-no-leader", where, "has no leader, so it accepts no writes",
-                        "start more of its processes: it needs a majority");
+                        "start or repair more of its processes: it needs a majority");
         if (highest(facts, "bookstored_raft_slots_without_voter", group) > 0)
             check.warning(
                 "votes-missing", where,

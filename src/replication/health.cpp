@@ -263,7 +263,8 @@ void Health::file_lost(const std::string& cause) {
                {{"group", node_.options.group}})
         .Set(1);
     node_.applier.store(); // for an operator who copies the open file
-    node_.fail(cause + "; keep this process running, because it may have the last copy");
+    node_.fail(cause + "; restart this process only when the files are back, because it may have the last "
+                       "copy. It ends by itself if its group has the data");
     auto task = [node = node_.shared_from_this()] { return node->health.end_when_group_continues(); };
     net::spawn(node_.env.executor, "lost files", std::move(task));
 }

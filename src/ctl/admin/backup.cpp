@@ -103,7 +103,9 @@ awaitable<ReplicaSnapshot> begin_snapshot(Context& context, const std::vector<Re
                 cause = std::string("; ") + failure.what();
             }
         }
-        if (last_round) throw CommandFailed("no replica of the " + role + " group serves" + cause);
+        if (last_round)
+            throw CommandFailed("no replica of the " + role + " group serves" + cause +
+                                "; bookstorectl doctor says why");
         co_await pause_between_polls(context);
     }
 }

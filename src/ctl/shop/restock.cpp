@@ -111,6 +111,7 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
         response = co_await change_book(context, item, "delta", copies);
     } else {
         ChangeStock change = change_with_reason(options, member);
+        if (copies < 0 && !options.has("reason") && change.take_from_orders) change.reason = "shortfall";
         change.changes.push_back({.item = item});
         change.changes.back().*member = copies;
         std::string advice = "; it may have been done: see `bookstorectl journal --item=" + decimal(item) +

@@ -23,7 +23,7 @@ constexpr base::Duration sales_window = std::chrono::minutes(2), restarts_window
 findings::Process known_by_heartbeats(const cluster::ReplicaView& replica) {
     findings::Process process{process_name(replica.role, replica.id), replica.endpoint};
     if (replica.state == cluster::ReplicaState::down) process.failure = "no heartbeat";
-    if (replica.state == cluster::ReplicaState::resyncing) process.unready = "it is catching up";
+    if (replica.state == cluster::ReplicaState::resyncing) process.unready = "it is not ready";
     return process;
 }
 
