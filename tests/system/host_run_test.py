@@ -144,9 +144,11 @@ class Run(unittest.TestCase):
         key = self.hosts / B / 'etc' / 'bookstored' / 'stripe-key'
         for secret, action in (('sk_test_1', 'tls'), ('sk_live_1', 'configure')):
             self.add_stripe(secret)
+            self.config.with_name('admin-secret').write_text(3 * secret)
             self.ctl('host', action, '--run', '--ssh-user=admin', LOGIN='admin')
             self.assertEqual((secret, 0o640), (key.read_text(), key.stat().st_mode & 0o777))
         self.assert_runs_on(A, B)
+        self.assertEqual(3 * 'sk_live_1', key.with_name('admin-secret').read_text())
         key.write_text('sk_live_2')
         self.config.write_text(self.config.read_text() + '[consensus]\nelection-ms = 999\n')
         said = self.ctl('host', 'configure', '--run', status=1)
@@ -176,6 +178,16 @@ class Run(unittest.TestCase):
         said = self.ctl('host', 'add', B, '--run', status=1)
         self.assertEqual([str(port)], re.findall(rf'{A} cannot reach {B} at TCP port (\d+).*firewall', said))
         self.assertIn('No host was changed', said)
+
+    @long_test
+    def test_configure_warns_of_a_test_key_and_refuses_a_taken_port(self):
+        self.add_stripe('sk_live_1')
+        self.ctl('host', 'add', B, '--run')
+        self.add_stripe('sk_test_1')
+        self.assertIn('a test key replaces the live key', self.attempt('host', 'configure', '--run').stderr)
+        port = self.enterContext(socket.create_server((A, 0))).getsockname()[1]
+        self.config.write_text(self.config.read_text() + f'[frontend]\npublic = {A}:{port}\n')
+        self.assertIn(f'another program at TCP port {port}', self.ctl('host', 'configure', '--run', status=1))
 
     @long_test
     def test_expired_certificates_are_renewed(self):

@@ -215,8 +215,9 @@ std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments) 
                              (std::isalnum(static_cast<unsigned char>(endpoint->host.front())) ||
                               endpoint->host.front() == ':');
         if (!is_host)
-            throw UsageError("'" + argument +
-                             "': allowed is the name or IP address of a host, without a port");
+            throw UsageError(
+                "'" + argument + "': allowed is the name or IP address of a host, without a port" +
+                (argument.find('@') == std::string::npos ? "" : "; name the user with --ssh-user"));
         if (arguments.size() > 1 && net::is_loopback(*endpoint))
             throw UsageError("'" + argument + "': the other hosts cannot reach it under this name");
         if (std::ranges::any_of(hosts,

@@ -417,12 +417,7 @@ void append_steps(HostPlan& plan, const std::vector<HostStep>& steps) {
 void add_host_checks(const cluster::Config& config, const HostChange& change, const std::string& text,
                      const std::string& release, HostPlan& plan) {
     const std::string file = config.secret_file.string(), secret = file.empty() ? "" : contents_of_file(file);
-    std::string names;
-    for (const std::string& host : hosts_in(change.after))
-        if (!change.joining.empty() && !net::is_numeric({host, 1})) names += " " + host;
     for (const std::string& host : hosts_in(change.after)) {
-        if (!names.empty())
-            plan.checks.push_back({host, "must know the addresses of" + names, "getent hosts" + names});
         if (std::ranges::count(change.joining, host) == 0) {
             plan.checks.push_back(member_check(host, secret, file));
             continue;
@@ -465,8 +460,11 @@ void add_tls(const cluster::Config& config, std::string& text, HostPlan& plan) {
     append_steps(plan, steps_to_reconfigure(config.replicas, false));
 }
 
-/// Processes that differ in these keys ignore each other, so a rolling restart would never end.
 void add_configure(const cluster::Config& config, HostPlan& plan) {
+    for (const net::Endpoint& listener : config.public_addresses)
+        for (const std::string& host : frontend_hosts(config.replicas))
+            plan.checks.push_back(free_port_check(host, listener.port));
+    // Processes that differ in these keys ignore each other, so a rolling restart would never end.
     for (const std::string key : {"consensus.election-ms", "consensus.drift-margin-ms", "cache.lease-ms"}) {
         const std::string start = "'^" + key.substr(key.find('.') + 1) + " = ";
         const std::string& value =
@@ -564,7 +562,7 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
     const std::unique_ptr<FILE, int (*)(FILE*)> lock(std::fopen(".", "re"), &std::fclose);
     if (lock && ::flock(::fileno(lock.get()), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         throw CommandFailed("another bookstorectl host runs in this directory; wait until it has ended");
-    SharedFile file = read_shared(context.options.config, "bookstored.conf");
+    std::vector files{read_shared(context.options.config, "bookstored.conf")};
     const cluster::Config config = read_cluster_config(context.options);
     const HostChange change = choose_change(context.options, config);
     std::string text = text_with(config, change.after), advice;
@@ -590,6 +588,8 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
         advice = "With TLS, other clients such as Prometheus need /etc/bookstored/ca.pem.\n";
     } else if (action == "configure") {
         add_configure(config, plan);
+        if (const fs::path& tokens = config.admin_secret_file; is_beside(config, tokens))
+            files.push_back(read_shared(tokens, tokens.filename()));
     } else if (action == "upgrade") {
         advice = "Later, remove the backup " + add_upgrade(context.options, config, plan) + ".\n";
     } else {
@@ -597,8 +597,8 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
     }
     for (const std::string& host : change.joining)
         write_new_host(context, config, host, text);
-    file.planned = text;
-    add_shared_files(config, file, change, plan);
+    files.front().planned = text;
+    add_shared_files(config, files, change, plan);
     write_file(planned_config + ".new", text, fs::status(config.file).permissions());
     if (!change.leaving.empty())
         advice += "A removed host keeps secrets and data in /etc/bookstored and /var/lib/bookstored. Its\n"
@@ -668,7 +668,8 @@ const Command host_command{
         "`host remove NAME...` retires hosts, also dead ones.\n"
         "`host replace OLD [NEW]` puts NEW in the place of OLD. Without NEW, OLD was reinstalled.\n"
         "`host entrance` sets up Caddy and keepalived, or changes the domain or the shared address.\n"
-        "`host configure` gives all hosts this one's configuration, with its secrets for Stripe and mail.\n"
+        "`host configure` gives all hosts this one's configuration, admin tokens, and secrets for Stripe and "
+        "mail.\n"
         "`host tls` switches TLS on between the hosts, or renews their certificates.\n"
         "`host upgrade DEB...` takes a backup, and installs the packages on one host after the other.\n"
         "`host wait` returns when the members of the shop are those of this host's configuration.\n"

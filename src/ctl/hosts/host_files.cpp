@@ -32,12 +32,12 @@ std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
     return files;
 }
 
+} // namespace
+
 bool is_beside(const cluster::Config& config, const fs::path& file) {
     std::error_code missing;
     return fs::equivalent(file, config.file.parent_path() / file.filename(), missing);
 }
-
-} // namespace
 
 SharedFile read_shared(const fs::path& file, const std::string& name) {
     const auto changed = std::chrono::file_clock::to_sys(fs::last_write_time(file)).time_since_epoch();
@@ -45,9 +45,8 @@ SharedFile read_shared(const fs::path& file, const std::string& name) {
     return {name, contents, contents, base::WallTime{std::chrono::ceil<base::milliseconds>(changed).count()}};
 }
 
-void add_shared_files(const cluster::Config& config, const SharedFile& configuration,
-                      const HostChange& change, HostPlan& plan) {
-    std::vector<SharedFile> files{configuration};
+void add_shared_files(const cluster::Config& config, std::vector<SharedFile> files, const HostChange& change,
+                      HostPlan& plan) {
     std::vector<std::string> elsewhere;
     const auto staged = [](const fs::path& file, const std::string& contents) {
         fs::create_directories(file.parent_path());
@@ -61,12 +60,13 @@ void add_shared_files(const cluster::Config& config, const SharedFile& configura
             continue;
         }
         files.push_back(read_shared(file, file.filename()));
-        copies += staged(planned_secrets / file.filename(), files.back().contents);
         if (change.is_run)
             stand_ins += staged(planned_secrets / "+leaving" / file.filename(),
                                 missing_secret(file == config.stripe.secret_key_file,
                                                base::sha256_hex(single_host_files().at("secret"))));
     }
+    for (const SharedFile& file : std::span(files).subspan(1))
+        copies += staged(planned_secrets / file.name, file.contents);
     const std::string secret = config.secret_file.empty() ? "" : contents_of_file(config.secret_file);
     for (HostStep& step : plan.steps) {
         if (step.files != planned_config) continue;

@@ -7,11 +7,14 @@ namespace bookstore::ctl {
 
 inline const auto planned_secrets = std::filesystem::path(top_folder) / "+secrets"; ///< no host has this name
 
+/// Only files beside the configuration travel.
+bool is_beside(const cluster::Config& config, const std::filesystem::path& file);
 SharedFile read_shared(const std::filesystem::path& file, const std::string& name);
 /// Lets the files for Stripe, mail and webhooks travel with each copy of the configuration. A leaving host
-/// learns no secret: it gets stand-ins for those that it lacks.
-void add_shared_files(const cluster::Config& config, const SharedFile& configuration,
-                      const HostChange& change, HostPlan& plan);
+/// learns no secret: it gets stand-ins for those that it lacks. `files`: the configuration, and any others
+/// that travel, too.
+void add_shared_files(const cluster::Config& config, std::vector<SharedFile> files, const HostChange& change,
+                      HostPlan& plan);
 /// Copies this host's authority to top_folder, unless that has one.
 void take_own_authority(const cluster::Config& config);
 /// Uses the authority of `init --tls` or `host tls`, or else files that the operator has put into the host's

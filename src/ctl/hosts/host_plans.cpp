@@ -120,11 +120,29 @@ HostCheck entrance_check(const std::string& host, const Entrance& entrance) {
     return {host, "needs: apt-get install " + programs, "hash " + programs};
 }
 
+HostCheck free_port_check(const std::string& host, std::uint16_t port) {
+    const std::string number = std::to_string(port);
+    return {host, "has another program at TCP port " + number,
+            "users=$(ss -Hltnp sport = :" + number +
+                R"(); test -z "$users" || echo "$users" | grep -q bookstored)"};
+}
+
 void add_port_checks(const cluster::Replicas& replicas, const std::vector<std::string>& hosts,
                      HostPlan& plan) {
+    std::string names;
     for (const std::string& host : hosts_in(replicas))
-        for (const net::Endpoint& peer : new_peers(host, replicas, hosts))
-            plan.checks.push_back(port_check(host, peer, "open|refused"));
+        if (!hosts.empty() && !net::is_numeric({host, 1})) names += " " + host;
+    for (const std::string& host : hosts_in(replicas)) {
+        if (!names.empty())
+            plan.checks.push_back({host, "must know the addresses of" + names, "getent hosts" + names});
+        for (const net::Endpoint& peer :
+             new_peers(host, replicas, hosts)) // "Invalid argument": the name is unknown
+            plan.checks.push_back(port_check(host, peer, "open|refused|Invalid argument"));
+    }
+    for (const auto& lines : replicas)
+        for (const net::Endpoint& line : lines) // with a name, a process needs the port of all addresses
+            if (std::ranges::count(hosts, line.host) > 0 && !net::is_numeric(line))
+                plan.checks.push_back(free_port_check(line.host, line.port));
 }
 
 HostStep connect_step(const std::string& host, const cluster::Replicas& replicas,
@@ -143,7 +161,8 @@ HostCheck newer_file_check(const std::string& host, const SharedFile& file, cons
                            const std::string& secret_file) {
     const std::string path = shell_word(host_folder + file.name);
     return {host,
-            "has a newer " + file.name + ". Run the command there, or touch the file here to overrule it",
+            "has a newer " + file.name +
+                ". Copy its change to the file here; or touch the file here, and that change is lost",
             "! find -L " + path + " -newermt " + base::to_iso8601(file.changed) + " | grep -q . || cat " +
                 shell_word(secret_file) + " " + path + " | sha256sum | grep -qE " +
                 shell_word(base::sha256_hex(secret + file.contents) + "|" +

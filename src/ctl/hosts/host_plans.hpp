@@ -26,7 +26,10 @@ HostCheck free_host_check(const std::string& host, const std::string& config, co
 HostCheck authority_check(const std::string& host, const std::string& key);
 /// The host has the programs of the entrance.
 HostCheck entrance_check(const std::string& host, const Entrance& entrance);
-/// No firewall drops a connection between one of `hosts` and another host. Their processes need not run.
+/// No program but bookstored listens at the port.
+HostCheck free_port_check(const std::string& host, std::uint16_t port);
+/// The new `hosts` and all others know each other's names, no firewall drops their connections, and the new
+/// ports are free. The processes need not run.
 void add_port_checks(const cluster::Replicas& replicas, const std::vector<std::string>& hosts,
                      HostPlan& plan);
 /// Finds a firewall that rejects these connections, once the processes listen. Only warns about processes

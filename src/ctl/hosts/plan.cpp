@@ -33,6 +33,8 @@ for file in $new*; do
     rm "$file"
   elif test -e $new.seen-* && test -e "$old" && ! sha256sum "$old" | grep -qxFf - $new.seen-*; then
     echo "$old has changed since the check, and stays. Does somebody else change the shop?"; exit 1
+  elif test -n "$config" && grep -q ^.k_test_ "$file" && grep -qs ^.k_live_ "$old"; then
+    echo "warning: a test key replaces the live key in $old, so anybody can pay with a test card"
   fi
 done
 if test -n "$config"; then

@@ -245,6 +245,8 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
              "command -v bookstored && command bookstorectl restore --help | grep -e --hosts"});
         plan.checks.push_back(
             free_host_check(host, files.texts.at("bookstored.conf"), files.texts.at("secret")));
+        plan.checks.back().problem +=
+            ". If it is this shop, see docs/operate/restore.md#on-the-shops-own-hosts";
         if (files.entrance) plan.checks.push_back(entrance_check(host, *files.entrance));
         plan.steps.push_back(copy_step(host, "gets its files", shell_word(folder / hosts[id]) + "/*"));
         std::string start = "systemctl enable --now --quiet bookstored-backup.timer";
@@ -296,7 +298,7 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
                 << printable(shop.one("shop.currency"))
                 << ". Check it there with bookstorectl audit --wait=60 and bookstorectl doctor.\nIts secrets "
                    "are new, so a following backup needs a new copy of /etc/bookstored. Remove "
-                << folder.string() << ", which has them, too.\n"
+                << top_folder << "/restore-*, which has them, too.\n"
                 << (files.entrance ? dns_advice(*files.entrance, hosts) + "\n" : "");
 }
 
