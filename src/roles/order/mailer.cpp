@@ -38,10 +38,11 @@ public:
     struct Attempt {
         MailResult result = MailResult::failed;
         std::string reason = {};
-        std::string outcome = {}; ///< for bookstored_mails_total, if the mail ends with this attempt
-        int status = 0;           ///< of the server
-        bool has_message = false; ///< see outside::Reply
-        bool is_held = false;     ///< the server was not asked
+        std::string outcome = {};    ///< for bookstored_mails_total, if the mail ends with this attempt
+        int status = 0;              ///< of the server
+        bool has_message = false;    ///< see outside::Reply
+        bool is_held = false;        ///< the server was not asked
+        bool may_be_address = false; ///< the server has refused the recipient
 
         bool is_last() const { return result == MailResult::sent || result == MailResult::refused; }
     };
@@ -91,8 +92,13 @@ private:
                                                                  node.scheduler.now() + send_time);
         const MailResult result = outside::result_of_mail(reply);
         if (result == MailResult::sent) co_return Attempt{result, "", "sent", reply.status};
-        co_return Attempt{result, outside::describe_mail_failure(reply), "refused", reply.status,
-                          reply.has_message};
+        co_return Attempt{result,
+                          outside::describe_mail_failure(reply),
+                          "refused",
+                          reply.status,
+                          reply.has_message,
+                          false,
+                          !reply.body.empty()};
     }
 
     shop::Settings settings() const {
@@ -453,7 +459,7 @@ private:
         if (retry.backoff.failures == 1) ++new_failures_;
         if (now() < server_.next_attempt) return;
         server_.fail(now(), node_.random);
-        outage_.count(new_failures_ > 0, now());
+        outage_.count(new_failures_ > (attempt.may_be_address ? 1u : 0u), now()); // one typo is no outage
     }
 
     /// Tries for as long as this replica leads.

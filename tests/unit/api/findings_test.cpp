@@ -201,6 +201,18 @@ TEST_CASE("a mail that has failed for good is reported to the owner", "[api][fin
     CHECK(subjects(shop) == Texts{"A link to sign in could not be mailed", "Some mails were not sent"});
 }
 
+TEST_CASE("one refused address is not reported as an outage of mail", "[api][findings]") {
+    Shop shop({.settings = mailing});
+    shop.outside.mail_server = [](const std::string& to) {
+        return to.starts_with("reader") ? outside::Reply{550, "550"} : outside::Reply{250};
+    };
+    check_out(shop).expect(201);
+    shop.run_for(base::seconds(2));
+    shop.restart("order-0");
+    shop.run_for(base::seconds(30));
+    CHECK(codes_at(shop) == Texts{"mails-waiting"});
+}
+
 // The sentence about customers. tests/system/true_alarms_test.py has the faults that need real processes.
 
 const std::string sells = "can browse and order", browses = "can browse, but not order",
