@@ -59,11 +59,16 @@ def the_order_server_dies(shop):
     yield from killed(shop.of('order'))
 
 
+def catalog_follower(shop):
+    return shop['catalog', (shop.wait_leader('catalog').id + 1) % 3]
+
+
 @fault(THREE_CATALOGS)
 def a_replica_is_paused(shop):
-    shop['catalog', 2].signal(signal.SIGSTOP)
+    replica = catalog_follower(shop)
+    replica.signal(signal.SIGSTOP)
     yield
-    shop['catalog', 2].signal(signal.SIGCONT)
+    replica.signal(signal.SIGCONT)
 
 
 def crashing(shop, process, life_s):
@@ -79,7 +84,7 @@ def crashing(shop, process, life_s):
 
 @fault(THREE_CATALOGS)
 def a_replica_crashes_every_ten_seconds(shop):
-    yield from crashing(shop, shop['catalog', 2], 10)
+    yield from crashing(shop, catalog_follower(shop), 10)
 
 
 @fault(ONE_HOST)

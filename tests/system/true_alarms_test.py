@@ -184,11 +184,13 @@ def visit(shop: Any) -> str:
 
 
 def first_mail(shop: Any) -> str:
+    earlier = len(shop.mail_server.mails(OWNER))
+
     def arrived() -> list[str]:
         if shop.every_round:
             threading.Event().wait(8)       # the rest of a round of measure_alerts.py
             shop.every_round()
-        texts = (mail.get_content() for mail in shop.mail_server.mails(OWNER))
+        texts = (mail.get_content() for mail in shop.mail_server.mails(OWNER)[earlier:])
         return [text for text in texts if re.search(f'Sent by {shop.sender}', text)]
     return wait_until(arrived, 400, 'a mail')[0]
 
