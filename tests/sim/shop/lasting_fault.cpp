@@ -109,6 +109,11 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
     if (fault != LastingFault::cut_link && fault != LastingFault::no_outside) return;
     clients_stopped_ = true;
     run_until([this] { return clients_running_ == 0; }, first_wait_max + observed_time, "the last responses");
+    while (broken.contains(machine_of_leader(Role::order)) && unsettled()) {
+        if (schedule_.now() > began + seconds(60))
+            throw sim::Failure("no host that can call out has taken over within a minute");
+        run_for(seconds(1));
+    }
     wait_until_settled(); // mails and refunds leave although the fault stays
 }
 
