@@ -117,10 +117,11 @@ class Grow(unittest.TestCase):
         with self.step('5 to 3, power cut', (2, 3, 5)):
             # Three of five files begin the change. Then a host that is to stay loses power.
             commands, before = printed_by(back_to_three), members(2)
-            run_all(commands[:6])
+            fourth = commands.index(for_host(4, commands)[0])
+            run_all(commands[:fourth])
             wait_until(lambda: members(2) != before, 'the change begins')
             self.cut_and_boot(3)
-            run_all(commands[6:])
+            run_all(commands[fourth:])
         for host in (1, 4):
             on(host, '! pgrep -x bookstored')
 

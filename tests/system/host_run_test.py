@@ -195,8 +195,9 @@ class Run(unittest.TestCase):
         self.ctl('host', 'tls', '--run')
         shutil.rmtree(self.folder / 'bookstore')
         for host in (A, B):
-            self.assertEqual(0, self.on(host, 'cd /etc/bookstored && openssl x509 -in cert.pem -CA ca.pem -days -1 '
-                                        '-CAkey ca-key.pem -out expired && mv expired cert.pem'))
+            self.assertEqual(0, self.on(host, 'cd /etc/bookstored && openssl x509 -in cert.pem -key key.pem -x509toreq '
+                                        '-copy_extensions copy | openssl x509 -req -copy_extensions copy -days -1 '
+                                        '-CA ca.pem -CAkey ca-key.pem -out expired && mv expired cert.pem'))
             self.on(host, 'systemctl restart "bookstored@*"')
         self.assertIn('expired', self.ctl('status', status=1, patience_s=1))
         self.ctl('host', 'tls', '--run', patience_s=1)
