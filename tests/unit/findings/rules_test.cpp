@@ -235,7 +235,7 @@ TEST_CASE("a group without a leader, or with a replica that has no vote", "[find
     std::erase_if(facts.processes[3].samples,
                   [](const Sample& sample) { return sample.name == "bookstored_raft_leader"; });
     CHECK(findings(facts) ==
-          Texts{"error votes: order group: has no leader, so it accepts no writes -> start more "
+          Texts{"error votes: order group: has no leader, so it accepts no writes -> start or repair more "
                 "of its processes: it needs a majority"});
 }
 

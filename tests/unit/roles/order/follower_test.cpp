@@ -38,6 +38,7 @@ struct JournalShop : ShopCluster {
 
 TEST_CASE("a read at any replica has the purchase that was just answered", "[roles][journal]") {
     JournalShop shop(3);
+    shop.scheduler.run_for(base::seconds(1)); // a new leader first sends the catalog its rules
     for (unsigned replica = 0; replica < 3; ++replica) {
         const auto bought = shop.sell("k" + std::to_string(replica), 1).order;
         const auto began = shop.scheduler.now();
