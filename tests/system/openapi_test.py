@@ -38,7 +38,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
-            'ahead': 'false', 'cannot_mail': 'false',
+            'ahead': 'false', 'cannot_mail': 'false', 'locked_out': 'false',
             'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*', 'sort': 'title', 'in_stock': 'true', 'stock_max': 1, 'listed': 'true', 'ids': '2,1',
             'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true',
             'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
