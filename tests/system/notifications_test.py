@@ -99,7 +99,8 @@ class Mail(unittest.TestCase):
             decided(self.shop, 'POST', f'/v1/orders/{checkout["order"]}/{action}', body)
         decided(self.shop, 'POST', f'/v1/orders/{self.check_out("other@mail.example")["order"]}/cancellation')
         filtered = self.check_out('filtered@mail.example')
-        self.wait_stuck('554 to the message')
+        # Mail as a whole is not stuck if an earlier order's mail leaves after this one has failed.
+        wait_until(lambda: '554 to the message' in decided(self.shop, 'GET', '/v1/mails').text, what='the reason')
         decided(self.shop, 'DELETE', f'/v1/orders/{filtered["order"]}/customer')
 
         self.check_out('slow@mail.example')
