@@ -18,7 +18,7 @@ from pathlib import Path
 from entrance_test import DOMAIN, OUTSIDE, SHARED, DomainTest, set_dns, write
 from grow_test import AS_STAFF
 from guide import ALL, HOSTS, TIMEOUT_S, blocks_of, follow_block, on, run, wait_until
-from shop_guide_test import STAND_IN
+from shop_guide_test import STAND_IN, start_mail_server
 from upgrade_test import packages_of
 
 RELEASE = '5e50876d'
@@ -183,6 +183,7 @@ class Life(DomainTest):
     def reinstall(self, host):
         run(HOSTS, 'wipe', host, check=True)
         forbid_root(host)
+        start_mail_server(host)
         self.trust_pebble(host)
         on(host, f'echo {SHARED} {DOMAIN} >>/etc/hosts')
         on(OUTSIDE, f'tar -c *.deb | ssh shop-{host} sudo tar -xC /root')
@@ -257,7 +258,6 @@ class Life(DomainTest):
         with self.step('the live key again'):
             self.go_live()
         self.customer.communicate(timeout=TIMEOUT_S)    # the audit needs a quiet moment
-        follow_block(OUTSIDE, audit.replace('root@shop-1', 'admin@shop-1 sudo'))
         self.assert_healthy(ALL)
         self.assertIn('completed, paid', on(1, f'{AS_STAFF} order 1'))
         for order in self.paid:
@@ -265,4 +265,5 @@ class Life(DomainTest):
         lost = self.lost_checkouts()
         print(f'{len(self.checkouts())} checkouts, of which {len(lost)} are lost', flush=True)
         self.assertEqual([], [one for one in lost if not cut - FOLLOWER_LAG_S < one['ended'] < cut + FOLLOWER_LAG_S])
+        follow_block(OUTSIDE, audit.replace('root@shop-1', 'admin@shop-1 sudo'))
         self.change_the_domain()

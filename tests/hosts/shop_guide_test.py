@@ -38,6 +38,13 @@ def mails():
     return [json.loads(line) for line in on(1, 'cat mail/inbox.jsonl').splitlines()]
 
 
+def start_mail_server(host):
+    run(HOSTS, 'copy', TOP / 'tests' / 'system' / 'support' / 'mail_server.py', host, '/root/', check=True)
+    on(host, 'mkdir mail && touch mail/inbox.jsonl && openssl req -x509 -newkey ed25519 -nodes -subj /CN=mail '
+             '-keyout mail/key.pem -out mail/cert.pem')
+    on(host, f'systemd-run python3 /root/mail_server.py /root/mail 2525 none {shlex.quote(MAIL_PASSWORD)}')
+
+
 class GuideTest(unittest.TestCase):
     released = ()       # packages of an earlier release, which may need other libraries
 
@@ -51,7 +58,7 @@ class GuideTest(unittest.TestCase):
             self.skipTest(booted.stderr.strip())
         self.addCleanup(run, HOSTS, 'down')
         self.assertEqual(0, booted.returncode, booted.stderr)
-        for file in (*packages, TOP / 'tests' / 'system' / 'support' / 'mail_server.py'):
+        for file in packages:
             for host in range(1, count + 1):
                 run(HOSTS, 'copy', file, host, f'/root/{file.name}', check=True)
 
@@ -70,9 +77,7 @@ class GuideTest(unittest.TestCase):
         on(1, f'{AS_STAFF} paid 1 && {AS_STAFF} ship 1')
 
     def start_the_outside(self):
-        on(1, 'mkdir mail && touch mail/inbox.jsonl && openssl req -x509 -newkey ed25519 -nodes -subj /CN=mail '
-              '-keyout mail/key.pem -out mail/cert.pem')
-        on(1, f'systemd-run python3 /root/mail_server.py /root/mail 2525 none {shlex.quote(MAIL_PASSWORD)}')
+        start_mail_server(1)
         on(1, 'systemd-run bookstorectl stripe-stand-in --events=http://127.0.0.1:8080/v1/stripe/events')
         on(1, f"printf '[stripe]\\napi-url = {STAND_IN}\\n' >>/etc/bookstored/bookstored.conf")
 

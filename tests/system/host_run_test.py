@@ -199,7 +199,8 @@ class Run(unittest.TestCase):
                                         '-copy_extensions copy | openssl x509 -req -copy_extensions copy -days -1 '
                                         '-CA ca.pem -CAkey ca-key.pem -out expired && mv expired cert.pem'))
             self.on(host, 'systemctl restart "bookstored@*"')
-        self.assertIn('expired', self.ctl('status', status=1, patience_s=1))
+        self.assertEqual(0, self.on(A, f'bookstored --check-config --config={self.config} 2>&1 | grep -q expired'))
+        self.ctl('status', status=1, patience_s=1)
         self.ctl('host', 'tls', '--run', patience_s=1)
         self.assert_runs_on(A, B)
 
