@@ -240,6 +240,7 @@ std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const 
     const std::string folder = "/var/cache/bookstored-upgrade/";
     const std::string apt = "DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=300 ";
     const std::string install = apt + "install " + folder + "*.deb >/dev/null";
+    const std::string trial = install + " --simulate && " + config_check;
     // An installation goes on when its ssh is killed.
     const std::string lock = "exec 9>/run/bookstored-upgrade.lock && flock -w 900 9 && ";
     // Hosts that have only a frontend come first, as feature levels below 9 need it.
@@ -256,8 +257,7 @@ std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const 
         steps.push_back({host, "completes an interrupted installation, if it has one",
                          complete + units_on(host, replicas)});
         steps.push_back({host, "gets the packages", folder, packages});
-        steps.push_back({host, "tests whether it can install them and restart",
-                         install + " --simulate && " + config_check});
+        steps.push_back({host, "tests whether it can install them and restart", trial});
     }
     steps.push_back(wait_step(true));
     steps.push_back({this_machine, "takes a backup", backup});

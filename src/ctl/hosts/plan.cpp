@@ -1,10 +1,10 @@
 #include "ctl/hosts/plan.hpp"
 
+#include <cctype>
 #include <csignal>
 #include <map>
 #include <set>
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/ip/host_name.hpp>
@@ -146,8 +146,10 @@ boost::asio::awaitable<std::set<std::string>> check_all_hosts(Context& context, 
 
 std::string ssh_user(const Options& options) {
     std::string user = options.setting("ssh-user").value_or("root");
-    if (user.empty() || user[0] == '-' ||
-        !std::ranges::all_of(user, boost::is_alnum() || boost::is_any_of("._-@")))
+    const auto is_allowed = [](unsigned char c) {
+        return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-' || c == '@';
+    };
+    if (user.empty() || user[0] == '-' || !std::ranges::all_of(user, is_allowed))
         throw UsageError("--ssh-user=" + user + ": allowed is the name of a user, such as admin");
     return user;
 }
