@@ -194,7 +194,7 @@ private:
               event(&Story::ship_wrong_order, who,
                     heads ? event(&Story::pay, who) : event(&Story::lose, title, some, false))},
              {"count after a wrong shipment", 6, event(&Story::count_after_wrong_shipment, who)},
-             {"restock after a wrong loss", 8, event(&Story::restock_after_wrong_loss, who, title, heads)},
+             {"restock after a wrong loss", 2, event(&Story::restock_after_wrong_loss, who, title, heads)},
              {"wrong order cancelled", 4, event(&Story::cancel_wrong_order, who, meanwhile)}});
         return all;
     }
