@@ -127,7 +127,7 @@ TEST_CASE("the pause between hand-overs has a limit", "[.][week]") {
 TEST_CASE("a healthy week has no hand-over", "[.][week]") {
     Shop shop({.catalogs = 3,
                .orders = 3,
-               .settings = calling_out + slow_timers,
+               .settings = calling_out + slow_timers + "[checkout]\nmails-per-address-max = 0\n",
                .books = one_book,
                .webhook = true});
     const std::int64_t before = term(shop) + term(shop, "catalog");
