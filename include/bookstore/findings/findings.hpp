@@ -76,7 +76,7 @@ enum class Severity : std::uint8_t {
 };
 std::string_view to_string(Severity severity);
 
-/// What somebody has seen of the shop's service to customers. The first four go from the best to the worst.
+/// The observed state of the shop's service to customers. The first four go from the best to the worst.
 enum class Effect : std::uint8_t {
     none,
     some, ///< at least some are refused, or were lately
