@@ -167,10 +167,17 @@ bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
 void Repeats::refuse_two_prices(BookRow& row) {
     auto found = by_key_.find(id_key(row));
     if (found == by_key_.end()) found = by_key_.find(identity_of(row.book));
+    // The shop compares a row with a distant one, but never sees the rows that were refused here.
+    const auto was_refused = [&](const std::string& key) {
+        return hashes_.contains(std::hash<std::string>()("\tprices " + key));
+    };
+    if (found == by_key_.end() && !was_refused(id_key(row)) && !was_refused(identity_of(row.book)))
+        row.problems.clear();
     if (found == by_key_.end() || found->second->book.cost == row.book.cost) return;
     BookRow& first = *found->second;
     if (std::ranges::count(row.members, "cost") == 0 || std::ranges::count(first.members, "cost") == 0)
         return;
+    was_seen("\tprices " + found->first);
     for (const auto& [one, other] : {std::pair(&first, row.line), std::pair(&row, first.line)})
         one->problems = {{one->line, "price",
                           "line " + std::to_string(other) +

@@ -271,7 +271,7 @@ using ClaimedBooks = std::map<ItemId, std::pair<Likeness, std::size_t>>;
 
 /// `adds_up`: rows may name one book in different ways, so a claim settles no doubt.
 RowMatch claim_book(std::size_t row, const std::vector<Candidate>& candidates, Likeness likeness,
-                    ClaimedBooks& claimed, bool adds_up) {
+                    ClaimedBooks& claimed, bool adds_up, Likeness certain) {
     RowMatch match;
     const bool asks = adds_up && std::ranges::count(candidates, likeness, &Candidate::likeness) > 1;
     for (const Candidate& one : candidates) {
@@ -279,7 +279,7 @@ RowMatch claim_book(std::size_t row, const std::vector<Candidate>& candidates, L
         if (const auto claim = claimed.find(one.book->id); claim != claimed.end() && !asks) {
             const auto [how, holder] = claim->second;
             if (likeness == Likeness::stripped) continue; // a further copy or volume
-            if (adds_up || how == likeness || likeness <= Likeness::identity) match.repeats = holder;
+            if (adds_up || how == likeness || likeness <= certain) match.repeats = holder;
         } else {
             match.books.push_back(one.book);
             match.doubtful = match.doubtful || one.doubtful;
@@ -378,11 +378,14 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
         candidates[i] = candidates_for(catalog, import, import.books[i], row, chosen[i]);
     }
     ClaimedBooks claimed;
+    // In a price list, a bare ISBN repeats a claimed book. In a catalogue it may add another variant.
+    const Likeness certain =
+        import.purpose == "prices" && catalog.has_release_0_4() ? Likeness::isbn : Likeness::identity;
     for (const Likeness likeness : {Likeness::chosen, Likeness::id, Likeness::identity, Likeness::isbn,
                                     Likeness::name, Likeness::title, Likeness::stripped})
         for (std::size_t i = 0; i < count; ++i)
             if (matches[i].books.empty() && !matches[i].repeats)
-                matches[i] = claim_book(i, candidates[i], likeness, claimed, adds_up);
+                matches[i] = claim_book(i, candidates[i], likeness, claimed, adds_up, certain);
     return matches;
 }
 

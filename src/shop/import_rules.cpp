@@ -118,6 +118,7 @@ public:
         for (std::size_t i = 0; i < matches.size(); ++i)
             if (const auto first = matches[i].repeats)
                 decisions[i] = decide_repeated(row_at(i), import_.books[*first], decisions[*first]);
+        if (purpose_ == Purpose::prices && catalog_.has_release_0_4()) refuse_two_prices(decisions);
         return decisions;
     }
 
@@ -195,6 +196,17 @@ private:
         if (decision.writes()) book = stored_after(book, decision.edit);
         if (decision.result.reason.empty()) decision.result.reason = "repeated";
         return decision;
+    }
+
+    /// Refuses all rows about a book whose prices differ. Clients join rows of other batches by the item.
+    void refuse_two_prices(std::vector<RowDecision>& decisions) const {
+        std::map<ItemId, std::set<std::int64_t>> prices;
+        for (std::size_t i = 0; i < decisions.size(); ++i)
+            if (decisions[i].result.result != import_result::refused && import_.books[i].has("cost"))
+                prices[decisions[i].result.item].insert(import_.books[i].values.cost);
+        for (RowDecision& one : decisions)
+            if (prices[one.result.item].size() > 1)
+                one = refuse_row("repeated", "another row has another price for this book", one.result.item);
     }
 
     /// 0: there is none.

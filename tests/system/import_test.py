@@ -113,6 +113,19 @@ class Import(unittest.TestCase):
         self.assertEqual(('Kites', 'wind', 1000, 6), self.book('K-1'))
         self.assertIn('clean', self.ctl(f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'))
 
+    def test_two_prices_for_one_book_are_both_refused(self):
+        self.ctl('import', '-', input=b'sku,isbn,title,variant,topic,price\nTWICE,9780306406157,Parity,Paperback,code,9\n')
+        for second, distance in (('9780306406157,', 0), ('9780306406157,', 600), (',TWICE', 40_000)):
+            with self.subTest(second=second, distance=distance):
+                between = ''.join(f',ABSENT-{i},5.00\n' for i in range(distance))
+                file = self.write('twice.csv', f'ISBN,SKU,Price\n,TWICE,10.00\n{between}{second},11.00\n')
+                said = self.ctl('price', f'--file={file}', status=1)
+                for line in (2, distance + 3):
+                    self.assertIn(f'line {line}: another row has another price', said)
+                self.assertEqual(900, self.book('TWICE')[2])
+        self.ctl('price', f'--file={file}', '--rows=2=skip')
+        self.assertEqual(1100, self.book('TWICE')[2])
+
     def test_what_the_preview_spares_is_spared(self):
         self.ctl('import', '-', input=b'id,sku,isbn,title,topic,price,stock\n950,OURS,9780201633610,Patterns,code,9,2\n')
         old = self.ctl('export', 'books').encode().replace(b'Patterns,code,9.00', b'Patterns,code,9.50')

@@ -126,7 +126,7 @@ struct CatalogFileOptions {
     /// It decides what the columns mean. Every purpose but a catalogue implies `partial`.
     Purpose purpose = Purpose::catalogue;
     /// Rows with one identity_of() add up if they are quantities or shelves. Other such rows get the problem
-    /// "repeated".
+    /// "repeated", except distant ones in a price list, which the shop compares.
     bool merges_repeats = false;
     /// YYYY-MM-DD. It selects among the prices of ONIX. Empty: the day on which the message was sent.
     std::string today;

@@ -490,6 +490,8 @@ private:
         namespace is = shop::import_result;
         const BookRow& row = one.row;
         if (result.reason == "other_row") co_return;
+        // A book with two prices may have a third row in another batch.
+        if (result.result == is::refused && result.reason == "repeated") repeats_other_batch(row, result);
         if (result.result != is::refused &&
             (repeats_other_batch(row, result) || (result.reason == "repeated" && !quantities_)))
             result = {.result = std::string(is::refused), .reason = "repeated"};

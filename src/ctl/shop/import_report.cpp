@@ -179,10 +179,11 @@ void ImportReport::refuse(const shop::BookRow& row, const shop::ImportResult& re
     const std::string choice = "decide with " + option + item + " or " + option + "new";
     const bool has_id = std::ranges::count(row.members, "id") > 0;
     std::string text = result.problem;
-    if (result.reason == "repeated") {
+    if (result.reason == "repeated" && result.item == ItemId{}) {
         ++repeated;
         return refuse(row, std::vector{shop::repetition_of(row)});
     }
+    if (result.reason == "repeated") text += "; --rows=LINE=skip leaves the wrong one out";
     // Shops of earlier releases give only the text. With --update, only the shop knows which books are new.
     if (text.starts_with("the shop has another book")) text += "; --columns=id= ignores the file's ids";
     if (text.ends_with("has this SKU already.")) text += " --columns=sku= ignores a supplier's numbers";
