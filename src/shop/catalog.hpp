@@ -252,8 +252,8 @@ void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, ba
 void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, const OrderView& before,
                  const OrderView& after);
 std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order);
-/// Whether copies were booked since a step without restocking. They may be the step's own, replace those, or
-/// be further ones.
+/// Whether copies were booked since a shipment, or a step without restocking. They may be the step's own,
+/// replace those, or be further ones.
 bool needs_count(const Catalog& catalog, const OrderView& order, const StaffStep& step);
 /// Enters the undoing of `step` into `entry`, but for its money. False: the shelf lacks the copies.
 bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& order, const StaffStep& step);

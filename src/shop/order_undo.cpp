@@ -143,12 +143,11 @@ std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order) {
 }
 
 bool needs_count(const Catalog& catalog, const OrderView& order, const StaffStep& step) {
-    return step.kind != step_kind::shipment && std::ranges::any_of(step.lines, [&](const StepLine& moved) {
-               const CountedBook last = catalog.counted(moved.item);
-               const bool is_lost =
-                   moved.shelf < (order.status == order_status::completed ? moved.returned : 0);
-               return is_lost && last.restocked > step.entry && last.entry < step.entry;
-           });
+    return std::ranges::any_of(step.lines, [&](const StepLine& moved) {
+        const CountedBook last = catalog.counted(moved.item);
+        const bool is_lost = moved.shelf < (order.status == order_status::completed ? moved.returned : 0);
+        return is_lost && last.restocked > step.entry && last.entry < step.entry;
+    });
 }
 
 bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& order, const StaffStep& step) {

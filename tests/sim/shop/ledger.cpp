@@ -250,7 +250,7 @@ void Ledger::note_counts(const Entry& entry) {
 
 bool Ledger::needs_count(const Step& step, std::uint64_t entry) const {
     const Entry& first = *step.first;
-    if (first.type == entry_type::order_shipped || !first.stock.empty()) return false;
+    if (!first.stock.empty()) return false;
     const bool was_shipped = orders.at(number(first.order)).before(first).status == "completed";
     return std::ranges::any_of(shelf_work_, [&](const auto& book) {
         const ShelfWork* last = book.second.at(entry);

@@ -200,6 +200,19 @@ TEST_CASE("copies that were booked after a step without restocking need a count"
     CHECK(at.stock(2) == 0);
 }
 
+TEST_CASE("a copy that was found after a wrong shipment is not sold twice", "[api][mistakes]") {
+    Office at;
+    at.place(copies_of(2));
+    at.post("shipment").expect(200);
+    at.move_maps(1);
+    at.post("undo").expect(409, R"({"type": "urn:bookstored:count-first"})");
+    const int on_shelf = GENERATE(1, 2); // the booked copy was the order's own, or a further one
+    at.staff.post("/v1/stock-changes", filled(R"({"changes": [{"item": 2, "counted": $}]})", on_shelf))
+        .expect(200);
+    at.post("undo").expect(200, R"({"status": "open", "lines": [{"waiting": null}]})");
+    CHECK(at.stock(2) == on_shelf - 1);
+}
+
 TEST_CASE("an undo names the orders that lose or get copies", "[api][mistakes]") {
     Office at;
     at.place(copies_of(2));
