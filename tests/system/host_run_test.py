@@ -218,6 +218,7 @@ class Run(unittest.TestCase):
         self.ctl('host', 'add', B, '--run')
         self.lose(B)
         self.ctl('host', 'replace', B, C, '--run')
+        self.assertIn('replaced or removed already', self.ctl('host', 'replace', B, D, '--run', status=1))
         self.assert_runs_on(A, C)
 
     def test_a_shop_grows_and_shrinks_although_each_step_is_killed(self):

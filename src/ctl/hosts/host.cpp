@@ -128,6 +128,9 @@ HostChange choose_change(const Options& options, const cluster::Config& config) 
         if (!is_present(host) && (is_reinstalled || !change.is_run || !was_retired))
             throw CommandFailed(host + " is not a host of the shop, which has " + boost::join(present, ", "));
     }
+    if (action == "replace" && !is_present(named[0]) && !is_present(named[1]))
+        throw CommandFailed(named[0] + " was replaced or removed already; the shop has " +
+                            boost::join(present, ", ") + ". For a further host, run host add " + named[1]);
     if (is_reinstalled && present.size() == 1)
         throw CommandFailed("no other host has the data of " + named[0] + "; restore a backup");
     std::set<Role> roles = chosen_roles(options);

@@ -55,7 +55,8 @@ void add_shared_files(const cluster::Config& config, std::vector<SharedFile> fil
     };
     std::string copies, stand_ins;
     for (const fs::path& file : service_files(config)) {
-        if (!is_beside(config, file)) {
+        // The scripts on the hosts leave hidden files out.
+        if (!is_beside(config, file) || file.filename().string().starts_with('.')) {
             elsewhere.push_back(file);
             continue;
         }

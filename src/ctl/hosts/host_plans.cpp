@@ -167,7 +167,7 @@ HostCheck newer_file_check(const std::string& host, const SharedFile& file, cons
                 shell_word(secret_file) + " " + path + " | sha256sum | grep -qE " +
                 shell_word(base::sha256_hex(secret + file.contents) + "|" +
                            base::sha256_hex(secret + file.planned)),
-            file.contents != file.planned};
+            true};
 }
 
 HostStep wait_step(bool ready) {
