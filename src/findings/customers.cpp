@@ -60,6 +60,10 @@ Effect effect_of(const Facts& facts) {
     // Sales show that others get in, as when only the follower's network is at fault.
     if (is_follower_locked_out(facts))
         return highest(facts, "bookstored_latest_served_sales") > 0 ? Effect::some : Effect::closed;
+    return effect_from_inside(facts);
+}
+
+Effect effect_from_inside(const Facts& facts) {
     Effect best = Effect::closed;
     for (const Process& process : facts.processes)
         if (process.name.starts_with("frontend") && process.failure.empty())

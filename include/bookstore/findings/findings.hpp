@@ -88,6 +88,8 @@ enum class Effect : std::uint8_t {
 };
 /// One of the first five.
 Effect effect_of(const Facts& facts);
+/// The same, without what a following backup has seen.
+Effect effect_from_inside(const Facts& facts);
 std::string_view to_string(Effect effect);
 
 /// The properties that all findings with one code share.

@@ -139,6 +139,7 @@ private:
     base::TimePoint refused_at_{}; ///< the last answer of another shop
     findings::Alarm alarm_{exists(memo_file()) ? contents_of_file(memo_file()) : ""};
     const std::unique_ptr<outside::Network> network_ = outside::make_curl_network(context_.scheduler);
+    base::TimePoint next_mail_{};
     findings::Visit visit_; ///< the last one
     base::TimePoint next_probe_{}, next_visit_{};
     bool cannot_mail_ = false, is_mail_refused_ = false, said_no_mail_ = false;
@@ -384,8 +385,13 @@ awaitable<void> BackupFollower::mail_owner() {
     const cluster::MailSettings settings = mail_settings();
     if (context_.scheduler.now() >= next_probe_) co_await probe_mail_server(settings.server);
     const auto due = alarm_.due(context_.scheduler.now());
-    if (!due) co_return;
+    if (!due || context_.scheduler.now() < next_mail_) co_return;
+    const bool was_reachable = visit_.effect == findings::Effect::reachable;
     co_await visit_address(); // this machine may just have got its network back
+    if (was_reachable && visit_.effect != findings::Effect::reachable) { // perhaps only for a moment
+        next_mail_ = context_.scheduler.now() + visit_pause;
+        co_return;
+    }
     const bool hears_nothing = is_silent() && refused_at_ <= answered_at_ && !visit_.has_answer;
     const findings::AlarmReport told{*due, alarm_.ended(*due),
                                      hears_nothing ? findings::Effect::unknown : visit_.effect,

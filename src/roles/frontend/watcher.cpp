@@ -246,7 +246,13 @@ awaitable<void> Watcher::round() {
     if (is_stopped_) co_return;
     mailer_.alarm.observe(examine(status_()), context_.scheduler.now(), context_.scheduler.wall_now());
     show_lasting();
-    if (is_responsible()) co_await mailer_.send_due(settings_.last()->settings, findings::effect_of(facts_));
+    const findings::Effect effect = findings::effect_from_inside(facts_); // a follower mails its own view
+    // A lease may be lost for a moment, so a mail waits until a second round has seen the outage.
+    const base::TimePoint now = context_.scheduler.now();
+    const bool is_outage = effect >= findings::Effect::no_orders;
+    const bool is_unconfirmed = is_outage && now >= outage_remembered_until_;
+    if (is_outage) outage_remembered_until_ = now + findings::Alarm::calm_min;
+    if (is_responsible() && !is_unconfirmed) co_await mailer_.send_due(settings_.last()->settings, effect);
     mailer_.remember();
 }
 

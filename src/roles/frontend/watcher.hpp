@@ -75,6 +75,7 @@ private:
     const std::function<boost::json::object()> status_;
     AlarmMailer mailer_;
     findings::Facts facts_;
+    base::TimePoint outage_remembered_until_{};
 
     std::unique_ptr<base::Timer> timer_;
     bool is_stopped_ = false;

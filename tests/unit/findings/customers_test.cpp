@@ -28,6 +28,7 @@ TEST_CASE("refusals decide the effect, and findings do not", "[findings]") {
         facts.processes.back() = healthy::process("frontend-0", 13, metrics);
         INFO(metrics);
         CHECK(effect_of(facts) == effect);
+        CHECK(effect_from_inside(facts) == (metrics.starts_with(locked_out) ? Effect::none : effect));
     }
 }
 
