@@ -42,7 +42,7 @@ void SimMailServer::send(const outside::Mail& mail, const std::function<void(out
 
 /// The quota grows each time, so that all mails can leave soon after the faults.
 bool SimMailServer::is_over_quota() {
-    if (taken_.size() >= quota_) {
+    if (is_faulty_ && taken_.size() >= quota_) {
         quota_ *= 4;
         refuses_until_ = schedule_.now() + base::milliseconds(random_.below(2'000));
     }
@@ -59,10 +59,11 @@ outside::Reply SimMailServer::reply_to(const Key& key) {
     const auto [fate, is_first] = fates_.try_emplace(key, drawn);
     if (fate->second == Fate::refused) return {556, "556 domain does not accept mail"};
     if (fate->second == Fate::deferred) return {450, "450 4.1.2 Domain not found"};
-    if (is_first && sim::one_in(random_, 20)) return {550, "550 5.1.0 Sender address rejected"};
-    if (is_first && sim::one_in(random_, 20)) return {.problem = "cannot connect", .cannot_connect = true};
+    const bool may_fail = is_faulty_ && is_first;
+    if (may_fail && sim::one_in(random_, 20)) return {550, "550 5.1.0 Sender address rejected"};
+    if (may_fail && sim::one_in(random_, 20)) return {.problem = "cannot connect", .cannot_connect = true};
     taken_.insert(key);
-    return {is_first && sim::one_in(random_, 20) ? 0 : 250};
+    return {may_fail && sim::one_in(random_, 20) ? 0 : 250};
 }
 
 std::optional<std::string> SimMailServer::find_missing(const Entries& entries,

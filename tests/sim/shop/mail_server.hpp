@@ -18,6 +18,8 @@ public:
 
     /// Calls `answer` once, outside any loop.
     void send(const outside::Mail& mail, const std::function<void(outside::Reply)>& answer);
+    /// Ends the quota and the passing troubles. Bad addresses stay bad.
+    void end_faults() { is_faulty_ = false; }
     /// The staff may have removed the mails of this order.
     void note_dismissal(std::uint64_t order) { dismissed_.insert(order); }
 
@@ -46,6 +48,7 @@ private:
     std::set<std::uint64_t> dismissed_;
     std::size_t quota_ = 10; ///< of all mails so far
     base::TimePoint refuses_until_{};
+    bool is_faulty_ = true;
 };
 
 } // namespace bookstore::shopsim

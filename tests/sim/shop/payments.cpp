@@ -111,6 +111,7 @@ std::optional<std::string> Simulation::unsettled() {
 }
 
 void Simulation::wait_until_settled() {
+    stripe_->mail_server.end_faults();
     const auto end = schedule_.now() + base::seconds(60);
     for (bool converged = false;;) {
         const auto problem = unsettled();
