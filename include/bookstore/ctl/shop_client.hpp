@@ -54,6 +54,9 @@ public:
 
     /// The endpoint that gave the last answer.
     const net::Endpoint& endpoint() const { return endpoints_[preferred_]; }
+    std::size_t endpoint_count() const { return endpoints_.size(); }
+    /// The next request begins with another endpoint.
+    void prefer_next() { preferred_ = (preferred_ + 1) % endpoints_.size(); }
 
 private:
     http::Client& http_;

@@ -174,8 +174,18 @@ std::string show_status(const json::value& status, const net::Endpoint& frontend
     return out + show_findings(member_or_default<json::array>(status, "findings"), style);
 }
 
+/// Such a frontend may be cut off, and then shows a healthy shop as down.
+bool lacks_lease(const json::value& status) {
+    return find_member<bool>(member_or_default<json::value>(status, "lease"), "live") == false;
+}
+
 awaitable<std::string> read_status(Context& context) {
-    const http::Response response = co_await fetch(context.shop, "/v1/status");
+    http::Response response = co_await fetch(context.shop, "/v1/status");
+    for (std::size_t asked = 1; asked < context.shop.endpoint_count() && with_json(response, lacks_lease);
+         ++asked) {
+        context.shop.prefer_next();
+        response = co_await fetch(context.shop, "/v1/status");
+    }
     if (context.json()) co_return response.body + "\n";
     co_return with_json(response, [&](const json::value& status) {
         return show_status(status, context.shop.endpoint(), context.style);

@@ -208,6 +208,14 @@ TEST_CASE("status shows the replicas, and which differ", "[ctl][commands]") {
               "cache: 75 % hits (3 of 4), 2 entries, 2 KiB, 4 invalidations, 0 evictions, 0 lease losses\n");
 }
 
+TEST_CASE("status prefers a frontend that is not cut off", "[ctl][commands]") {
+    FakeShop cut_off(answers(200, R"({"replicas":[],"lease":{"live":false}})"));
+    FakeShop well(answers(200, R"({"replicas":[],"lease":{"live":true}})"));
+    CHECK(at(cut_off.address() + "," + well.address(), {"status"})
+              .out.starts_with("The shop as " + well.address()));
+    CHECK(at(cut_off.address(), {"status"}).out.starts_with("The shop as " + cut_off.address()));
+}
+
 TEST_CASE("status shows damaged disks, slots without a voter, and findings", "[ctl][commands]") {
     const std::string start =
         R"({"role":"order","address":"h:1","state":"up","leader":false,"version":1,"digest":"aa",)"
