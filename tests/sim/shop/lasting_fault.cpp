@@ -81,6 +81,7 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
     std::set<unsigned> broken;
     for (const unsigned machine : draw_faulty_machines())
         if (begin_lasting_fault(fault, machine)) broken.insert(machine);
+    if (fault == LastingFault::distant_hosts) return require_service_under_distant_leaders();
     const base::TimePoint began = fault == LastingFault::older_disk ? schedule_.now() : healthy_until;
     run_for(began + first_wait_max + observed_time - schedule_.now());
     const bool is_slower = tolerated_delay() > base::Duration::zero();
@@ -125,6 +126,23 @@ base::Duration Simulation::tolerated_delay() const {
         if (2 * lag.min <= timings.slow() + usual_jitter)
             longest = std::max(longest, lag.lost_percent > 0 ? timings.lease : 2 * lag.max);
     return longest;
+}
+
+/// The pauses between hand-overs grow. In the first long one, the shop must work.
+void Simulation::require_service_under_distant_leaders() {
+    const base::TimePoint end = schedule_.now() + seconds(300);
+    base::TimePoint since = schedule_.now();
+    for (auto leaders = leaders_; schedule_.now() < since + 3 * first_wait_max; run_for(milliseconds(100))) {
+        if (schedule_.now() > end) return fail("the hand-overs do not become rare");
+        if (std::exchange(leaders, leaders_) != leaders_) since = schedule_.now();
+    }
+    std::size_t checkouts = 0;
+    for (const Visit& visit : seen_.visits) {
+        if (visit.began < since + first_wait_max || visit.began > since + 2 * first_wait_max) continue;
+        if (visit.failed || !visit.took) return fail(visit.request + " has failed between two hand-overs");
+        checkouts += visit.is_plain_checkout;
+    }
+    if (checkouts == 0) fail("nobody has checked out between two hand-overs");
 }
 
 void Simulation::require_retreat(LastingFault fault, unsigned machine) {
@@ -206,6 +224,16 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault, unsi
     case LastingFault::slow_machine:
         delay_machine(machine);
         return machine;
+    case LastingFault::distant_hosts: {
+        // At this distance the lease of a leader has gaps, and some attempts are overdue.
+        const base::Duration one_way = milliseconds(125 + random_.below(6));
+        trace("all round trips take " + in_ms(2 * one_way));
+        for (unsigned one = 0; one < 3; ++one)
+            for_each_link(one, (one + 1) % 3, [&](HostId from, HostId to) {
+                network_.add_lag(from, to, {.min = one_way, .max = one_way});
+            });
+        return std::nullopt;
+    }
     case LastingFault::lost_packets:
         add_lag(machine, {.lost_percent = 1 + random_.below(20)});
         return machine;

@@ -50,12 +50,13 @@ enum class LastingFault : std::uint8_t {
     lost_packets,      ///< of a host; TCP repeats them
     no_calls_out,      ///< a host cannot call the others, which still call it
     no_outside,        ///< a host cannot connect to Stripe and the mail server
+    distant_hosts,     ///< all links are slow, so a hand-over cures nothing
 };
 /// By LastingFault.
-inline constexpr std::array<std::string_view, 13> lasting_faults{
+inline constexpr std::array<std::string_view, 14> lasting_faults{
     "paused-machine", "cut-link",     "closed-port", "crash-loop",        "slow-machine",
     "slow-disk",      "narrow-link",  "older-disk",  "no-order-majority", "small-mtu",
-    "lost-packets",   "no-calls-out", "no-outside"};
+    "lost-packets",   "no-calls-out", "no-outside",  "distant-hosts"};
 
 /// Hosts begin at an earlier feature level, and are upgraded one by one.
 struct Upgrade {

@@ -236,7 +236,7 @@ void Simulation::open_shop() {
 void Simulation::run_with_faults(Stats& stats) {
     if (options_.preorders) {
         start_preorder_clients();
-    } else {
+    } else if (scenario_.lasting_fault != LastingFault::distant_hosts) { // too slow for the staff's requests
         for (const auto& client : clients_)
             spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
         if (stripe_) start_checkout_clients();
