@@ -30,8 +30,9 @@ struct Node;
 /// while it hears from that leader and keeps up: the target follows the leader's commit index at a distance.
 class Readiness {
 public:
-    /// The target is the commit index of one to two such intervals ago.
-    static constexpr base::Duration target_interval = base::seconds(2);
+    /// The target is the commit index of one to two such intervals ago. An election, two intervals and a
+    /// health check must fit into the 5 s of promise 12.
+    static constexpr base::Duration target_interval = base::milliseconds(1'500);
 
     /// A leader that is silent for longer than `timeout` is lost.
     explicit Readiness(base::Duration timeout) : timeout_(timeout) {}
