@@ -95,6 +95,17 @@ void replay_entry(const shop::Entry& entry, BookSet& books) {
     }
 }
 
+/// The model's stock is negative until the steps of a shortfall have ended. No copy is on sale then.
+BookSet as_shown(BookSet books) {
+    for (std::size_t item = 0; item < books.size(); ++item) {
+        if (!books[item] || books[item]->at("stock").to_number<std::int64_t>() >= 0) continue;
+        json::object book = *books[item];
+        book["stock"] = 0;
+        put_book(books, std::move(book));
+    }
+    return books;
+}
+
 bool same_books(const BookSet& predicted, const BookSet& replayed) {
     return std::ranges::equal(predicted, replayed, [](const auto& one, const auto& other) {
         if (one == other || !one || !other) return one == other;
@@ -265,8 +276,9 @@ private:
     void add_answer(const SentChange& change) {
         if (!change.returned || made_.contains(&change)) return;
         // It has no entry, so it was refused or had nothing to change.
-        const auto fits = [this, &change](const BookSet& books, std::uint64_t entry) {
+        const auto fits = [this, &change](const BookSet&, std::uint64_t entry) {
             const Step& step = *std::ranges::lower_bound(steps_, entry, {}, &Step::number);
+            const BookSet& books = step.books;
             if (change.kind == SentChange::Kind::undo) return is_undone(change, step, books);
 
             const Prediction prediction = predict(
@@ -299,7 +311,7 @@ private:
             if (least < first_ || answer.call <= compared_from_) continue;
             auto step = std::ranges::lower_bound(steps_, least, {}, &Step::number);
             const auto may_show = [&] { return step != steps_.end() && step->earliest <= answer.returned; };
-            while (may_show() && !answer.fits(step->books, step->number))
+            while (may_show() && !answer.fits(as_shown(step->books), step->number))
                 ++step;
             if (!may_show())
                 throw sim::Failure("a stale or wrong answer: the books from entry " + std::to_string(least) +
