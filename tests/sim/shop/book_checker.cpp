@@ -95,7 +95,7 @@ void replay_entry(const shop::Entry& entry, BookSet& books) {
     }
 }
 
-/// The model's stock is negative until the steps of a shortfall have ended. No copy is on sale then.
+/// The model's stock is negative until the steps of a shortfall have ended. The shop then shows 0.
 BookSet as_shown(BookSet books) {
     for (std::size_t item = 0; item < books.size(); ++item) {
         if (!books[item] || books[item]->at("stock").to_number<std::int64_t>() >= 0) continue;
