@@ -109,7 +109,10 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
             require_service(fault, process_of(Role::frontend, machine), began);
     if (fault != LastingFault::cut_link && fault != LastingFault::no_outside) return;
     clients_stopped_ = true;
-    run_until([this] { return clients_running_ == 0; }, first_wait_max + observed_time, "the last responses");
+    // A customer who cancels a payment repeats that until another host has taken over.
+    const base::Duration patience = fault == LastingFault::no_outside ? began + seconds(60) - schedule_.now()
+                                                                      : first_wait_max + observed_time;
+    run_until([this] { return clients_running_ == 0; }, patience, "the last responses");
     while (broken.contains(machine_of_leader(Role::order)) && unsettled()) {
         if (schedule_.now() > began + seconds(60))
             throw sim::Failure("no host that can call out has taken over within a minute");

@@ -35,7 +35,7 @@ Scenario scenario_for(const Options& options, base::Random& random) {
         !options.wrong_clock && (options.resizing || options.seed % 10 == 9));
     // These shops store over 1 MiB, which would take a minute in pieces of 64 bytes.
     std::size_t& piece = scenario.config.storage.snapshot_piece_bytes;
-    if (options.preorders) piece = std::max<std::size_t>(piece, 1'024);
+    if (options.preorders || options.payments) piece = std::max<std::size_t>(piece, 1'024);
     return scenario;
 }
 
