@@ -174,7 +174,7 @@ std::string show_status(const json::value& status, const net::Endpoint& frontend
     return out + show_findings(member_or_default<json::array>(status, "findings"), style);
 }
 
-/// Such a frontend may be cut off, and then shows a healthy shop as down.
+/// A frontend without a lease may be cut off. Its status then shows a healthy shop as down.
 bool lacks_lease(const json::value& status) {
     return find_member<bool>(member_or_default<json::value>(status, "lease"), "live") == false;
 }

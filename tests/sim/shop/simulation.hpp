@@ -135,8 +135,8 @@ private:
     void add_lag(unsigned machine, const Lag& lag);
     /// The longest round trip to a host that is not always slow, so that writes may wait for it.
     base::Duration tolerated_delay() const;
-    /// Fails if a replica of a faulty `machine` claims a role that it cannot fill.
     void require_service_under_distant_leaders();
+    /// Fails if a replica of a faulty `machine` claims a role that it cannot fill.
     void require_retreat(LastingFault fault, unsigned machine);
     unsigned machine_of(const Host& host) const {
         return scenario_.machine_of(host.config().role, host.config().id);
