@@ -16,6 +16,8 @@ SHARED = '192.0.2.100'
 
 def ask(url: str, *options: str) -> str:
     """The status, and the target of a redirect."""
+    if '--json' in options:  # with HTTP/2, curl may drop an answer that arrives before it has sent the body
+        options += ('--http1.1',)
     return subprocess.run(['curl', '-sk', '--noproxy', '*', '--connect-to', '::127.0.0.1:', '-o', '/dev/null',
                            '-w', '%{http_code} %{redirect_url}', *options, url],
                           capture_output=True, text=True, timeout=TIMEOUT_S).stdout.strip()
