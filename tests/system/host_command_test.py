@@ -73,6 +73,19 @@ class Files(HostTest):
         self.assertEqual(self.config.read_text(), ''.join(
             line for line in (new / 'bookstored.conf').read_text().splitlines(True) if 'b.test' not in line))
 
+    def test_printed_checks_cover_newer_and_hidden_secrets(self):
+        for name, secret in (('stripe-key', 'sk_test_1'), ('.events', 'whsec_1')):
+            (self.etc / name).write_text(secret)
+            (self.etc / name).chmod(0o600)
+        with self.config.open('a') as config:
+            config.write(f'[stripe]\nsecret-key-file = {self.etc}/stripe-key\n'
+                         f'webhook-secret-file = {self.etc}/.events\n')
+        plan = json.loads(self.ctl(f'--endpoints={self.shop.frontend().address}', '--timeout=0.01', '--output=json',
+                                   'host', 'configure'))
+        self.assertIn('has a newer stripe-key', ' '.join(plan['checks']))
+        self.assertIn(f'needs a copy of {self.etc}/.events', ' '.join(plan['checks']))
+        self.assertNotIn('.events', ' '.join(plan['commands']))
+
     def test_ids_stay_and_groups_stop_at_five_replicas(self):
         self.config.write_text(self.config.read_text().replace('a.test:3211', 'a.test:3211, b.test:3211'))
         self.host('add', *(f'{name}.test' for name in 'cdef'))

@@ -82,7 +82,8 @@ void add_shared_files(const cluster::Config& config, std::vector<SharedFile> fil
             std::ranges::count(config.of(cluster::Role::frontend), step.host, &net::Endpoint::host) > 0)
             needed.push_back(config.public_cert_file);
         for (const std::string& file : needed)
-            plan.checks.push_back({step.host, "needs a copy of " + file, "test -e " + shell_word(file)});
+            plan.checks.push_back(
+                {step.host, "needs a copy of " + file, "test -e " + shell_word(file), true});
     }
 }
 
