@@ -47,24 +47,41 @@ Staff::iterator employee_for(Staff& staff, const ChangeStaff& command, base::Wal
     return staff.insert(place, {command.name, command.role});
 }
 
+// Sponsors from release_0_4_level on. No person's name has a slash.
+constexpr std::string_view no_sponsor = "/none", any_owner = "/any";
+
+/// Any owner may have made what an earlier release has stored.
+void mark_unknown_sponsors(Staff& staff) {
+    for (Employee& one : staff) {
+        if (!one.email.empty() && one.email_sponsor.empty()) one.email_sponsor = any_owner;
+        for (auto* secrets : {&one.codes, &one.mailed, &one.tokens})
+            for (StaffSecret& secret : *secrets)
+                if (secret.sponsor.empty())
+                    secret.sponsor = &secret == one.tokens.data() ? no_sponsor : any_owner;
+    }
+}
+
 /// The owner who invites. Owners who invite themselves pass the sponsor of their device on.
-std::string sponsor_of(const Staff& staff, const ChangeStaff& command) {
+std::optional<std::string> sponsor_of(const Staff& staff, const ChangeStaff& command) {
     const Employee* author = find_by_token(staff, command.device);
-    if (author == nullptr) return "";
+    if (author == nullptr) return std::nullopt;
     if (author->name != command.name) return author->name;
     return std::ranges::find(author->tokens, command.device, &StaffSecret::hash)->sponsor;
 }
 
 /// Ends the access that a former owner may have under other names. The device that sends the command stays,
 /// or the shop might have no owner left.
-void end_sponsorships(Staff& staff, const ChangeStaff& command) {
-    const auto ends = [&](const StaffSecret& secret) {
-        return secret.sponsor == command.name && secret.hash != command.device;
-    };
+void end_sponsorships(Staff& staff, const ChangeStaff& command, bool was_owner) {
     for (Employee& other : staff) {
-        for (auto* secrets : {&other.codes, &other.tokens})
-            std::erase_if(*secrets, ends);
-        if (other.email_sponsor != command.name) continue;
+        const auto ends = [&](const std::string& sponsor) {
+            return sponsor == command.name ||
+                   (sponsor == any_owner && was_owner && other.name != command.name);
+        };
+        for (auto* secrets : {&other.codes, &other.mailed, &other.tokens})
+            std::erase_if(*secrets, [&](const StaffSecret& secret) {
+                return ends(secret.sponsor) && secret.hash != command.device;
+            });
+        if (!ends(other.email_sponsor)) continue;
         other.email = other.email_sponsor = "";
         other.mailed.clear();
     }
@@ -136,7 +153,9 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
     if (const Employee* author = find_by_token(staff, command.device); // a removal may have come between
         !command.device.empty() && (author == nullptr || author->role != staff_role::owner))
         return Denied{Denied::Reason::unknown_employee};
-    const std::string sponsor = sponsor_of(staff, command);
+    if (catalog.has_release_0_4()) mark_unknown_sponsors(staff);
+    const std::string nobody(catalog.has_release_0_4() ? no_sponsor : "");
+    const std::string sponsor = sponsor_of(staff, command).value_or(nobody);
     const auto employee = employee_for(staff, command, entry.at);
     if (employee == staff.end()) {
         if (command.action == Action::invite) return Denied{Denied::Reason::too_many_employees};
@@ -144,13 +163,14 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
                                                         : Denied::Reason::unknown_employee};
     }
     StaffEntry details{employee->name, employee->role};
+    const bool was_owner = employee->role == staff_role::owner;
     switch (command.action) {
     case Action::invite:
         entry.type = entry_type::staff_invited;
         details.role = employee->role = command.role;
         add_staff_secret(employee->codes, {command.code, entry.at, sponsor}, Employee::codes_max);
-        if (command.role != staff_role::owner) end_sponsorships(staff, command);
-        if (command.email && (command.email != employee->email || !employee->email_sponsor.empty()))
+        if (command.role != staff_role::owner) end_sponsorships(staff, command, was_owner);
+        if (command.email && (command.email != employee->email || employee->email_sponsor != nobody))
             employee->email_sponsor = sponsor;
         if (!command.email || command.email == employee->email) break;
         if (find_by_email(staff, *command.email) != nullptr) return Denied{Denied::Reason::email_in_use};
@@ -175,7 +195,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
     case Action::remove:
         entry.type = entry_type::staff_removed;
         staff.erase(employee);
-        end_sponsorships(staff, command);
+        end_sponsorships(staff, command, was_owner);
         break;
     }
     details.all = std::move(staff);

@@ -22,7 +22,7 @@ boost::asio::awaitable<void> remove_person(Context& context, const std::string& 
     else
         context.out << printable(name) << " is removed, and signed out on all devices.\n"
                     << "Unused links, e-mail addresses and further devices that this person has given others "
-                       "have ended.\n";
+                       "have ended. If this was an owner, so have all from before release 0.4.0.\n";
 }
 
 boost::asio::awaitable<int> keep_staff(Context& context) {

@@ -314,6 +314,16 @@ TEST_CASE("a former owner keeps no access under another name", "[api][staff]") {
     CHECK(ask_for_link(shop, shop.guest, "bob@books.example").size() == 1);
 }
 
+TEST_CASE("the device with which an owner has stepped down ends with their removal", "[api][staff]") {
+    Shop shop;
+    const Client eve = device_of(shop, "eve", "owner"), ann = device_of(shop, "ann", "owner");
+    const Answer signed_in = sign_in(shop.guest, code_in(eve.post("/v1/staff", R"({"name": "ann"})")));
+    const Client disguised = shop.guest.with("Authorization", "Bearer " + signed_in.text("/token"));
+    disguised.post("/v1/staff", R"({"name": "eve", "role": "staff"})").expect(201);
+    ann.remove("/v1/staff/eve").expect(204);
+    disguised.get("/v1/orders").expect(403);
+}
+
 TEST_CASE("of two owners who remove each other at once, one stays", "[api][staff]") {
     Shop shop;
     const Client eve = device_of(shop, "eve", "owner"), ann = device_of(shop, "ann", "owner");

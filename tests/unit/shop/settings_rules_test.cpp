@@ -102,6 +102,42 @@ TEST_CASE("the catalog refuses a checkout that was priced under other settings",
     CHECK(shop.state.apply(CheckoutShop::checkout("k", "later")) == CatalogOutcome(NotReady{}));
 }
 
+TEST_CASE("a former owner keeps no access that an earlier release has stored", "[shop][settings]") {
+    CheckoutShop shop;
+    const auto change = [&](ChangeStaff command) {
+        command.terms.author.at = noon;
+        REQUIRE(std::holds_alternative<StaffChanged>(shop.state.apply(command)));
+    };
+    const auto use = [&](const char* code) { change({Action::sign_in, "", "", code, code}); };
+    for (const char* name : {"ann", "bob", "eve", "gone"})
+        change({.name = name, .role = "owner", .code = name, .email = name});
+    for (const char* code : {"second", "unused"})
+        change({.name = "ann", .role = "owner", .code = code});
+    use("ann");
+    use("second");
+    change({Action::remove, "gone"}); // the log of an earlier release keeps its effect
+    shop.state.apply(PackOrders{.release_0_4 = true});
+    change({.name = "packer", .role = "staff", .code = "packer"});
+    change({Action::remove, "packer"});
+    change({.action = Action::mail_link, .code = "mailed", .email = "ann"});
+    use("mailed");
+    change({.name = "bob", .role = "owner", .code = "again", .email = "bob"});
+    change({.name = "ann", .role = "owner", .code = "own", .device = "ann"});
+    use("own");
+
+    const bool stays = GENERATE(false, true);
+    change({stays ? Action::invite : Action::remove, "eve", "staff", "demoted"});
+    const Staff staff = shop.state.staff();
+    CHECK(find_by_email(staff, "ann") == nullptr);
+    CHECK(find_by_code(staff, "unused", noon) == nullptr);
+    for (const char* device : {"second", "mailed"})
+        CHECK(find_by_token(staff, device) == nullptr);
+    for (const char* device : {"ann", "own"})
+        CHECK(find_by_token(staff, device) != nullptr);
+    CHECK(find_by_email(staff, "bob") != nullptr);
+    CHECK((find_by_email(staff, "eve") != nullptr) == stays);
+}
+
 TEST_CASE("the staff has limits for people, links, devices and time", "[shop][settings]") {
     CheckoutShop shop;
     const CatalogOutcome wrong = Denied{Denied::Reason::wrong_code}, done = StaffChanged{"0", "staff"};
