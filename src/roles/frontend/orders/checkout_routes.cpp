@@ -283,17 +283,26 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
                                        deadline);
 }
 
+/// What an overtaken attempt has stored. With it, the next attempt is one call, which fits between two saves.
+struct KnownCustomer {
+    shop::Customer data;
+    std::uint64_t id = 0;
+};
+
 /// The first call only asks whether the checkout can be made, so a refused one stores no personal data.
 /// A checkout whose copies the cache shows needs no such call.
 Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve& command,
-                         shop::StoreCustomer& customer, base::TimePoint deadline) {
+                         shop::StoreCustomer& customer, KnownCustomer& known, base::TimePoint deadline) {
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
     shop::NewCheckout& terms = command.checkout.value();
     std::uint64_t& allowance = context.link.unasked_allowance;
-    if (allowance > 0 && !terms.anonymous &&
+    if (known.data == customer.customer) terms.customer = known.id;
+    if (allowance > 0 && !terms.anonymous && terms.customer == 0 && customer.per_address_max != 1 &&
         std::ranges::all_of(command.lines, std::bind_front(&ReadHandler::shows_copies, &context.reads))) {
         --allowance;
-        const auto id = co_await store_customer(context, customer, deadline);
+        shop::StoreCustomer unasked = customer;
+        unasked.per_address_max /= 2; // refused checkouts must not use the address's limit up
+        const auto id = co_await store_customer(context, std::move(unasked), deadline);
         if (id) terms.customer = *id; // a refusal must not hide a checkout that exists
     }
     auto priced = co_await context.link.reserve(command, deadline);
@@ -304,7 +313,10 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     }
     if (!priced) context.selector.note_refusal(priced.error());
     if (!priced) co_return change_failure(priced.error(), true);
-    if (priced->other_settings) co_return Attempt(base::Errc::not_ready, true);
+    if (priced->other_settings) {
+        known = {customer.customer, terms.customer};
+        co_return Attempt(base::Errc::not_ready, true);
+    }
     const shop::CatalogOutcome& outcome = priced->outcome;
     const auto* reserved = std::get_if<shop::Reserved>(&outcome);
     if (reserved == nullptr) allowance = 0;
@@ -327,7 +339,8 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
 }
 
 Attempting checkout_under(const RouteContext& context, const shop::Settings& settings,
-                          const http::Request& request, const Checked<json::NewCheckout>& body) {
+                          const http::Request& request, const Checked<json::NewCheckout>& body,
+                          KnownCustomer& known) {
     const NodeContext& node = context.node;
     if (!settings.has_checkout() && !settings.is_saved()) co_return no_checkout();
     const std::string key(request.header("Idempotency-Key").value_or(""));
@@ -371,7 +384,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
         CO_CHECK(context.levels.check(customer.customer));
         if (caller.accounts && settings.always_invoices())
             customer.customer.billing = customer.customer.as_billing();
-        attempt = co_await make_checkout(context, *body, reserve, customer, request.deadline);
+        attempt = co_await make_checkout(context, *body, reserve, customer, known, request.deadline);
     }
     if (request.person) hide_key(attempt);
     attempt.with("Idempotency-Key", key);
@@ -382,10 +395,11 @@ Handling create_checkout(const RouteContext& context, http::Request& request,
                          Checked<json::NewCheckout> body) {
     if (!request.header("Idempotency-Key"))
         request.headers.emplace_back("Idempotency-Key", context.node.random.uuid());
-    return under_current_settings(context, request.deadline,
-                                  [&, body = std::move(body)](const shop::Settings& settings) {
-                                      return checkout_under(context, settings, request, body);
-                                  });
+    return under_current_settings(
+        context, request.deadline,
+        [&, body = std::move(body), known = KnownCustomer()](const shop::Settings& settings) mutable {
+            return checkout_under(context, settings, request, body, known);
+        });
 }
 
 // ---- An existing checkout ----
