@@ -84,6 +84,7 @@ public:
     boost::asio::awaitable<void> import_much();
     /// Lets `frontend` cache a book, changes the book during its pause, and reads it there afterwards.
     boost::asio::awaitable<void> change_during_pause(HostId frontend);
+    boost::asio::awaitable<void> look_up(HostId frontend, std::uint64_t item);
 
 protected:
     boost::asio::awaitable<void> restock(std::uint64_t item, std::int64_t copies);
@@ -107,7 +108,6 @@ private:
     verify::Buy::Outcome outcome_of_unknown_item(const verify::Buy& buy, const Lines& lines);
     void record_order(const http::Response& response, verify::Buy& buy, const Lines& lines);
 
-    boost::asio::awaitable<void> look_up(HostId frontend, std::uint64_t item);
     boost::asio::awaitable<void> search_topic(HostId frontend);
     boost::asio::awaitable<void> search_title(HostId frontend);
     boost::asio::awaitable<void> list_books(HostId frontend);

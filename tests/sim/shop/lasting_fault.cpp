@@ -14,6 +14,7 @@ using base::seconds;
 constexpr base::Duration healthy_time = seconds(2);
 constexpr base::Duration first_wait_max = seconds(5); ///< of promise 12
 constexpr base::Duration observed_time = seconds(3);  ///< after that wait
+constexpr base::Duration takeover_time = seconds(60); ///< for a leader that cannot call out
 /// The most round trips that one request may take: a correction of a customer, with those of the writes
 /// before it.
 constexpr int round_trips_max = 30;
@@ -83,7 +84,13 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
         if (begin_lasting_fault(fault, machine)) broken.insert(machine);
     if (fault == LastingFault::distant_hosts) return require_service_under_distant_leaders();
     const base::TimePoint began = fault == LastingFault::older_disk ? schedule_.now() : healthy_until;
-    run_for(began + first_wait_max + observed_time - schedule_.now());
+    run_for(began + first_wait_max - schedule_.now());
+    if (fault == LastingFault::no_order_majority) // the regular customers wait for their checkouts
+        spawn_client([this]() -> boost::asio::awaitable<void> {
+            for (const HostId frontend : client_context_->frontends)
+                co_await clerk_->look_up(frontend, 1);
+        });
+    run_for(observed_time);
     const bool is_slower = tolerated_delay() > base::Duration::zero();
     if (is_slower) run_for(2 * observed_time);
 
@@ -110,11 +117,12 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
     if (fault != LastingFault::cut_link && fault != LastingFault::no_outside) return;
     clients_stopped_ = true;
     // A customer who cancels a payment repeats that until another host has taken over.
-    const base::Duration patience = fault == LastingFault::no_outside ? began + seconds(60) - schedule_.now()
-                                                                      : first_wait_max + observed_time;
+    const base::Duration patience = fault == LastingFault::no_outside
+                                        ? began + takeover_time - schedule_.now()
+                                        : first_wait_max + observed_time;
     run_until([this] { return clients_running_ == 0; }, patience, "the last responses");
     while (broken.contains(machine_of_leader(Role::order)) && unsettled()) {
-        if (schedule_.now() > began + seconds(60))
+        if (schedule_.now() > began + takeover_time)
             throw sim::Failure("no host that can call out has taken over within a minute");
         run_for(seconds(1));
     }

@@ -122,6 +122,9 @@ void set_checkout(cluster::Config& config, base::Random& random) {
 
 void set_payments(Scenario& s, base::Random& random) {
     set_checkout(s.config, random);
+    // These shops store over 1 MiB, which would take a minute in pieces of 64 bytes.
+    std::size_t& piece = s.config.storage.snapshot_piece_bytes;
+    piece = std::max<std::size_t>(piece, 1'024);
     Payments& payments = s.payments.emplace();
     payments.customers = pick(random, {4u, 7u});
     payments.staff = pick(random, {2u, 3u});

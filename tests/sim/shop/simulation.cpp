@@ -30,13 +30,9 @@ bool matches_pattern(std::string_view pattern, std::string_view path) {
 
 Scenario scenario_for(const Options& options, base::Random& random) {
     if (options.lasting_fault) return Scenario::with(*options.lasting_fault, random);
-    Scenario scenario = Scenario::draw(
+    return Scenario::draw(
         random, options.preorders || options.payments || options.wrong_clock || options.seed % 5 == 0,
         !options.wrong_clock && (options.resizing || options.seed % 10 == 9));
-    // These shops store over 1 MiB, which would take a minute in pieces of 64 bytes.
-    std::size_t& piece = scenario.config.storage.snapshot_piece_bytes;
-    if (options.preorders || options.payments) piece = std::max<std::size_t>(piece, 1'024);
-    return scenario;
 }
 
 } // namespace
