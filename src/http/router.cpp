@@ -53,6 +53,7 @@ public:
     bool park(base::TimePoint deadline, const std::function<void()>& on_close) override {
         return inner_.park(deadline, on_close);
     }
+    void prolong(base::Duration more) override { inner_.prolong(more); }
 
 private:
     Responder inner_;

@@ -99,6 +99,7 @@ private:
     void abandon() override;
     asio::any_io_executor executor() override { return stream_.get_executor(); }
     bool park(base::TimePoint deadline, const std::function<void()>& on_close) override;
+    void prolong(base::Duration more) override { deadline_ += more; }
 
     std::shared_ptr<ConnectionManager> manager_;
     net::Stream stream_;

@@ -41,7 +41,16 @@ http::Handler Routes::handler_that_waits(const RouteRules& rules, Start start) c
     http::Handler run = [rules, require = require_level_, start = std::move(start)](http::Request request) {
         return answer_route(rules, require, start, std::move(request));
     };
-    if (rules.time == base::Duration::zero()) return run;
+    if (rules.time == base::Duration::zero()) {
+        if (!extra_time_) return run;
+        return
+            [run = std::move(run), extra = extra_time_](http::Request& request, http::Responder responder) {
+                const base::Duration more = extra();
+                request.deadline += more;
+                responder.prolong(more);
+                run(request, std::move(responder));
+            };
+    }
     return [run = std::move(run), &clock = scheduler_, time = rules.time](http::Request& request,
                                                                           http::Responder responder) {
         const base::TimePoint deadline = clock.now() + time;

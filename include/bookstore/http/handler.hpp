@@ -26,6 +26,7 @@ public:
     virtual bool park(base::TimePoint /*deadline*/, const std::function<void()>& /*on_close*/) {
         return true;
     }
+    virtual void prolong(base::Duration /*more*/) {}
 
 protected:
     ~ResponseWriter() = default;
@@ -50,6 +51,9 @@ public:
     [[nodiscard]] bool park(base::TimePoint deadline, const std::function<void()>& on_close) {
         return writer_->park(deadline, on_close);
     }
+
+    /// The response may come this long after Request::deadline. Limits and metrics apply as usual.
+    void prolong(base::Duration more) { writer_->prolong(more); }
 
     /// A responder that lets `edit` see and change the response before it is sent.
     Responder edited_by(std::function<void(Response&)> edit) &&;

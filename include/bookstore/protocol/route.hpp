@@ -120,10 +120,15 @@ class Routes {
 public:
     /// Waits a moment for a feature level.
     using RequireLevel = std::function<Checking<void>(std::uint64_t level, base::TimePoint deadline)>;
+    /// What a coroutine gets beyond the usual deadline just now.
+    using ExtraTime = std::function<base::Duration()>;
 
     /// `scheduler` outlives the routes.
-    explicit Routes(const base::Scheduler& scheduler, RequireLevel require_level = {})
-        : scheduler_(scheduler), require_level_(std::move(require_level)) {}
+    explicit Routes(const base::Scheduler& scheduler, RequireLevel require_level = {},
+                    ExtraTime extra_time = {})
+        : scheduler_(scheduler),
+          require_level_(std::move(require_level)),
+          extra_time_(std::move(extra_time)) {}
 
     /// The function that adds a route. `context` outlives the routes.
     template <typename Context>
@@ -257,6 +262,7 @@ private:
 
     const base::Scheduler& scheduler_;
     RequireLevel require_level_;
+    ExtraTime extra_time_;
 };
 // NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 

@@ -24,7 +24,7 @@ constexpr std::size_t books_per_check = 200;
 /// A refusal must outlive the earlier attempts of its purchase, or a late one could still be executed after
 /// the buyer was told that the book is sold out. An attempt passes the client, a frontend, an order replica
 /// and the catalog: three processes work on it for request_time at most, and a stream between two of them
-/// ends after dead_time without acknowledgement. Doubled for clock drift and paused processes.
+/// ends after dead_time without acknowledgement. Doubled for distant hosts, clock drift and pauses.
 base::Duration refusal_age_min(const cluster::Config& config) {
     return 2 * (3 * config.http.request_time + 2 * rpc::Limits{}.dead_time);
 }

@@ -128,7 +128,8 @@ std::vector<http::Route> FrontendNode::routes() {
     using enum http::Verb;
     using enum http::Access;
     using http::Request;
-    Routes routes(context_.scheduler, std::bind_front(&compat::ShopLevels::require, &selector_.levels));
+    Routes routes(context_.scheduler, std::bind_front(&compat::ShopLevels::require, &selector_.levels),
+                  [this] { return selector_.time_for_distance(); });
     purchase_routes(routes);
     for (AddRoutes* add : {book_routes, reservation_routes, checkout_routes, order_change_routes,
                            order_list_routes, customer_routes, settings_routes, staff_routes, paper_routes,

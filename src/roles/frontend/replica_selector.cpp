@@ -55,6 +55,21 @@ bool ReplicaSelector::is_distant(Role role, unsigned replica) {
     return false;
 }
 
+base::Duration ReplicaSelector::time_for_distance() const {
+    // An invoice takes five calls in a row. In a busy shop, each waits for the writes before it.
+    constexpr int round_trips_max = 40;
+    base::Duration longest{};
+    for (const Role role : {Role::catalog, Role::order})
+        for (unsigned id = 0; id < monitor_.ids(role); ++id) {
+            const auto& view = monitor_.view(role, id);
+            if (view.state != ReplicaState::up) continue;
+            const bool has_usual = view.usually_within != base::Duration::max();
+            longest = std::max(longest, has_usual ? view.usually_within : view.last.round_trip);
+        }
+    const base::Duration usual = config_.http.request_time;
+    return std::clamp(round_trips_max * longest - usual, base::Duration::zero(), usual);
+}
+
 std::optional<unsigned> ReplicaSelector::leader(Role role) {
     for (unsigned id = 0; id < monitor_.ids(role); ++id)
         if (const auto& view = monitor_.view(role, id); view.state == ReplicaState::up && view.last.leader &&

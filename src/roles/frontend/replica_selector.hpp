@@ -48,6 +48,9 @@ public:
     base::Duration round_trip(cluster::Role role, unsigned replica) const {
         return monitor_.view(role, replica).last.round_trip;
     }
+    /// What the longest requests need beyond http.request-ms while a replica is distant; at most as much
+    /// again.
+    base::Duration time_for_distance() const;
     /// The replicas whose disks are nearly full, and why; empty: none.
     std::string full_disks() const;
     /// A customer's request ends with `why`. Tells the owner if the cause is a full queue.

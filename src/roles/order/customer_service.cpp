@@ -349,8 +349,9 @@ awaitable<base::result<void>> CustomerService::erase_by_age() {
 }
 
 awaitable<base::result<void>> CustomerService::forget_keys(base::WallTime now) {
-    // A checkout that is being made has stored its data, but has no entry yet.
-    const base::Duration kept = std::max(settings_.erase_within, 2 * node_.config.http.request_time);
+    // A checkout that is being made has stored its data, but has no entry yet. It may take twice the usual
+    // time.
+    const base::Duration kept = std::max(settings_.erase_within, 3 * node_.config.http.request_time);
     const shop::ForgetCustomers command{time_before(now, kept), now};
     const base::result<void> done;
     if (!customers().has_keys_before(command.before)) co_return done;

@@ -141,6 +141,13 @@ TEST_CASE("a fault that lasts harms no other host", "[sim]") {
     CHECK(total.compared_medians > lasting_faults.size());
 }
 
+TEST_CASE("long requests succeed beside a distant host that keeps its work", "[sim]") {
+    base::log::start("shop", base::log::Level::off);
+    const std::uint64_t seed = GENERATE(1'008U, 1'009U); // a checkout that saves overtake, and an invoice
+    INFO("replay: tests/sim/simulate shop --trace --lasting-fault slow-machine --seed " << seed);
+    REQUIRE_NOTHROW(Simulation({.seed = seed, .lasting_fault = LastingFault::slow_machine}).run());
+}
+
 TEST_CASE("a seed always gives the same simulation", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     const bool payments = GENERATE(false, true);

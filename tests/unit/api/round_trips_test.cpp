@@ -96,6 +96,18 @@ TEST_CASE("a frontend asks the near replica, and equally near ones in turn", "[a
     CHECK(sources(shop) == Names{"replica 1", "replica 2"});
 }
 
+TEST_CASE("a request gets up to twice its time while a replica is distant", "[api][round_trips]") {
+    const auto [distance_ms, seconds] = GENERATE(table<int, int>({{1, 3}, {100, 4}, {200, 6}}));
+    Shop shop({.catalogs = 3, .orders = 3, .settings = pay_later});
+    shop.set_round_trip(shop.leader("catalog") == "catalog-0" ? "catalog-1" : "catalog-0",
+                        base::milliseconds(distance_ms));
+    shop.run_for(learning_time);
+    shop.set_round_trip("frontend-0", base::seconds(60));
+    const auto began = static_cast<std::int64_t>(shop.now());
+    shop.staff.patch("/v1/books/1", R"({"stock": 5})").expect(503);
+    CHECK((static_cast<std::int64_t>(shop.now()) - began + 500) / 1'000 == seconds);
+}
+
 TEST_CASE("refused checkouts store few customers, and these are erased", "[api][round_trips]") {
     Shop shop({.settings = pay_later + "unpaid-per-client-max = 40\nmails-per-address-max = 0\n"
                                        "erase-within-seconds = 60\n"});
@@ -127,8 +139,20 @@ TEST_CASE("refused checkouts store few customers, and these are erased", "[api][
     shop.run_until([&] { return stored_customers(shop) == 0; });
 }
 
+TEST_CASE("refused checkouts do not lock their e-mail address out", "[api][round_trips]") {
+    const int limit = GENERATE(1, 2, 3);
+    Shop shop({.settings = pay_later + filled("mails-per-address-max = $\n", limit)});
+    set_stock(shop, 10);
+    for (int i = 0; i < limit; ++i) {
+        check_out(shop, cart("{}", filled("other$@mail.example", i))).expect(201);
+        shop.guest.get("/v1/books/1").expect(200);
+        check_out(shop, cart(R"({"expected_total": 1})")).expect(409);
+    }
+    check_out(shop).expect(201);
+}
+
 TEST_CASE("a repeated checkout of a cached book gets its order", "[api][round_trips]") {
-    Shop shop({.settings = pay_later + "mails-per-address-max = 1\n"});
+    Shop shop({.settings = pay_later + "mails-per-address-max = 2\n"});
     set_stock(shop, 10);
     const Client customer = shop.guest.in_public().new_key();
     const auto send = [&](const std::string& body) {

@@ -28,7 +28,8 @@ struct PollServer : LoopFixture {
 
     void poll(http::Responder responder) {
         responder = std::move(responder).edited_by([](http::Response& response) { response.body += "!"; });
-        if (responder.park(in(wait), [this] { ++closed; }))
+        if (only_prolongs) responder.prolong(wait);
+        if (only_prolongs || responder.park(in(wait), [this] { ++closed; }))
             parked.push_back(std::move(responder));
         else
             std::move(responder).send(http::text_response("full", 503));
@@ -54,6 +55,7 @@ struct PollServer : LoopFixture {
     }
 
     base::Duration wait = seconds(60);
+    bool only_prolongs = false;
     int closed = 0;
     std::deque<http::Responder> parked;
     http::Router router;
@@ -89,6 +91,23 @@ TEST_CASE("a long poll has its own deadline, and its time is not measured", "[ht
         CHECK(shop.metric("bookstored_http_request_seconds_count") == measured);
         CHECK_AWAITED((co_await patient.ask(get_hello)).body == "hello");
         CHECK(shop.metric("bookstored_http_request_seconds_count") == measured + 1);
+    };
+    shop.run(scenario);
+}
+
+TEST_CASE("a prolonged request has its own deadline, and takes no long poll's place", "[http][long poll]") {
+    http::Limits limits;
+    limits.request_time = milliseconds(20);
+    PollServer shop(limits);
+    shop.only_prolongs = true;
+    const auto scenario = [&]() -> awaitable<void> {
+        auto patient = co_await shop.waiting_client();
+        CHECK(shop.metric("bookstored_http_connections") == 1);
+        shop.wait = limits.request_time;
+        auto forgotten = co_await shop.waiting_client();
+        CHECK_AWAITED((co_await forgotten.answer()).status == 503);
+        shop.answer_all();
+        CHECK_AWAITED((co_await patient.answer()).body == "news!");
     };
     shop.run(scenario);
 }
