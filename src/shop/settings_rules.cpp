@@ -173,7 +173,8 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
         if (command.email && (command.email != employee->email || employee->email_sponsor != nobody))
             employee->email_sponsor = sponsor;
         if (!command.email || command.email == employee->email) break;
-        if (find_by_email(staff, *command.email) != nullptr) return Denied{Denied::Reason::email_in_use};
+        if (find_by_email(catalog.staff(), *command.email) != nullptr)
+            return Denied{Denied::Reason::email_in_use};
         employee->email = *command.email;
         employee->mailed.clear(); // the former mailbox has them
         break;

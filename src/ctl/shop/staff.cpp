@@ -13,6 +13,10 @@ boost::asio::awaitable<void> list_people(Context& context) {
     context.out << (context.json() ? response.body + "\n" : table.text(context.style));
 }
 
+constexpr std::string_view former_owner_note =
+    "If this was an owner, the unused links, e-mail addresses and further devices that they may have given\n"
+    "others have ended, unless the feature level is below 12. Check with: bookstorectl staff list\n";
+
 boost::asio::awaitable<void> remove_person(Context& context, const std::string& name) {
     auto request = request_to(http::Verb::delete_, "/v1/staff/" + http::percent_encode(name));
     request.headers.emplace_back("Idempotency-Key", context.random.uuid());
@@ -21,8 +25,7 @@ boost::asio::awaitable<void> remove_person(Context& context, const std::string& 
         context.print_json({{"removed", name}});
     else
         context.out << printable(name) << " is removed, and signed out on all devices.\n"
-                    << "Unused links, e-mail addresses and further devices that this person has given others "
-                       "have ended. If this was an owner, so have all from before release 0.4.0.\n";
+                    << former_owner_note;
 }
 
 boost::asio::awaitable<int> keep_staff(Context& context) {
@@ -38,6 +41,7 @@ boost::asio::awaitable<int> keep_staff(Context& context) {
     } else if (words[0] == "add" && words.size() == 2) {
         const roles::json::Invitation wanted{words[1], role.value_or(""), "", email};
         co_await invite_person(context, context.shop, wanted);
+        if (role == shop::staff_role::staff && !context.json()) context.err << former_owner_note;
     } else if (words[0] == "remove" && words.size() == 2) {
         co_await remove_person(context, words[1]);
     } else {

@@ -125,6 +125,8 @@ TEST_CASE("a former owner keeps no access that an earlier release has stored", "
     change({.name = "ann", .role = "owner", .code = "own", .device = "ann"});
     use("own");
 
+    CHECK(shop.state.apply(ChangeStaff{.name = "eve", .role = "staff", .code = "typo", .email = "ann"}) ==
+          CatalogOutcome(Denied{Denied::Reason::email_in_use}));
     const bool stays = GENERATE(false, true);
     change({stays ? Action::invite : Action::remove, "eve", "staff", "demoted"});
     const Staff staff = shop.state.staff();
