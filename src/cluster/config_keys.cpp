@@ -333,7 +333,8 @@ const std::array keys{
         [](Config& c, uint64_t v) { c.http.idle_time = ms(v); }},
     Key{"http", "request-ms", "MS", "3000", "ms", {10, hour_ms}, "",
         "How long answering a request may take; beyond it 503. More than twice consensus.election-ms and more than "
-        "cache.lease-ms, so that neither a lost leader nor a lost frontend fails a sale.",
+        "cache.lease-ms, so that neither a lost leader nor a lost frontend fails a sale. While a replica is distant, "
+        "checkouts and most other calls below /v1 get up to twice this time.",
         [](Config& c, uint64_t v) { c.http.request_time = ms(v); }},
     Key{"http", "write-ms", "MS", "30000", "ms", {10, hour_ms}, "",
         "How long a client may take to read an answer before its connection is closed.",

@@ -596,7 +596,7 @@ void Session::answer_late() {
                           .with("Retry-After", "1");
     error_code ignored;
     if (write_last(late)) stream_.shutdown_send(ignored);
-    manager_->metrics.answered(late.status, manager_->limits.request_time);
+    manager_->metrics.answered(late.status, manager_->scheduler.now() - arrived_);
 }
 
 void Session::drain() {

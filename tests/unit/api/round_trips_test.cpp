@@ -64,7 +64,8 @@ void set_stock(Shop& shop, int copies) {
 TEST_CASE("requests take few round trips between three hosts", "[api][round_trips]") {
     const bool one_host_leads = GENERATE(true, false);
     CAPTURE(one_host_leads);
-    Shop shop({.catalogs = 3, .orders = 3, .frontends = 3, .settings = pay_later});
+    Shop shop(
+        {.catalogs = 3, .orders = 3, .frontends = 3, .settings = pay_later + "mails-per-address-max = 40\n"});
     shop.run_until([&] {
         const std::string leader = shop.leader("order");
         const bool is_placed = (leader.back() == shop.leader("catalog").back()) == one_host_leads;
