@@ -40,9 +40,9 @@ class Upgrade(unittest.TestCase):
         wait_until(lambda: feature_levels() == [12, 12], 'the new feature level')
 
         on(3, 'apt-get install -y --allow-downgrades ./bookstored_*.deb')
-        # A program checks the schema before the feature level. It is 6: this shop uses no table newer than the journal's.
-        refusal = 'schema version 6 is newer than this program knows (1); run the newer program that wrote it'
-        for unit in ('bookstored@catalog-2', 'bookstored@order-2'):
+        # A program checks the schema before the feature level. It is that of the newest table or column in use.
+        for unit, schema in (('bookstored@catalog-2', 12), ('bookstored@order-2', 6)):
+            refusal = f'schema version {schema} is newer than this program knows (1); run the newer program that wrote it'
             wait_until(lambda: refusal in on(3, f'journalctl -q -o cat -p err -u {unit}'), f'the refusal of {unit}')
             wait_until(lambda: on(3, f'systemctl show --value -p ExecMainStatus {unit}') == '1', f'the exit of {unit}')
 
