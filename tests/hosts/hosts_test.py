@@ -66,8 +66,8 @@ class Packages(unittest.TestCase):
 
     def test_5_a_host_boots_alone_and_the_shop_survives_a_power_cut(self):
         order = on(1, 'bookstorectl --output=json buy 1 --key=before-the-cut')
-        for host in ALL:
-            on(host, 'sync -f /etc')    # scp wrote the configuration a moment ago
+        for host in (1, 3):
+            on(host, 'sync -f /etc')    # earlier tests have edited their files
         for host in ALL:
             run(HOSTS, 'cut', host)
         run(HOSTS, 'boot', 1)

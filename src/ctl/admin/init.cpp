@@ -115,9 +115,9 @@ std::vector<std::string> commands_for(const InitPlan& plan, const std::string& u
         for (const Part& part : plan.parts)
             if (i < part.count)
                 start += " bookstored@" + std::string(to_string(part.role)) + "-" + std::to_string(i);
-        commands.push_back(
-            printed_step(copy_step(net::is_loopback({host, 1}) ? this_machine : host, "", files), user));
-        run_on(host, start);
+        const std::string where = net::is_loopback({host, 1}) ? this_machine : host;
+        commands.push_back(printed_step(copy_step(where, "", files), user));
+        commands.push_back(printed_step({where, "", start + " && sync -f /etc"}, user));
     }
     if (plan.entrance)
         for (const std::string& host : plan.hosts)

@@ -252,6 +252,7 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
         std::string start = "systemctl enable --now --quiet bookstored-backup.timer";
         for (const auto& [process, its_host] : hosts_by_process(files.replicas))
             if (its_host == hosts[id]) start += " bookstored@" + process;
+        start += " && sync -f /etc";
         plan.steps.push_back({host, id == 0 ? "restores the backup" : "joins", restore_and(id, start)});
     }
     for (const std::string& host : hosts)

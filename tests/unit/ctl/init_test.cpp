@@ -63,8 +63,8 @@ TEST_CASE("init writes a configuration that bookstored accepts, with secrets of 
     const Ran ran = init({"shop-1", "10.0.0.2", "fd00::3"});
     REQUIRE(ran.status == 0);
     CHECK_THAT(ran.out, Catch::Contains("\n    scp bookstore/shop-1/* root@shop-1:/etc/bookstored/\n"
-                                        "    ssh root@shop-1 systemctl enable --now bookstored@catalog-0 "
-                                        "bookstored@order-0 bookstored@frontend-0\n"));
+                                        "    ssh root@shop-1 'systemctl enable --now bookstored@catalog-0 "
+                                        "bookstored@order-0 bookstored@frontend-0 && sync -f /etc'\n"));
     CHECK_THAT(ran.out, Catch::Contains("scp bookstore/fd00::3/* root@[fd00::3]:/etc/bookstored/\n"));
 
     const std::vector<std::string> arguments{"bookstored", "--instance=catalog-2",
