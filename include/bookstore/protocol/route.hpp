@@ -120,7 +120,7 @@ class Routes {
 public:
     /// Waits a moment for a feature level.
     using RequireLevel = std::function<Checking<void>(std::uint64_t level, base::TimePoint deadline)>;
-    /// What a coroutine gets beyond the usual deadline just now.
+    /// Returns the time to add to the deadline of a request that a coroutine handles.
     using ExtraTime = std::function<base::Duration()>;
 
     /// `scheduler` outlives the routes.

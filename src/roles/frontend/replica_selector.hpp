@@ -48,8 +48,7 @@ public:
     base::Duration round_trip(cluster::Role role, unsigned replica) const {
         return monitor_.view(role, replica).last.round_trip;
     }
-    /// What the longest requests need beyond http.request-ms while a replica is distant; at most as much
-    /// again.
+    /// The extra time for a request while a replica is distant; at most http.request-ms.
     base::Duration time_for_distance() const;
     /// The replicas whose disks are nearly full, and why; empty: none.
     std::string full_disks() const;

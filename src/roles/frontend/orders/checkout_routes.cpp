@@ -283,7 +283,7 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
                                        deadline);
 }
 
-/// What an overtaken attempt has stored. With it, the next attempt is one call, which fits between two saves.
+/// The customer that an overtaken attempt has stored. The next attempt then needs only one call.
 struct KnownCustomer {
     shop::Customer data;
     std::uint64_t id = 0;
