@@ -99,10 +99,11 @@ void write_all(const fs::path& top, const InitPlan& plan) {
 /// Copies the files to each host and starts its processes.
 std::vector<std::string> commands_for(const InitPlan& plan, const std::string& user) {
     std::vector<std::string> commands;
+    const auto where = [](const std::string& host) -> std::string {
+        return net::is_loopback({host, 1}) ? this_machine : host;
+    };
     const auto run_on = [&](const std::string& host, const std::string& line) {
-        commands.push_back(net::is_loopback({host, 1})
-                               ? line
-                               : "ssh " + user + "@" + host + (user == "root" ? " " : " sudo -n ") + line);
+        commands.push_back(printed_step({where(host), "", line}, user));
     };
     // The permit lies with the data, so that a saved configuration opens no second shop.
     if (plan.entrance)
@@ -115,9 +116,8 @@ std::vector<std::string> commands_for(const InitPlan& plan, const std::string& u
         for (const Part& part : plan.parts)
             if (i < part.count)
                 start += " bookstored@" + std::string(to_string(part.role)) + "-" + std::to_string(i);
-        const std::string where = net::is_loopback({host, 1}) ? this_machine : host;
-        commands.push_back(printed_step(copy_step(where, "", files), user));
-        commands.push_back(printed_step({where, "", start + " && sync -f /etc"}, user));
+        commands.push_back(printed_step(copy_step(where(host), "", files), user));
+        run_on(host, start + " && sync -f /etc");
     }
     if (plan.entrance)
         for (const std::string& host : plan.hosts)

@@ -157,8 +157,8 @@ TEST_CASE("init on this host alone needs no ssh", "[ctl][init]") {
 TEST_CASE("init gives the permit for a new shop by a command, and in no file", "[ctl][init]") {
     const TemporaryFolder folder;
     CHECK_THAT(init({"--domain=books.example", "a", "b"}).out,
-               Catch::Contains("ssh root@a install -d /var/lib/bookstored/catalog-0/new-shop "
-                               "/var/lib/bookstored/order-0/new-shop\n"));
+               Catch::Contains("ssh root@a 'install -d /var/lib/bookstored/catalog-0/new-shop "
+                               "/var/lib/bookstored/order-0/new-shop'\n"));
     CHECK_THAT(content_of("bookstore/a/bookstored.conf"), Catch::Contains("new-shop-needs-permit = yes\n"));
 }
 
