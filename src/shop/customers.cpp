@@ -85,13 +85,22 @@ Customers::Customers(record::Tables& tables)
 
 OrderOutcome Customers::apply(const StoreCustomer& command) {
     if (record::check(command)) return InvalidCommand{};
+    if (command.refused != 0) {
+        const Key* key = keys_.find(command.refused);
+        if (key != nullptr && key->repetitions > 0)
+            keys_.change(key->id, [](Key& changed) { --changed.repetitions; });
+        else if (key != nullptr && key->use == Use::none)
+            set_use(*key, Use::refused, command.at);
+        return CustomerStored{};
+    }
     const std::uint64_t data_hash = base::hash64(record::encode(command.customer));
-    if (const auto known = by_key_.find(command.key_hash); known != by_key_.end()) {
-        const Key& key = *keys_.find(known->second);
-        if (key.data_hash != data_hash) return KeyReused{};
+    if (const Key* key = keys_.find(id_of(command.key_hash))) {
+        if (key->data_hash != data_hash) return KeyReused{};
+        if (command.compare_only) return CustomerStored{key->id};
         // A checkout follows, so the row must not be erased now.
-        if (key.use == Use::none && !command.compare_only) set_use(key, Use::none, command.at);
-        return CustomerStored{key.id};
+        if (key->use == Use::none) set_use(*key, Use::none, command.at);
+        if (command.notes_repetition) keys_.change(key->id, [](Key& changed) { ++changed.repetitions; });
+        return CustomerStored{key->id};
     }
     if (command.compare_only) return CustomerStored{};
     if (reaches_limit(command)) return Refused{Refused::Reason::address_limit};
@@ -160,27 +169,32 @@ OrderOutcome Customers::apply(const ForgetCustomers& command) {
 
 void Customers::forget(std::uint64_t id) {
     const Key key = keys_.erase(id);
-    by_key_.erase(key.key_hash);
-    by_email_.erase({key.email_hash, key.at, key.id});
-    by_need_.erase({key.needed_until(), key.id});
+    unindex(key);
     if (key.use == Use::order || key.row == 0) return;
     rows_.put({key.row}, key.row_hash);
     ++counters_.changes;
 }
 
 void Customers::index(const Key& key) {
+    by_need_.emplace(key.needed_until(), key.id);
+    if (key.use == Use::refused) return;
     by_key_.emplace(key.key_hash, key.id);
     by_email_.emplace(key.email_hash, key.at, key.id);
-    by_need_.emplace(key.needed_until(), key.id);
+}
+
+void Customers::unindex(const Key& key) {
+    by_need_.erase({key.needed_until(), key.id});
+    by_key_.erase({key.key_hash, key.id});
+    by_email_.erase({key.email_hash, key.at, key.id});
 }
 
 void Customers::set_use(const Key& key, Use use, base::WallTime at) {
-    by_need_.erase({key.needed_until(), key.id});
+    unindex(key);
     keys_.change(key.id, [&](Key& changed) {
         changed.use = use;
         changed.since = std::max(changed.since, at);
     });
-    by_need_.emplace(key.needed_until(), key.id);
+    index(key);
 }
 
 Customers::Use Customers::use_after(const Entry& entry, Use before) {
@@ -215,7 +229,8 @@ void Customers::restore(std::uint8_t table, const base::Row& row) {
     } else if (table == OrderState::customer_keys_table) {
         // The backup's `use` may come from entries that are cut off.
         Key key = record::RowReader(keys_.layout(), row).record<Key>();
-        key.use = restored_uses_[key.id];
+        if (const Use use = restored_uses_[key.id]; use != Use::none || key.use != Use::refused)
+            key.use = use;
         index(keys_.put(key));
     }
 }
@@ -230,8 +245,8 @@ bool Customers::has_open_checkout(std::uint64_t id) const {
 }
 
 std::uint64_t Customers::id_of(std::uint64_t key_hash) const {
-    const auto known = by_key_.find(key_hash);
-    return known == by_key_.end() ? 0 : known->second;
+    const auto known = by_key_.lower_bound({key_hash, 0});
+    return known == by_key_.end() || known->first != key_hash ? 0 : known->second;
 }
 
 std::uint64_t Customers::former_email_key(const std::string& entry_key) {

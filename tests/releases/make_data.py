@@ -388,6 +388,14 @@ class Office:
             ('adjustments', {'write_off': True}), undo, ('adjustments', {'item': 1, 'amount': -50}),
             ('payment', None), ('shipment', None), back, undo, back)
         self.send('PATCH', f'{order}/customer', {'email': 'moved@example.org'})
+        self.send('GET', '/v1/books/1')  # the customer of a cached book is stored before the refusal
+        refused = {'lines': [{'item': 1}], 'delivery': 'pickup', 'expected_total': 1,
+                   'customer': {'name': 'Refused', 'email': 'refused@example.org'}}
+        assert http.request(self.checkouts.shop.frontend().address, 'POST', '/v1/checkouts', refused).status == 409
+        del refused['expected_total']
+        for _ in range(2):
+            self.send('POST', '/v1/checkouts', refused, 'the-key-of-a-repeated-checkout')
+            self.send('GET', '/v1/books/1')
 
         self.send('POST', '/v1/books', {'id': 6, 'title': 'Miscounted', 'topic': 'gs', 'cost': 700, 'stock': 0,
                                         'orderable': 1})

@@ -23,7 +23,7 @@ namespace bookstore::base {
 ///  11: a counter of invoices for each year, packed orders, checkouts with one entry in each log,
 ///      adjustments, tax on top, SKUs and conditions, purposes of files, and orders that wait for books
 ///  12: orders that wait again, corrected deliveries, refunds and adjustments that keep their purpose,
-///      prepayments, undoing of steps, and the setting `withdrawal`
+///      prepayments, undoing of steps, customers of refused checkouts, and the setting `withdrawal`
 inline constexpr std::uint64_t feature_level = 12;
 
 } // namespace bookstore::base

@@ -85,11 +85,16 @@ struct StoreCustomer {
     /// recovered group does not repeat the ids that it has lost.
     std::uint64_t series = 0;
     std::uint64_t keys_max = 0; ///< counts if it is above Customers::keys_max
+    /// Unless 0, stores nothing: a request that got this id has made no checkout.
+    std::uint64_t refused = 0;
+    bool notes_repetition = false; ///< in CustomerKey::repetitions
     static constexpr auto fields() {
         using S = StoreCustomer;
         return list(field(&S::key_hash, {.fixed = true}), field("customer", &S::customer), &S::at,
                     &S::per_address_max, &S::compare_only, field(&S::series, {.since = release_0_2_level}),
-                    field(&S::keys_max, {.since = release_0_3_level}));
+                    field(&S::keys_max, {.since = release_0_3_level}),
+                    field(&S::refused, {.since = release_0_4_level}),
+                    field(&S::notes_repetition, {.since = release_0_4_level}));
     }
     bool operator==(const StoreCustomer&) const = default;
 };

@@ -5,7 +5,6 @@
 
 #include <unordered_map>
 
-#include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
 #include <bookstore/record/table.hpp>
@@ -34,7 +33,9 @@ struct CustomerRow {
 
 /// A recent checkout, or an open one. It has only hashes of personal data.
 struct CustomerKey {
-    enum class Use : std::uint8_t { none, open_checkout, order };
+    /// A refused checkout frees its key and does not count for its e-mail address. Its data is erased by
+    /// time.
+    enum class Use : std::uint8_t { none, open_checkout, order, refused };
     /// A checkout that is open for longer has lost an entry in a recovery.
     static constexpr std::int64_t open_seconds_max = std::int64_t{60} * 86'400;
 
@@ -43,13 +44,15 @@ struct CustomerKey {
     std::uint64_t row = 0, row_hash = 0; ///< of the row with the data; 0: it is erased
     base::WallTime at{};
     Use use = Use::none;
-    base::WallTime since{}; ///< of `use`
+    base::WallTime since{};        ///< of `use`
+    std::uint64_t repetitions = 0; ///< further requests that got this id, less the refused requests
     static constexpr auto fields() {
         using K = CustomerKey;
         return list(field("id", &K::id, {.min = 1}), field("key_hash", &K::key_hash),
                     field("data_hash", &K::data_hash), field("email_hash", &K::email_hash),
                     field("row", &K::row), field("row_hash", &K::row_hash), field("at", &K::at),
-                    field("use", &K::use, {.min = 0, .max = 2}), field("since", &K::since));
+                    field("use", &K::use, {.min = 0, .max = 3}), field("since", &K::since),
+                    field("repetitions", &K::repetitions, {.since = release_0_4_level}));
     }
 
     base::WallTime needed_until() const {
@@ -138,6 +141,7 @@ private:
     bool reaches_limit(const StoreCustomer& command) const;
     void set_use(const Key& key, Use use, base::WallTime at);
     void index(const Key& key);
+    void unindex(const Key& key);
     void forget(std::uint64_t id);
 
     CustomerCounters counters_;
@@ -147,7 +151,7 @@ private:
     record::Table<Key> keys_; ///< not a hash table, whose growth would stop the loop
 
     // These lead to the ids in keys_. Not hash tables: clients choose the hashes.
-    absl::btree_map<std::uint64_t, std::uint64_t> by_key_;
+    absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> by_key_; ///< the oldest id of a hash counts
     absl::btree_set<std::tuple<std::uint64_t, base::WallTime, std::uint64_t>> by_email_; ///< and by Key::at
     absl::btree_set<std::pair<base::WallTime, std::uint64_t>> by_need_; ///< Key::needed_until()
 

@@ -219,6 +219,7 @@ Call<Encoded> CustomerService::store(Encoded commands, base::TimePoint deadline)
         if (command == nullptr) co_return Errc::protocol_error;
         if (replica_.feature_level() >= shop::release_0_2_level) command->series = series_;
         if (keys_max() > Customers::keys_max) command->keys_max = keys_max();
+        command->notes_repetition = replica_.feature_level() >= shop::release_0_4_level;
         completed.add(shop::encode(*decoded));
     }
     CO_TRY(applied, co_await replica_.propose_all_anywhere(std::move(completed), deadline));

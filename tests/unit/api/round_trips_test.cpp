@@ -64,8 +64,7 @@ void set_stock(Shop& shop, int copies) {
 TEST_CASE("requests take few round trips between three hosts", "[api][round_trips]") {
     const bool one_host_leads = GENERATE(true, false);
     CAPTURE(one_host_leads);
-    Shop shop(
-        {.catalogs = 3, .orders = 3, .frontends = 3, .settings = pay_later + "mails-per-address-max = 40\n"});
+    Shop shop({.catalogs = 3, .orders = 3, .frontends = 3, .settings = pay_later});
     shop.run_until([&] {
         const std::string leader = shop.leader("order");
         const bool is_placed = (leader.back() == shop.leader("catalog").back()) == one_host_leads;
@@ -140,16 +139,38 @@ TEST_CASE("refused checkouts store few customers, and these are erased", "[api][
     shop.run_until([&] { return stored_customers(shop) == 0; });
 }
 
-TEST_CASE("refused checkouts do not lock their e-mail address out", "[api][round_trips]") {
+TEST_CASE("refused checkouts do not count for their e-mail address", "[api][round_trips]") {
     const int limit = GENERATE(1, 2, 3);
-    Shop shop({.settings = pay_later + filled("mails-per-address-max = $\n", limit)});
+    Shop shop(
+        {.settings = pay_later + filled("unpaid-per-client-max = 40\nmails-per-address-max = $\n", limit)});
     set_stock(shop, 10);
     for (int i = 0; i < limit; ++i) {
         check_out(shop, cart("{}", filled("other$@mail.example", i))).expect(201);
         shop.guest.get("/v1/books/1").expect(200);
         check_out(shop, cart(R"({"expected_total": 1})")).expect(409);
     }
+    for (int i = 0; i < limit; ++i)
+        check_out(shop).expect(201);
+    check_out(shop).expect(429);
+}
+
+TEST_CASE("simultaneous refusals leave an e-mail address its checkouts", "[api][round_trips]") {
+    Shop shop({.settings = pay_later + "unpaid-per-client-max = 40\nmails-per-address-max = 2\n"});
+    set_stock(shop, 10);
+    for (int i = 0; i < 3; ++i)
+        check_out(shop, cart("{}", filled("other$@mail.example", i))).expect(201);
+    shop.guest.get("/v1/books/1").expect(200);
+    const bool is_double_click = GENERATE(true, false);
+    const Client first = shop.guest.in_public().new_key();
+    const Client second = is_double_click ? first : shop.guest.in_public().new_key();
+    const std::string outdated = cart(R"({"expected_total": 1})");
+    const Pending one = first.begin("POST", "/v1/checkouts", outdated);
+    const Pending other = second.begin("POST", "/v1/checkouts", outdated);
     check_out(shop).expect(201);
+    shop.wait(one).expect(409);
+    shop.wait(other).expect(409);
+    check_out(shop).expect(201);
+    check_out(shop).expect(429);
 }
 
 TEST_CASE("a repeated checkout of a cached book gets its order", "[api][round_trips]") {

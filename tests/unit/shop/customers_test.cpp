@@ -263,6 +263,37 @@ TEST_CASE("one e-mail address has a limited number of checkouts in a day", "[sho
     CHECK_FALSE(refused(3, "a@b.de", hours_later(25)));
 }
 
+TEST_CASE("a refused checkout frees its key and its e-mail address", "[shop][customers]") {
+    StoredCustomers shop;
+    const auto is_at_limit = [&] {
+        return std::holds_alternative<Refused>(shop.state.apply(StoreCustomer{9, reader, noon, 1}));
+    };
+    const std::uint64_t id = shop.add(1, reader);
+    const StoreCustomer refusal{.key_hash = 1, .customer = reader, .at = noon, .refused = id};
+    CHECK(is_at_limit());
+    SECTION("its data is erased, and the key's next use stays") {
+        shop.state.apply(refusal);
+        CHECK(shop.data(id) == reader);
+        CHECK_FALSE(is_at_limit());
+        const std::uint64_t next = shop.add(1, buyer, hours_later(2));
+        shop.forget(hours_later(1));
+        CHECK(shop.add(1, buyer) == next);
+        CHECK_FALSE(shop.data(id).has_value());
+    }
+    SECTION("unless another request may have used the customer") {
+        SECTION("as a repetition") {
+            shop.state.apply(
+                StoreCustomer{.key_hash = 1, .customer = reader, .at = noon, .notes_repetition = true});
+        }
+        SECTION("for an order") {
+            shop.follow(entry_type::order_placed, id);
+        }
+        shop.state.apply(refusal);
+        CHECK(is_at_limit());
+        CHECK(shop.add(1, reader) == id);
+    }
+}
+
 TEST_CASE("the number of keys has a limit, and they are forgotten in steps", "[shop][customers]") {
     OrderState state;
     base::Row row(record::field_count<CustomerKey>, std::int64_t{0});

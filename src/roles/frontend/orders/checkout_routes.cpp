@@ -289,6 +289,16 @@ struct KnownCustomer {
     std::uint64_t id = 0;
 };
 
+/// Tells the order group that this request has no use for the customer `id`. If that fails, the customer
+/// keeps counting for the e-mail address, as after a checkout with an unknown outcome.
+boost::asio::awaitable<void> mark_refused(const RouteContext& context, shop::StoreCustomer customer,
+                                          std::uint64_t id, base::TimePoint deadline) {
+    if (id == 0 || !context.levels.has(shop::release_0_4_level)) co_return;
+    customer.refused = id;
+    const base::TimePoint halfway = deadline - (deadline - context.node.scheduler.now()) / 2;
+    [[maybe_unused]] const auto outcome = co_await context.link.store(customer, halfway);
+}
+
 /// The first call only asks whether the checkout can be made, so a refused one stores no personal data.
 /// A checkout whose copies the cache shows needs no such call.
 Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve& command,
@@ -298,10 +308,12 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     std::uint64_t& allowance = context.link.unasked_allowance;
     if (known.data == customer.customer) terms.customer = known.id;
     if (allowance > 0 && !terms.anonymous && terms.customer == 0 && customer.per_address_max != 1 &&
+        context.levels.has(shop::release_0_4_level) &&
         std::ranges::all_of(command.lines, std::bind_front(&ReadHandler::shows_copies, &context.reads))) {
         --allowance;
+        // It may be refused, so it leaves the address's last checkout to a simultaneous request.
         shop::StoreCustomer unasked = customer;
-        unasked.per_address_max /= 2; // refused checkouts must not use the address's limit up
+        if (unasked.per_address_max > 0) --unasked.per_address_max;
         const auto id = co_await store_customer(context, std::move(unasked), deadline);
         if (id) terms.customer = *id; // a refusal must not hide a checkout that exists
     }
@@ -311,8 +323,11 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
         terms.customer = id;
         priced = co_await context.link.reserve(command, deadline);
     }
-    if (!priced) context.selector.note_refusal(priced.error());
-    if (!priced) co_return change_failure(priced.error(), true);
+    if (!priced) {
+        allowance = 0;
+        context.selector.note_refusal(priced.error());
+        co_return change_failure(priced.error(), true);
+    }
     if (priced->other_settings) {
         known = {customer.customer, terms.customer};
         co_return Attempt(base::Errc::not_ready, true);
@@ -320,6 +335,9 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     const shop::CatalogOutcome& outcome = priced->outcome;
     const auto* reserved = std::get_if<shop::Reserved>(&outcome);
     if (reserved == nullptr) allowance = 0;
+    const bool uses_data = reserved != nullptr && reserved->reservation.checkout &&
+                           reserved->reservation.checkout->customer == terms.customer;
+    if (!uses_data) co_await mark_refused(context, customer, terms.customer, deadline);
     // A request without a delivery or a payment gets the shop's only one, which may differ between attempts.
     if (std::holds_alternative<shop::KeyReused>(outcome) &&
         (wanted.delivery.empty() || wanted.payment.empty())) {
@@ -329,8 +347,6 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     }
     if (reserved == nullptr) co_return reservation_refusal(outcome, terms.tariff);
     if (terms.customer != 0) {
-        const bool uses_data =
-            reserved->reservation.checkout && reserved->reservation.checkout->customer == terms.customer;
         if (uses_data) allowance = std::min(allowance + 1, unasked_checkouts_max);
         co_return co_await open_checkout(context, reserved->reservation, customer.customer.email, deadline);
     }
@@ -374,7 +390,10 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
     Attempt attempt;
     if (refusal) {
         CO_TRY(earlier, co_await earlier_checkout(context, *body, key, request.deadline));
-        if (!earlier) co_return std::move(*refusal);
+        if (!earlier) {
+            co_await mark_refused(context, customer, known.id, request.deadline);
+            co_return std::move(*refusal);
+        }
         attempt = co_await repeat_checkout(context, *body, *earlier, std::move(customer), request.deadline);
     } else {
         INVARIANT(command.value.has_value());
