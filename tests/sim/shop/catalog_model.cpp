@@ -189,13 +189,19 @@ BookSet with_orders_served(BookSet books) {
     return books;
 }
 
+/// A stock may already be below `floor`, while the steps of a shortfall last.
+bool falls_below(const BookSet& before, const json::object& book, std::int64_t floor) {
+    const json::object* old = find_book(before, id_in(book));
+    return number_in(book, "stock") < std::min(floor, old == nullptr ? 0 : number_in(*old, "stock"));
+}
+
 Prediction predict_put(const BookSet& books, json::object book, int status) {
     const std::uint64_t id = id_in(book);
     Ids others = same_edition(books, book);
     for (const std::uint64_t other : same_sku(books, book))
         others.push_back(other);
     std::erase(others, id);
-    if (!others.empty() || number_in(book, "stock") < 0) return {409, books};
+    if (!others.empty() || falls_below(books, book, 0)) return {409, books};
     Prediction prediction{status, books, {id}};
     put_book(prediction.books, std::move(book));
     return prediction;
@@ -237,8 +243,7 @@ Prediction predict_stock(const BookSet& books, const json::object& body) {
             prediction.items.push_back(named.front());
     }
     const auto is_short = [&](const json::object& book) {
-        return number_in(book, "stock") <
-               (body.contains("take_from_orders") ? -count_in(book, "unshipped") : 0);
+        return falls_below(books, book, body.contains("take_from_orders") ? -count_in(book, "unshipped") : 0);
     };
     return ids_where(prediction.books, is_short).empty() ? prediction : Prediction{409, books};
 }

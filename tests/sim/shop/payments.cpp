@@ -15,7 +15,7 @@ void Simulation::add_stripe() {
     };
     // The shop is least sure of a refund right after it asked for it.
     hooks.on_refund = [this] {
-        if (one_in(3)) later(base::milliseconds(random_.below(20)), [this] { pass_a_day(); });
+        later(base::milliseconds(one_in(3) ? random_.below(20) : 0), [this] { pass_a_day(); });
     };
     hooks.last_entry = [this] { return replica_checker_.last_entry(); };
     if (options_.trace) hooks.trace = [this](const std::string& line) { trace(line); };
