@@ -244,6 +244,7 @@ awaitable<void> Watcher::round() {
     count_recent_events();
     co_await wait_for_answers();
     if (is_stopped_) co_return;
+    note_restarts();
     mailer_.alarm.observe(examine(status_()), context_.scheduler.now(), context_.scheduler.wall_now());
     show_lasting();
     const findings::Effect effect = findings::effect_from_inside(facts_); // a follower mails its own view
@@ -254,6 +255,17 @@ awaitable<void> Watcher::round() {
     if (is_outage) outage_remembered_until_ = now + findings::Alarm::calm_min;
     if (is_responsible() && !is_unconfirmed) co_await mailer_.send_due(settings_.last()->settings, effect);
     mailer_.remember();
+}
+
+/// Needs fresh reports, because the next crash of a process discards its report.
+void Watcher::note_restarts() {
+    for (const findings::Process& process : facts_.processes) {
+        const double started = findings::total(process, "process_start_time_seconds");
+        if (started == 0) continue;
+        Starts& starts = starts_[process.name];
+        if (starts.last != 0 && started != starts.last) starts.seen_at.push_back(context_.scheduler.now());
+        starts.last = started;
+    }
 }
 
 /// The rules see one moment, so these events become metrics.
@@ -278,9 +290,6 @@ void Watcher::count_recent_events() {
     const base::TimePoint now = context_.scheduler.now();
     for (const findings::Process& process : facts_.processes) {
         Starts& starts = starts_[process.name];
-        const double started = findings::total(process, "process_start_time_seconds");
-        if (started != 0 && starts.last != 0 && started != starts.last) starts.seen_at.push_back(now);
-        if (started != 0) starts.last = started;
         std::erase_if(starts.seen_at, [&](base::TimePoint at) { return now - at > restarts_window; });
         context_.metrics
             .gauge("bookstored_recent_restarts",

@@ -64,6 +64,7 @@ private:
 
     void schedule_round();
     boost::asio::awaitable<void> round();
+    void note_restarts();
     void count_recent_events();
     void show_lasting();
     bool is_responsible();

@@ -81,6 +81,19 @@ TEST_CASE("a host that dies causes one mail, and its return another", "[api][fin
                Catch::Contains(R"(bookstored_finding{code="replica-down",severity="error"} 0)"));
 }
 
+TEST_CASE("a replica that crashes between all rounds causes a mail", "[api][findings][heavy]") {
+    Shop shop({.catalogs = 3, .settings = mailing});
+    shop.restart("frontend-0"); // its rounds are 15 s apart from now on
+    for (int round = 0; round < 13; ++round) {
+        shop.kill("catalog-2");
+        shop.run_for(base::seconds(7));
+        shop.start("catalog-2");
+        shop.run_for(base::seconds(8));
+    }
+    REQUIRE(subjects(shop).size() == 1);
+    CHECK_THAT(shop.outside.mails_to(owner)[0].text, Catch::Contains("has restarted"));
+}
+
 TEST_CASE("a rolling restart causes no mail, also while a finding stands", "[api][findings][heavy]") {
     Shop shop({.catalogs = 3, .orders = 1, .frontends = 2, .settings = mailing});
     const bool stands = GENERATE(false, true);

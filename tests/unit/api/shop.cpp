@@ -1,6 +1,7 @@
 #include "unit/api/shop.hpp"
 
 #include <catch2/catch.hpp>
+#include <prometheus/gauge.h>
 
 #include <bookstore/http/client_address.hpp>
 #include <bookstore/http/problem.hpp>
@@ -132,6 +133,7 @@ private:
 
     roles::NodeContext context() {
         *self_ = {world_.hosts.at(config_.self()), &loop_, &transport_};
+        metrics_.gauge("process_start_time_seconds", "").Set(base::unix_seconds(loop_.wall_now()));
         const auto fatal = [](const std::string& reason) {
             FAIL_CHECK("a process ended itself: " << reason);
         };
