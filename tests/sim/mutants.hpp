@@ -106,7 +106,6 @@ inline constexpr std::array mutants{
     Mutant{"trusts-cached-token", "shop", "a frontend accepts a change by the staff in its cache"},
     Mutant{"trusts-stopped-clock", "shop", "a leader confirms reads by its lease"},
     Mutant{"takes-no-detour", "shop", "calls never go around a cut link"},
-    Mutant{"outruns-order-group", "shop", "an import does not wait for the order group to copy its batches"},
     Mutant{"sends-small-probes", "shop", "no probe notices a link that loses all large packets"},
     Mutant{"skips-probation", "shop", "a frontend that misses invalidations gets lease after lease"},
     Mutant{"forgets-probation", "shop", "the wait of a frontend that keeps crashing does not grow"},

@@ -1,6 +1,5 @@
 #include "roles/link/change_route.hpp"
 
-#include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 
@@ -91,10 +90,7 @@ Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string command, base:
         const auto answer = co_await link.ask(method::read_journal, head, deadline);
         copied.set(answer.has_value());
     };
-    if (MUTANT("outruns-order-group"))
-        copied.set(false);
-    else
-        net::spawn(node.executor, "import", std::move(wait));
+    net::spawn(node.executor, "import", std::move(wait));
     auto decided = co_await link.decide(std::move(command), deadline, repeat);
     if (decided) co_await std::move(copied).wait();
     co_return decided;

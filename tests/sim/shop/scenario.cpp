@@ -273,6 +273,8 @@ Scenario Scenario::with(LastingFault fault, base::Random& random) {
     set_checkout(s.config, random);
     s.config.settings.open_per_client_max = s.config.settings.unpaid_per_client_max = 0;
     s.payments = Payments{.customers = 2, .staff = 2, .requests_per_second = 100};
+    // The distance doubles this time, which would hide a wasted attempt.
+    if (fault == distant_hosts) s.config.http.request_time /= 2;
     if (fault == LastingFault::older_disk) s.recovered = {cluster::Role::catalog};
     return s;
 }

@@ -12,6 +12,19 @@ Answer undo(Shop& shop, std::int64_t import) {
     return shop.staff.post("/v1/imports/" + std::to_string(import) + "/undo");
 }
 
+TEST_CASE("a batch waits for the order group, but at most a second", "[api][import]") {
+    Shop shop({.settings = pay_later});
+    const auto batch_ms = [&] {
+        const auto began = static_cast<std::int64_t>(shop.now());
+        shop.staff.post("/v1/book-batches", R"({"purpose": "delivery", "books": [{"id": 1, "stock": 2}]})")
+            .expect(200);
+        return static_cast<std::int64_t>(shop.now()) - began;
+    };
+    CHECK(batch_ms() < 200);
+    shop.set_round_trip("order-0", base::seconds(10));
+    CHECK(batch_ms() == Approx(1'000).margin(50));
+}
+
 TEST_CASE("a correction needs the present sum of its delivery, and is undone before it", "[api][import]") {
     Shop shop({.settings = pay_later});
     const std::int64_t delivery =
