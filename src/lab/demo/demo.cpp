@@ -428,7 +428,10 @@ private:
         co_await customer_tasks_.wait();
         for (int attempts_left = 5; attempts_left > 0; --attempts_left) {
             const bool checked = co_await customers_.check();
-            if (checked) break;
+            // A visitor's copies count as the customers' until an order server has shown their order.
+            const Counts& counts = customers_.counts();
+            if (checked && counts.sold <= counts.bought + counts.under_way) break;
+            co_await context_.pause(base::milliseconds(500));
         }
     }
 
