@@ -166,6 +166,18 @@ bool ReplicaAttempts::failed(const Attempt& attempt, boost::system::error_code w
     return retry_.may_repeat(why);
 }
 
+namespace {
+
+/// A second copy of such a request would refuse a simultaneous checkout with the same key.
+bool refuses_customer(MethodId called, std::string_view request) {
+    if (called.number != method::store_customer.number) return false;
+    const auto command = shop::decode_order_command(request);
+    const auto* store = command ? std::get_if<shop::StoreCustomer>(&*command) : nullptr;
+    return store != nullptr && store->refused != 0;
+}
+
+} // namespace
+
 Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
                                           base::TimePoint deadline) const {
     // Every release has this read of a recorded order, and only this one waits for no election.
@@ -189,6 +201,7 @@ Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
             co_return answer;
         }
         if (!attempts.failed(*attempt, answer.error())) break;
+        if (base::outcome_is_unknown(answer.error()) && refuses_customer(called, request)) break;
         retries.Increment();
     }
     if (finds_order || called.number == method::store_customer.number ||

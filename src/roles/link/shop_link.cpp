@@ -104,12 +104,12 @@ Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, ba
     CO_TRY(outcome, shop::decode_catalog_outcome(*answer));
     if (const auto* sold = std::get_if<shop::AlreadySold>(&outcome)) {
         const RecallReservation ordered{{}, sold->number};
-        CO_TRY(found, co_await ask(method::recall_reservation, ordered, deadline));
-        // After a gap in the journal. A refusal would make the client order again.
-        if (found.reservations.empty()) co_return base::Errc::outcome_unknown;
+        auto found = co_await ask(method::recall_reservation, ordered, deadline);
+        // Empty after a gap in the journal. A refusal would make the client order again.
+        if (!found || found->reservations.empty()) co_return base::Errc::outcome_unknown;
         outcome = shop::KeyReused{};
-        if (command.has_made(found.reservations.front()))
-            outcome = shop::Reserved{std::move(found.reservations.front())};
+        if (command.has_made(found->reservations.front()))
+            outcome = shop::Reserved{std::move(found->reservations.front())};
     }
     PricedOutcome priced = priced_outcome(std::move(outcome));
     if (!priced.other_settings) CO_CHECK(failure_in(priced.outcome));
@@ -118,7 +118,9 @@ Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, ba
 
 Call<shop::OrderOutcome> ShopLink::store(const shop::StoreCustomer& command, base::TimePoint deadline) {
     const shop::OrderCommand customer = command;
-    if (feature_level() < shop::release_0_3_level) return ask(method::store_customer, customer, deadline);
+    // A refusal travels alone, because a batch is repeated when its answer is lost.
+    if (feature_level() < shop::release_0_3_level || command.refused != 0)
+        return ask(method::store_customer, customer, deadline);
     return method::store_customer.answer_to(customers_.call(shop::encode(customer), deadline));
 }
 

@@ -154,6 +154,42 @@ TEST_CASE("refused checkouts do not count for their e-mail address", "[api][roun
     check_out(shop).expect(429);
 }
 
+TEST_CASE("a checkout that no catalog server receives does not count for its e-mail address",
+          "[api][round_trips]") {
+    Shop shop({.settings = pay_later + "unpaid-per-client-max = 40\nmails-per-address-max = 2\n"});
+    set_stock(shop, 10);
+    check_out(shop, cart("{}", "other@mail.example")).expect(201);
+    shop.run_for(base::seconds(16));
+    shop.guest.get("/v1/books/1").expect(200);
+    shop.set_round_trip("order-0", base::milliseconds(100));
+    const Pending failed = shop.guest.in_public().new_key().begin("POST", "/v1/checkouts", cart());
+    shop.run_for(base::milliseconds(30)); // the customer is on the way
+    shop.kill("catalog-0");
+    shop.wait(failed).expect(503);
+    shop.restart("catalog-0");
+    shop.run_for(base::seconds(5));
+    check_out(shop).expect(201);
+    check_out(shop).expect(201);
+    check_out(shop).expect(429);
+}
+
+TEST_CASE("the order group is told of a refused checkout only once", "[api][round_trips]") {
+    Shop shop({.orders = 3, .settings = pay_later});
+    set_stock(shop, 10);
+    check_out(shop).expect(201);
+    shop.run_for(base::seconds(1));
+    shop.guest.get("/v1/books/1").expect(200);
+    const std::string leader = shop.leader("order");
+    shop.set_round_trip("catalog-0", base::milliseconds(100));
+    const Pending refused =
+        shop.guest.in_public().new_key().begin("POST", "/v1/checkouts", cart(R"({"expected_total": 1})"));
+    shop.run_for(base::milliseconds(50)); // the customer is stored
+    shop.set_round_trip(leader, base::seconds(10));
+    shop.wait(refused).expect(409);
+    const std::string metrics = shop.peer.at("frontend-0").get("/metrics").response.body;
+    CHECK(metrics.find("\nbookstored_read_retries_total 0\n") != std::string::npos);
+}
+
 TEST_CASE("simultaneous refusals leave an e-mail address its checkouts", "[api][round_trips]") {
     Shop shop({.settings = pay_later + "unpaid-per-client-max = 40\nmails-per-address-max = 2\n"});
     set_stock(shop, 10);

@@ -9,6 +9,7 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/client_address.hpp>
+#include <bookstore/net/loop.hpp>
 #include <bookstore/outside/stripe.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
@@ -20,7 +21,8 @@ namespace {
 
 /// The key opens personal data.
 constexpr std::size_t checkout_key_bytes_min = 20;
-constexpr std::uint64_t unasked_checkouts_max = 32; ///< at once, at one frontend
+constexpr std::uint64_t unasked_checkouts_max = 32;            ///< at once, at one frontend
+constexpr base::Duration late_refusal_time = base::seconds(6); ///< mark_refused() uses half
 
 /// `checkout` has its terms.
 json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
@@ -285,7 +287,7 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
 
 /// The customer that an overtaken attempt has stored. The next attempt then needs only one call.
 struct KnownCustomer {
-    shop::Customer data;
+    shop::StoreCustomer command;
     std::uint64_t id = 0;
 };
 
@@ -299,6 +301,14 @@ boost::asio::awaitable<void> mark_refused(const RouteContext& context, shop::Sto
     [[maybe_unused]] const auto outcome = co_await context.link.store(customer, halfway);
 }
 
+/// The same for a request that has failed, and may have no time left.
+void mark_refused_later(const RouteContext& context, const shop::StoreCustomer& customer, std::uint64_t id) {
+    if (id == 0) return;
+    const base::TimePoint deadline = context.node.scheduler.now() + late_refusal_time;
+    net::spawn(context.node.executor, "refused checkout",
+               [&context, customer, id, deadline] { return mark_refused(context, customer, id, deadline); });
+}
+
 /// The first call only asks whether the checkout can be made, so a refused one stores no personal data.
 /// A checkout whose copies the cache shows needs no such call.
 Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve& command,
@@ -306,7 +316,10 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
     shop::NewCheckout& terms = command.checkout.value();
     std::uint64_t& allowance = context.link.unasked_allowance;
-    if (known.data == customer.customer) terms.customer = known.id;
+    if (const std::uint64_t id = std::exchange(known.id, 0); known.command.customer == customer.customer)
+        terms.customer = id;
+    else if (id != 0)
+        co_await mark_refused(context, known.command, id, deadline);
     if (allowance > 0 && !terms.anonymous && terms.customer == 0 && customer.per_address_max != 1 &&
         context.levels.has(shop::release_0_4_level) &&
         std::ranges::all_of(command.lines, std::bind_front(&ReadHandler::shows_copies, &context.reads))) {
@@ -325,11 +338,12 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     }
     if (!priced) {
         allowance = 0;
+        if (!base::outcome_is_unknown(priced.error())) mark_refused_later(context, customer, terms.customer);
         context.selector.note_refusal(priced.error());
         co_return change_failure(priced.error(), true);
     }
     if (priced->other_settings) {
-        known = {customer.customer, terms.customer};
+        known = {customer, terms.customer};
         co_return Attempt(base::Errc::not_ready, true);
     }
     const shop::CatalogOutcome& outcome = priced->outcome;
@@ -391,7 +405,8 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
     if (refusal) {
         CO_TRY(earlier, co_await earlier_checkout(context, *body, key, request.deadline));
         if (!earlier) {
-            co_await mark_refused(context, customer, known.id, request.deadline);
+            const std::uint64_t id = std::exchange(known.id, 0);
+            co_await mark_refused(context, customer, id, request.deadline);
             co_return std::move(*refusal);
         }
         attempt = co_await repeat_checkout(context, *body, *earlier, std::move(customer), request.deadline);
@@ -414,11 +429,13 @@ Handling create_checkout(const RouteContext& context, http::Request& request,
                          Checked<json::NewCheckout> body) {
     if (!request.header("Idempotency-Key"))
         request.headers.emplace_back("Idempotency-Key", context.node.random.uuid());
-    return under_current_settings(
-        context, request.deadline,
-        [&, body = std::move(body), known = KnownCustomer()](const shop::Settings& settings) mutable {
-            return checkout_under(context, settings, request, body, known);
-        });
+    KnownCustomer known;
+    const auto attempt = [&](const shop::Settings& settings) {
+        return checkout_under(context, settings, request, body, known);
+    };
+    Reply reply = co_await under_current_settings(context, request.deadline, attempt);
+    mark_refused_later(context, known.command, known.id);
+    co_return reply;
 }
 
 // ---- An existing checkout ----
