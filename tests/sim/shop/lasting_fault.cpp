@@ -171,9 +171,9 @@ void Simulation::require_retreat(LastingFault fault, unsigned machine) {
 }
 
 void Simulation::require_service(LastingFault fault, const Host& frontend, base::TimePoint from) {
-    // Lost packets can interrupt a lease at any moment. A real process keeps its listener for this long.
+    // Lost packets can interrupt a lease at any moment, and TCP doubles its pause after each further loss.
     if (fault == LastingFault::lost_packets)
-        run_until([&] { return frontend.process()->shows_pages(); }, 2 * scenario_.config.timings.election,
+        run_until([&] { return frontend.process()->shows_pages(); }, first_wait_max,
                   "the lease of " + frontend.name());
     if (!frontend.process()->shows_pages()) fail(frontend.name() + " would close its public listener");
     // A slow disk shows only when a request has waited for it; the frontend then avoids that replica.
