@@ -203,6 +203,30 @@ TEST_CASE("a checkout that has stored only its customer can be repeated under ot
     CHECK(shop.staff.get("/v1/orders/1").json("/invoices").as_array().size() == (always ? 1 : 0));
 }
 
+TEST_CASE("a checkout that a save overtakes counts for its e-mail address only if it is made, and only once",
+          "[api][settings]") {
+    Shop shop({.settings = pay_later + "mails-per-address-max = 2\n", .books = one_book});
+    save(shop, "{}");
+    shop.set_round_trip("order-0", base::milliseconds(200));
+    const Pending overtaken = shop.guest.new_key().begin("POST", "/v1/checkouts", cart(copies_of(1, 2)));
+    shop.run_for(base::milliseconds(50)); // the customer is on the way
+    SECTION("the new settings need other data of the customer") {
+        save(shop, R"({"invoices": "always"})");
+        shop.wait(overtaken).expect(201);
+    }
+    SECTION("the new settings refuse it, and the catalog dies") {
+        save(shop, R"({"copies_max": 1})");
+        shop.set_round_trip("catalog-0", base::milliseconds(200));
+        shop.run_for(base::milliseconds(875)); // the frontend looks for an earlier checkout with the key
+        shop.kill("catalog-0");
+        shop.wait(overtaken).expect(503);
+        shop.restart("catalog-0");
+        check_out(shop).expect(201);
+    }
+    check_out(shop).expect(201);
+    check_out(shop).expect(429);
+}
+
 TEST_CASE("a checkout that the owner opens ends purchases without payment at once", "[api][settings]") {
     Shop shop({.frontends = 2});
     const Client stranger = shop.guest.at("frontend-1");
