@@ -58,14 +58,20 @@ std::string times(int count, const std::string& part) {
 TEST_CASE("a stored text that is costly to format is shown as it is", "[papers][markdown][limits]") {
     for (const std::string& text :
          {times(9'900, "www._"), times(8'000, "[a]") + "\n\n[a]: /" + times(25'000, "x"),
-          times(300, "[a] ") + "\n\n[a]: / '" + times(500, "x\n") + "'", times(2'000, "a\r-|-\r"),
-          times(3'000, "- ") + "a" + times(6'000, "\n"), times(9'000, "a <? "), times(7'000, "![[]() "),
-          times(8'000, "a@b.c "), times(20'000, "|a") + "\n|-"}) {
+          times(2'000, "a\r-|-\r"), times(3'000, "- ") + "a" + times(6'000, "\n"), times(9'000, "a <? "),
+          times(7'000, "![[]() "), times(8'000, "a@b.c "), times(20'000, "|a") + "\n|-"}) {
         CAPTURE(text.substr(0, 20));
         REQUIRE(is_too_complex(text));
         CHECK(plain_text_of(text, "") == text + "\n\n");
         CHECK_THAT(markdown_html("<b>\n\n" + text), Catch::StartsWith("<pre><code>&lt;b&gt;"));
     }
+}
+
+// cmark-gfm 0.29.0.gfm.13 stops copying the title by itself. With gfm.6, the shop shows the text as it is.
+TEST_CASE("the uses of a link do not multiply its title without limit", "[papers][markdown][limits]") {
+    const std::string html = markdown_html(times(300, "[a] ") + "\n\n[a]: / '" + times(500, "x\n") + "'");
+    CHECK(html.size() < 200'000);
+    CHECK_THAT(html, Contains("[a] [a]"));
 }
 
 TEST_CASE("long ordinary texts are formatted", "[papers][markdown][limits]") {
