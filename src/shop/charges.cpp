@@ -280,6 +280,9 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     // A customer who has not paid owes nothing for returned copies.
     if (entry.type == entry_type::order_unpaid ? after.is_unpaid() : refund < 0 && before.is_unpaid())
         std::ranges::fill(purposes.kept, 0);
+    // A paid order may owe the tax of a corrected address. The money for returned copies pays that first.
+    if (!after.is_cancelled())
+        purposes.kept = plus(purposes.kept, part_of(unpaid_part(after, purposes), purposes.kept), -1);
     if (MUTANT("forgets-refund-purpose") && entry.adjustment)
         for (const Refund& one : after.refunds)
             release_refund(purposes, after, one.id, one.amount);

@@ -207,6 +207,8 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
         reduced += has_any_copy(order, state) ? above_zero(agreed - state.charges[i] - rounding) : 0;
         kept += above_zero(state.charges[i] - agreed - rounding);
     }
+    require(kept == 0 || state.balance() <= state.unexplained || state.has_older_charges, entry,
+            "asks for money for returned copies");
     // A write-off forgives only money that has not come.
     const bool is_overpaid = sum_of_amounts(state.payments) - state.ever_refunded > state.charged;
     require(reduced <= state.ever_refunded + (is_overpaid ? 0 : written_off), entry,

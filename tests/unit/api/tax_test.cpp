@@ -119,6 +119,50 @@ TEST_CASE_METHOD(Massachusetts, "the tax on top follows an adjustment, and a cor
     post("adjustments", R"({"write_off": true})").expect(201, R"({"balance": 0, "flags": null})");
 }
 
+TEST_CASE_METHOD(Massachusetts, "a returned copy pays the tax that a corrected state has added",
+                 "[api][tax]") {
+    place(to("NH", filled(R"({"payment": $})", GENERATE("stripe", "later"))));
+    if (shows("{}").text("/payment") == "unpaid") post("payment").expect(200);
+    post("shipment").expect(200);
+    const auto correct = [&] {
+        shop.staff.patch(path + "/customer", R"({"address": {"state": "MA"}})").expect(200);
+    };
+    const auto suggestion = [&](const char* query) {
+        return shop.staff.get(path + "/suggested-refund" + query).number("/refund");
+    };
+    // The customer has paid 25.00, and keeps one copy: 10.63 with tax, and 5.00 for the shipping.
+    SECTION("with the refund") {
+        correct();
+        CHECK(suggestion("?lines=1") == 937);
+        post("returns", copies_of(1, 1, R"({"refund": 937})")).expect(201);
+    }
+    SECTION("before the refund") {
+        const bool corrects_first = GENERATE(true, false);
+        if (corrects_first) correct();
+        post("returns", copies_of(1)).expect(201, R"({"balance": 0})");
+        if (!corrects_first) correct();
+        shows(R"({"balance": 0, "flags": null})");
+        post("returns", R"({"lines": [], "refund": 937})").expect(201);
+    }
+    SECTION("after a refund that is taken back") {
+        post("returns", copies_of(1, 1, R"({"refund": 1000, "method": "cash"})")).expect(201);
+        correct();
+        const std::string refund = shows(R"({"balance": 63})").text("/refunds/0/id");
+        shop.staff.remove(path + "/refunds/" + refund).expect(200, R"({"balance": 0})");
+        post("returns", R"({"lines": [], "refund": 937})").expect(201);
+    }
+    SECTION("after a payment that is taken back") {
+        correct();
+        post("payment", R"({"amount": 125})").expect(200);
+        post("returns", copies_of(1)).expect(201);
+        shop.staff.remove(path + "/payment").expect(200, R"({"balance": 0})");
+        post("returns", R"({"lines": [], "refund": 937})").expect(201);
+    }
+    shows(R"({"balance": 0, "reduced_total": 1563, "flags": null})");
+    post("returns", copies_of(1, 1, R"({"refund": 1563})")).expect(201, R"({"balance": 0})");
+    shows(R"({"refunded": 2500, "reduced_total": 0})");
+}
+
 TEST_CASE_METHOD(Massachusetts, "the journal learns no postal code", "[api][tax][customers]") {
     place(to("NY", R"({"customer": {"name": "A", "email": "a@mail.example", "address": {"line1": "1 Main St",
         "city": "Brooklyn", "country": "US", "state": "NY", "postal_code": "11201"}}})"));
