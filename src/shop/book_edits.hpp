@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include <bookstore/base/mutant.hpp>
+
 #include "shop/catalog.hpp"
 
 namespace bookstore::shop {
@@ -20,9 +22,22 @@ inline std::size_t places_taken(const Catalog& catalog, const Inventory::Books& 
     return books.size() - std::min(unlisted, isbn_books_max - variants_max);
 }
 
-/// The lowest stock that publish_edit() accepts. Open orders give up the copies below 0.
-inline std::int64_t stock_min(const Catalog& catalog, ItemId item) {
-    return catalog.has_release_0_4() ? -copies_in_orders(catalog, item) : 0;
+/// Reserved copies and those of open orders stand on the shelf, too.
+inline std::int64_t held_copies(const Catalog& catalog, const StoredBook& book) {
+    return reserved_on_shelf(catalog, book) + copies_in_orders(catalog, book.id);
+}
+
+/// The lowest stock that publish_edit() accepts. Open orders and reservations give up the copies below 0.
+inline std::int64_t stock_min(const Catalog& catalog, const StoredBook& book) {
+    if (MUTANT("keeps-reserved-copies")) return -copies_in_orders(catalog, book.id);
+    return catalog.has_release_0_4() ? -held_copies(catalog, book) : 0;
+}
+
+/// For copies that have left the shop, although their delivery is taken back. Their shipment may have been a
+/// mistake, too, and its undoing must not bring them back: see needs_count().
+inline void note_gone(Catalog& catalog, ItemId item) {
+    if (!catalog.has_release_0_4()) return;
+    catalog.note(item, &CountedBook::restocked, EntryNumber{number(catalog.journal.head().number) + 1});
 }
 
 /// record::check() for a book whose stock may be as low as stock_min().
@@ -68,18 +83,14 @@ inline bool ends_waiting(const Book& book, const Book& given) {
     return book.waiting > 0 && given.arrives == arrives_never;
 }
 
-/// Reserved copies and those of open orders stand on the shelf, too.
-inline std::int64_t held_copies(const Catalog& catalog, const StoredBook& book) {
-    return book.reserved + copies_in_orders(catalog, book.id);
-}
-
 /// The stock when somebody sets it to `copies`. While an order that waits or has waited for the book is open,
-/// that is a count. Otherwise a repetition would offer the same copies again.
+/// and during a shortfall, that is a count. Otherwise a repetition would offer the same copies again.
 inline std::int64_t stock_set_to(const Catalog& catalog, const StoredBook& book, std::int64_t copies,
                                  bool is_count) {
     const bool is_awaited =
         book.waiting > 0 || (catalog.has_release_0_4() && catalog.holdings.was_awaited(book.id));
-    return is_count || is_awaited ? std::max<std::int64_t>(copies - held_copies(catalog, book), 0) : copies;
+    if (!is_count && !is_awaited && catalog.shortfall(book.id).copies == 0) return copies;
+    return std::max<std::int64_t>(copies - held_copies(catalog, book), 0);
 }
 
 /// Sums of these depend only on the copies of each book, and not on rows or batches.

@@ -278,6 +278,8 @@ std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const 
                                                   const OrderView& order);
 /// The copies of open orders that stand on the shelf. A stock can fall so far below 0.
 std::int64_t copies_in_orders(const Catalog& catalog, ItemId item);
+/// The reserved copies, without the part of a shortfall that the open orders cannot cover.
+std::int64_t reserved_on_shelf(const Catalog& catalog, const StoredBook& book);
 /// The copies of open orders after `order`, counted until they reach `enough`.
 std::int64_t copies_of_newer(const Catalog& catalog, ItemId item, OrderNumber order, std::int64_t enough);
 /// Adds the delta to `entry`. The part of `stock` below 0 is a Shortfall.

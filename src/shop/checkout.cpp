@@ -411,9 +411,10 @@ Refusal Refused::refusal() const {
             409, "order-state",
             "The step cannot be undone: its copies are reserved, have left the shop, or will never arrive."};
     case Reason::count_first:
-        return {409, "count-first",
-                "The step has not restocked its copies, and copies were booked since; they may be the same "
-                "ones. Count these books, with any copies that lie aside for this order, and undo again."};
+        return {
+            409, "count-first",
+            "The step has not restocked its copies, and copies were booked since, or their delivery was "
+            "taken back. Count these books, with any copies that lie aside for this order, and undo again."};
     case Reason::customer_erased:
         return {409, "order-state", "The customer is erased, so the step cannot be undone."};
     case Reason::method_off:

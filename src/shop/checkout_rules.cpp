@@ -29,6 +29,14 @@ bool names_books(const std::vector<ItemId>& items, const Reservation& reservatio
     return std::ranges::equal(items, reservation.lines, {}, {}, &SoldLine::item);
 }
 
+/// Its delivery was taken back. Unlike a checkout, a plain purchase cannot wait for the book.
+bool lacks_copies(const Catalog& catalog, const Reservation& reservation) {
+    return std::ranges::any_of(reservation.lines, [&](const SoldLine& line) {
+        const StoredBook* book = catalog.inventory.find(line.item);
+        return book != nullptr && reserved_on_shelf(catalog, *book) < std::min(line.quantity, book->reserved);
+    });
+}
+
 void release(Catalog& catalog, const Reservation& reservation, std::string_view reason,
              const Author& author) {
     Entry entry = entry_by(author, entry_type::reservation_released);
@@ -349,8 +357,10 @@ CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command) {
     switch (command.action) {
     case buy:
         if (reservation.checkout) break;
-        is_over ? shop::release(catalog, reservation, "expired", command.author)
-                : place_order(catalog, reservation, "", command.author);
+        if (is_over || lacks_copies(catalog, reservation))
+            shop::release(catalog, reservation, is_over ? "expired" : "released", command.author);
+        else
+            place_order(catalog, reservation, "", command.author);
         break;
     case open_session:
         if (reservation.checkout && !payable && !command.session.empty()) {

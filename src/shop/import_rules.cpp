@@ -222,7 +222,8 @@ private:
     }
 
     std::int64_t stock_for_sale(const StoredBook& book, const ImportedBook& row) const {
-        if (import_.take_from_orders) return std::max(row.stock, book.reserved) - held_copies(catalog_, book);
+        if (import_.take_from_orders)
+            return std::max(row.stock, reserved_on_shelf(catalog_, book)) - held_copies(catalog_, book);
         // The shop's own figure is no count.
         if (!is_counted() && book.waiting == 0 && (row.exported > 0 || row.stock == book.stock))
             return row.stock;
@@ -235,14 +236,14 @@ private:
             surprises.emplace_back(surprise::counted);
             return book.stock;
         }
-        const std::int64_t least = stock_min(catalog_, book.id);
+        const std::int64_t least = stock_min(catalog_, book);
         if (book.stock + copies < least) surprises.emplace_back(surprise::gone);
         return std::max(book.stock + copies, least);
     }
 
     std::optional<RowDecision> refuse_count(const StoredBook& book, std::int64_t copies) const {
         const std::int64_t held = held_copies(catalog_, book);
-        const bool orders_suffice = catalog_.has_release_0_4() && copies >= book.reserved;
+        const bool orders_suffice = catalog_.has_release_0_4() && copies >= reserved_on_shelf(catalog_, book);
         if (copies >= held || (orders_suffice && import_.take_from_orders)) return std::nullopt;
         return refuse_row(orders_suffice ? "held" : "invalid",
                           "open orders and reservations hold " + std::to_string(held) +
@@ -598,8 +599,11 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
             forget_key();
         }
     imported.results.reserve(plan.size());
-    for (RowDecision& decision : plan)
+    for (RowDecision& decision : plan) {
+        if (std::ranges::count(decision.result.surprises, surprise::gone) > 0)
+            note_gone(catalog, decision.result.item);
         imported.results.push_back(std::move(decision.result));
+    }
     if (catalog.imports.find(id) != nullptr) imported.import = id;
     return imported;
 }

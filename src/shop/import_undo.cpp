@@ -105,6 +105,7 @@ record::Patch<Book> members_to_revert(const Catalog& catalog, const StoredBook& 
 
 /// Notes for the owner where the copies were that the stock lacked.
 void note_lacking(Catalog& catalog, EntryNumber import, std::int64_t from_orders, GoneCopies gone) {
+    if (gone.quantity > 0) note_gone(catalog, gone.item);
     catalog.imports.change(import, [&](ImportRecord& row) {
         row.from_orders += from_orders;
         if (const auto same = std::ranges::find(row.gone, gone.item, &GoneCopies::item);
@@ -130,7 +131,7 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     const std::int64_t delta = std::clamp(made.stock.delta, -amount_max, amount_max) +
                                (was_count ? release_kept_copies(catalog, book->id, mark) : 0);
     const std::int64_t wanted = is_counted ? book->stock : book->stock - delta,
-                       least = stock_min(catalog, book->id);
+                       least = stock_min(catalog, *book);
     const bool keeps = (!made.mark.added && patch.members.size() < made.imported.members.size()) ||
                        (is_counted && made.stock.delta != 0) ||
                        (!made.mark.added && wanted < least && catalog.has_release_0_3());

@@ -204,6 +204,12 @@ void take_over(Catalog& catalog, const StoredEntry& taken) {
     Entry entry = taken.entry;
     enact(catalog, entry);
     note_restocking(catalog, entry);
+    // The entry does not say whether copies were gone. They can have been only if it has emptied the shelf.
+    if (entry.import && (entry.import->undoes != EntryNumber{} || entry.import->replaces != EntryNumber{}))
+        for (const ItemId item : entry.items())
+            if (const StoredBook* book = catalog.inventory.find(item);
+                book != nullptr && book->stock + held_copies(catalog, *book) == 0)
+                note_gone(catalog, item);
     catalog.journal.skip_to(taken.cursor());
     // The order group may have been in the middle of an opening.
     if (entry.type == entry_type::stock_opened || entry.type == entry_type::shop_restored)

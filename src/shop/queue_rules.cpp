@@ -53,11 +53,17 @@ std::optional<OrderNumber> next_to_serve(const Catalog& catalog, const StoredBoo
     return std::nullopt;
 }
 
-/// Copies that come free during a shortfall make up for it. After a recovery, no order may have the rest.
+/// Copies that come free during a shortfall make up for it. After a recovery, no order or reservation may
+/// have the rest.
+std::int64_t copies_to_settle(const Catalog& catalog, const StoredBook& book) {
+    const std::int64_t missing = catalog.shortfall(book.id).copies;
+    return std::max(std::min(book.stock, missing),
+                    missing - catalog.holdings.ordered_copies(book.id) - book.reserved);
+}
+
 void settle_shortfall(Catalog& catalog, const StoredBook& book, base::WallTime at) {
     const ShortBook missing = catalog.shortfall(book.id);
-    const std::int64_t free = std::min(book.stock, missing.copies);
-    const std::int64_t settled = std::max(free, missing.copies - catalog.holdings.ordered_copies(book.id));
+    const std::int64_t free = std::min(book.stock, missing.copies), settled = copies_to_settle(catalog, book);
     if (settled == 0) return;
     Entry entry;
     entry.at = at;
@@ -166,6 +172,12 @@ std::int64_t copies_in_orders(const Catalog& catalog, ItemId item) {
     return std::max<std::int64_t>(catalog.holdings.ordered_copies(item) - catalog.shortfall(item).copies, 0);
 }
 
+std::int64_t reserved_on_shelf(const Catalog& catalog, const StoredBook& book) {
+    const std::int64_t beyond_orders =
+        catalog.shortfall(book.id).copies - catalog.holdings.ordered_copies(book.id);
+    return book.reserved - std::clamp<std::int64_t>(beyond_orders, 0, book.reserved);
+}
+
 std::int64_t copies_of_newer(const Catalog& catalog, ItemId item, OrderNumber order, std::int64_t enough) {
     std::int64_t sum = 0;
     for (const auto& [holder, copies] : catalog.holdings.holders(item)) {
@@ -201,7 +213,7 @@ void list_moves(const Catalog& catalog, ItemId item, std::int64_t stock, std::ve
 bool needs_serving(const Catalog& catalog, ItemId item) {
     const StoredBook* book = catalog.inventory.find(item);
     return book != nullptr && decides_checkouts(catalog) && !catalog.journal.is_full() &&
-           (catalog.shortfall(item).copies > 0 || next_to_serve(catalog, *book));
+           (copies_to_settle(catalog, *book) > 0 || next_to_serve(catalog, *book));
 }
 
 void serve_touched(Catalog& catalog, CatalogOutcome& outcome) {

@@ -235,6 +235,19 @@ class Work(unittest.TestCase):
         office.find('.notice', 'Sold for $19.13')
         self.assertEqual(0, self.ask('GET', f'/v1/books/{found}')['stock'])
 
+    def test_the_counter_books_a_copy_once_that_a_reservation_lacks(self) -> None:
+        office, item = self.office, self.add('Missing', 0, isbn=isbn(6))
+        note = self.ask('POST', '/v1/book-batches', {'purpose': 'delivery', 'books': [{'id': item, 'stock': 2}]})
+        self.ask('POST', '/v1/reservations', {'lines': [{'item': item, 'quantity': 2}], 'expires_in': 600})
+        self.ask('POST', f'/v1/imports/{note["import"]}/undo')
+        office.go('Counter')
+        office.find('#scan:focus')
+        office.scan(isbn(6))
+        office.click('button', 'Add 1 copy to the stock')
+        wait_until(lambda: not office.all('button', 'Add 1 copy to the stock'), what='no second correction')
+        office.find('.scanned a', '2 more reserved')
+        self.look('counter-reserved')
+
     def test_a_telephone_order_survives_other_pages(self) -> None:
         office = self.office
         office.open('/office?order=new')

@@ -96,6 +96,7 @@ inline constexpr std::array mutants{
     Mutant{"overtakes-queue", "shop", "a walk-in buyer overtakes the queue"},
     Mutant{"gives-copy-twice", "shop", "a copy is given twice after a change of leader"},
     Mutant{"takes-from-oldest", "shop", "a shortfall takes the copies of the oldest order"},
+    Mutant{"keeps-reserved-copies", "shop", "reserved copies of an undone delivery return to the stock"},
     Mutant{"undo-keeps-stock", "shop", "an undoing leaves the copies where its step has put them"},
     Mutant{"keeps-whole-discount", "shop", "a returned copy leaves its discount to the others"},
     Mutant{"forgets-refund-purpose", "shop", "a discount claims the refund of a returned copy"},

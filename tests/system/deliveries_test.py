@@ -41,7 +41,7 @@ class Corrections(DeliveryTest):
         said = self.note([(self.item, 12)], '--dry-run')
         self.assertRegex(said, f'would put aside 1 of .* for order {self.orders[0]}, Ann')
         self.assertEqual(3, self.note([(self.item, 12)]).count('put aside'))
-        self.assertIn('open orders give up 3 copies', self.ctl('import', '--undo'))
+        self.assertIn('open orders and reservations give up 3 copies', self.ctl('import', '--undo'))
         self.assertEqual(-3, self.spare(self.item))
         self.deliver((self.item, 10))
         self.assertEqual(7, self.spare(self.item))

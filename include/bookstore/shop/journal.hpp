@@ -138,7 +138,7 @@ struct CountedBook {
     ItemId id{};
     EntryNumber entry{};
     EntryNumber relied_on{}; ///< the last order.undone that has left its copies to a count, which then stays
-    EntryNumber restocked{}; ///< the last entry that has added copies without a count
+    EntryNumber restocked{}; ///< the last entry that has added copies without a count; also see note_gone()
     static constexpr auto fields() {
         return list(field("id", &CountedBook::id), field("entry", &CountedBook::entry),
                     field("relied_on", &CountedBook::relied_on, {.since = release_0_4_level}),

@@ -130,8 +130,13 @@ public:
             if (members.contains("waiting") && stock[item] > 0)
                 add("item " + std::to_string(item) + ": orders wait although it has stock", false);
         }
+        const auto waits_for_reservations = [&](std::uint64_t item, std::int64_t copies) {
+            const auto reserved = books.reserved.find(item);
+            return reserved != books.reserved.end() && copies > 0 && copies <= reserved->second &&
+                   stock[item] == 0;
+        };
         for (const auto& [item, copies] : journal.shortfalls())
-            if (copies != 0)
+            if (copies != 0 && !waits_for_reservations(item, copies))
                 add("item " + std::to_string(item) + ": open orders have " + std::to_string(copies) +
                         " copies that the shelf lacks",
                     false);

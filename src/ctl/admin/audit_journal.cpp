@@ -82,7 +82,10 @@ void JournalAudit::add_to_queues(const shop::Entry& entry) {
 void JournalAudit::add_to_shortfalls(const shop::Entry& entry, const std::vector<shop::StockDelta>& taken) {
     namespace type = shop::entry_type;
     for (const auto& [item, delta] : entry.shortfall_deltas()) {
-        shortfalls_[number(item)] += delta;
+        // The entry that has caused a shortfall may be in the gap before a restore.
+        if (std::int64_t& sum = shortfalls_[number(item)] += delta;
+            sum < 0 && restored_ != shop::EntryNumber{})
+            sum = 0;
         const auto newer = holders_.upper_bound({item, entry.order});
         if (entry.type == type::order_deallocated && newer != holders_.end() && newer->first == item)
             mismatches.add("entry " + std::to_string(number(entry.number)) + " takes item " +

@@ -185,7 +185,7 @@ public:
             return;
         context_.warn(
             "copies of the undone delivery " + decimal(last->id) +
-            " are shipped or reserved. If this is its corrected note, they count twice: " +
+            " are sold or shipped. If this is its corrected note, they count twice: " +
             (saving_ ? "run `bookstorectl import --undo " + decimal(report_.import) + "`, and " : "") +
             "book it with --replaces=" + decimal(last->original()));
     }

@@ -31,15 +31,15 @@ std::string show_undoing(const shop::ImportRecord& import) {
     };
     std::string text;
     if (import.from_orders > 0)
-        text += "open orders give up " + copies(import.from_orders) + " and wait again\n";
+        text += "open orders and reservations give up " + copies(import.from_orders) +
+                "; orders that lose one wait again\n";
     if (import.original() != import.id || import.purpose == "count")
         text += "copies that return go to waiting orders first; `bookstorectl journal` names those\n";
     if (import.kept > 0)
         text += "not all of it could be taken back: later corrections, sales or counts stay in " +
                 quantity_of(static_cast<std::uint64_t>(import.kept), "book", "books") + "\n";
     for (const shop::GoneCopies& gone : import.gone)
-        text +=
-            "shipped or reserved already: " + copies(gone.quantity) + " of item " + decimal(gone.item) + "\n";
+        text += "sold or shipped already: " + copies(gone.quantity) + " of item " + decimal(gone.item) + "\n";
     if (import.gone.size() == shop::GoneCopies::count_max) text += "and perhaps copies of further books\n";
     if (!import.gone.empty() && import.purpose == "delivery")
         text += "book the corrected note with `restock --file=FILE --replaces=" + decimal(import.original()) +

@@ -20,15 +20,19 @@ interface Props { list: ScanList; book: Book }
 /** Reads the book again before and after its change: a colleague may have corrected it already. */
 function Correction({list, book, label, change}: Props & {label: string; change: {method: 'POST' | 'PATCH'; path: string; body: object; expected: string}}) {
     const subject = `book ${book.id}`, {sent, result} = useAction(subject), [is_reading, setReading] = useState(false);
+    const [stock_before, setStockBefore] = useState<number>();
     useEffect(() => { if (result) void list.renew(); }, [result]);
     useEffect(() => () => forget_result(subject), []);
     const correct = async () => {
         focus_scanner();
         setReading(true);
+        setStockBefore(book.stock);
         const books = await list.renew();
         if (books.some(now => now.id === book.id && now.version === book.version)) act(subject, {name: 'correct', ...change});
         setReading(false);
     };
+    // The added copy has gone to a reservation that lacked it. Another press would book it twice.
+    if (result && !result.problem && book.listed !== false && book.reserved && book.stock === stock_before) return null;
     return <><button type="button" class="button" disabled={is_reading || Boolean(sent)} onClick={() => void correct()}>{label}</button><Explained problem={result?.problem} /></>;
 }
 

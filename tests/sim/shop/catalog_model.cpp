@@ -169,10 +169,11 @@ std::int64_t held_in(const json::object& book) {
     return count_in(book, "reserved") + count_in(book, "unshipped");
 }
 
-/// While an order that has waited for the book is open, a new stock is a count.
-void deduct_held(json::object& book) {
-    if (book.contains("awaited"))
-        book["stock"] = std::max<std::int64_t>(number_in(book, "stock") - held_in(book), 0);
+/// While an order that has waited for the book is open, and during a shortfall, a new stock is a count.
+void deduct_held(json::object& book, std::int64_t former_stock) {
+    if (book.contains("awaited") || former_stock < 0)
+        book["stock"] =
+            std::max(number_in(book, "stock") - held_in(book), std::min<std::int64_t>(former_stock, 0));
 }
 
 /// The books after waiting orders have got free copies, and open orders have given up missing ones.
@@ -212,7 +213,7 @@ Prediction predict_edit(const BookSet& books, const SentChange& change) {
     if (old == nullptr) return {404, books};
     json::object book = *old;
     merge_into(book, change.body);
-    if (change.body.contains("stock")) deduct_held(book);
+    if (change.body.contains("stock")) deduct_held(book, number_in(*old, "stock"));
     return predict_put(books, std::move(book), 200);
 }
 
@@ -311,8 +312,9 @@ Prediction predict_import(const BookSet& books, const json::object& body, const 
         if (!is_new && !body.at("update_stock").as_bool()) row.erase("stock");
         const bool sets_stock =
             row.contains("stock") && (row.at("stock") != book.at("stock") || book.contains("waiting"));
+        const std::int64_t former_stock = number_in(book, "stock");
         merge_into(book, row);
-        if (sets_stock) deduct_held(book);
+        if (sets_stock) deduct_held(book, former_stock);
         if (returns) {
             const std::uint64_t id = known.front();
             const std::int64_t left =
@@ -420,7 +422,7 @@ bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookS
             if (earlier == standing_count) standing_count = kept.former_count;
         }
         const bool takes = takes_from_orders || number_in(*result.at(id_in(book)), "stock") < 0;
-        patch["stock"] = std::max(number_in(book, "stock") - delta, takes ? -count_in(book, "unshipped") : 0);
+        patch["stock"] = std::max(number_in(book, "stock") - delta, takes ? -held_in(book) : 0);
         std::uint64_t& count = counts[id_in(book)];
         if (count > entry || (!keeps_texts && result.at(id_in(book))->at("stock") == book.at("stock")))
             patch.erase("stock");

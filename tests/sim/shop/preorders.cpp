@@ -78,8 +78,16 @@ private:
             kind == 1 ? R"(,{"wait":true,"item":)" + to_string(item % books + 1) + "}" : "";
         if (kind <= 2) return check_out(line + R"(,"wait":true})" + second, sim::one_in(context_.random, 3));
         if (kind == 3) return post("/v1/orders", R"({"lines":[)" + line + "}]}");
-        if (kind == 4) return post("/v1/reservations", R"({"expires_in":1,"lines":[)" + line + "}]}");
+        if (kind == 4) return reserve(line + "}");
         return read_book(random_frontend(), static_cast<std::uint64_t>(item));
+    }
+
+    awaitable<void> reserve(std::string line) {
+        const SentChange made =
+            co_await send("/v1/reservations", R"({"expires_in":1,"lines":[)" + line + "]}");
+        if (!made.answer.contains("reservation") || sim::one_in(context_.random, 2)) co_return;
+        co_await pause(time_to_notice);
+        co_await post("/v1/orders", R"({"reservation":)" + serialize(made.answer.at("reservation")) + "}");
     }
 
     awaitable<void> work() {

@@ -36,14 +36,15 @@ public:
         if (entry.type == order_placed && holds_.erase(entry.reservation) == 0) take(entry, moved);
         if (entry.order != shop::OrderNumber{}) change_order(entry, moved);
         for (const shop::ItemId item : entry.items())
-            require(books_[item].within_reach({}) >= 0, entry, "takes copies that are reserved or gone");
+            require(books_[item].within_reach({}) + reserved(item, entry) >= 0, entry,
+                    "takes copies that are gone");
     }
 
     void compare(const shop::StoredBook& stored) {
         const Title& book = books_[stored.id];
         const std::int64_t waiting = book.lacking_before(last_order);
-        if (stored.stock != book.stock || stored.orderable != book.orderable || stored.waiting != waiting ||
-            (waiting > 0 && (book.stock > 0 || book.never)))
+        if (stored.stock != std::max<std::int64_t>(book.stock, 0) || stored.orderable != book.orderable ||
+            stored.waiting != waiting || (waiting > 0 && (book.stock > 0 || book.never)))
             throw sim::Failure("the model has " + std::to_string(book.stock) + " free, " +
                                std::to_string(book.orderable) + " orderable and " + std::to_string(waiting) +
                                " waiting copies of " + record::to_json(stored.book()));
@@ -59,7 +60,7 @@ private:
         bool has_lost = false; ///< a copy that it had
     };
     struct Title {
-        std::int64_t stock = 0; ///< below 0: open orders have more copies than the shelf
+        std::int64_t stock = 0; ///< below 0: open orders and reservations have more copies than the shelf
         std::int64_t orderable = 0;
         bool never = false;
         shop::EntryNumber counted{};
@@ -82,6 +83,12 @@ private:
             return sum;
         }
     };
+
+    std::int64_t reserved(shop::ItemId item, const shop::Entry& entry) const {
+        const Ledger::Copies* held =
+            ledger_.copies.contains(item) ? ledger_.copies.at(item).at(number(entry.number)) : nullptr;
+        return held == nullptr ? 0 : held->reserved;
+    }
 
     // ---- The staff's changes of a book ----
 
@@ -107,15 +114,13 @@ private:
         if (!body.contains("changes")) return;
         require(!entry.shortfall || body.contains("take_from_orders"), entry, "takes from orders unasked");
         const boost::json::object& change = body.at("changes").at(0).as_object();
-        const Ledger::Copies* held =
-            ledger_.copies.contains(item) ? ledger_.copies.at(item).at(number(entry.number)) : nullptr;
-        const std::int64_t shelf = book.within_reach({}) + moved + (held == nullptr ? 0 : held->reserved);
+        require(moved >= std::min<std::int64_t>(-book.within_reach({}), 0), entry, "takes reserved copies");
+        const std::int64_t shelf = book.within_reach({}) + moved + reserved(item, entry);
         require(change.contains("delta") ? change.at("delta") == moved : change.at("counted") == shelf, entry,
                 "leaves other copies on the shelf than the staff has said");
     }
 
-    /// A delivery, its correction, or the undoing of either. Only copies that are reserved or gone stay
-    /// booked.
+    /// A delivery, its correction, or the undoing of either. Only copies that are gone stay booked.
     void check_delivery(const shop::Entry& entry, const shop::ImportMark& mark, Title& book,
                         std::int64_t moved) {
         const bool undoes = mark.undoes != shop::EntryNumber{};
@@ -127,8 +132,8 @@ private:
                 ? -book.delivered.at(mark.undoes)
                 : requests_.at(entry.key)->at("books").at(0).at("stock").as_int64() - book.booked[original];
         require(book.counted < (undoes ? mark.undoes : original), entry, "overrules a later count");
-        require(moved == std::max(wanted, -book.within_reach({})), entry,
-                "books other copies than have come");
+        require(moved == std::max(wanted, -book.within_reach({}) - reserved(entry.items().at(0), entry)),
+                entry, "books other copies than have come");
         book.booked[original] += book.delivered[entry.number] = moved;
     }
 

@@ -3,13 +3,111 @@
 
 #include <bookstore/shop/commands.hpp>
 
-#include "unit/api/samples.hpp"
+#include "unit/api/counter.hpp"
 
 namespace bookstore::api::deliveries_test {
 namespace {
 
 Answer undo(Shop& shop, std::int64_t import) {
     return shop.staff.post("/v1/imports/" + std::to_string(import) + "/undo");
+}
+
+/// The staff has booked three maps that never came.
+struct WrongDelivery : counter::Counter {
+    WrongDelivery() {
+        staff.patch("/v1/books/2", R"({"stock": 0})").expect(200);
+        id = deliver(3).number("/import");
+    }
+    Answer deliver(int copies) const {
+        return staff.post("/v1/book-batches",
+                          filled(R"({"purpose": "delivery", "books": [{"id": 2, "stock": $}]})", copies));
+    }
+    void take_back(bool by_correction) {
+        if (!by_correction) return void(undo(shop, id).expect(200, R"({"undone": true})"));
+        staff
+            .post("/v1/book-batches", filled(R"({"purpose": "delivery", "replaces": $, "replaced_entries": 1,
+            "books": [{"stock": 0}], "matches": [{"row": 0, "item": 2, "booked": 3}]})",
+                                             id))
+            .expect(200);
+    }
+    void count(int copies) const {
+        staff.post("/v1/stock-changes", filled(R"({"changes": [{"item": 2, "counted": $}]})", copies))
+            .expect(200);
+    }
+
+    const Client& staff = shop.staff;
+    std::int64_t id = 0;
+};
+
+TEST_CASE_METHOD(WrongDelivery, "reserved copies that never came are not sold", "[api][import]") {
+    staff.key("held").post("/v1/reservations", copies_of(2, 2)).expect(201);
+    take_back(GENERATE(false, true));
+    shop.restart_all();
+    const auto buy = [&] { return staff.post("/v1/orders", R"({"reservation": "held"})"); };
+    int left = 0;
+    SECTION("the reservation ends") {
+        staff.remove("/v1/reservations/held");
+    }
+    SECTION("its purchase is refused") {
+        buy().expect(410);
+    }
+    SECTION("too few copies come") {
+        deliver(left = 1).expect(200);
+        CHECK(stock(2) == 0);
+        buy().expect(410);
+    }
+    SECTION("enough copies come") {
+        deliver(3).expect(200);
+        buy().expect(201);
+        left = 1;
+    }
+    SECTION("the stock is set") {
+        staff.patch("/v1/books/2", R"({"stock": 1})").expect(200, R"({"stock": 0})");
+        staff.patch("/v1/books/2", R"({"stock": 1})").expect(200, R"({"stock": 0})");
+        buy().expect(410);
+        left = 1;
+    }
+    SECTION("the shelf is counted") {
+        left = GENERATE(0, 1, 5);
+        if (GENERATE(false, true))
+            count(left);
+        else
+            staff
+                .post("/v1/book-batches", filled(R"({"purpose": "count", "take_from_orders": true,
+                "books": [{"id": 2, "stock": $}]})",
+                                                 left))
+                .expect(200);
+        CHECK(stock(2) == std::max(left - 2, 0));
+        staff.remove("/v1/reservations/held");
+    }
+    staff.get("/v1/books/2").expect(200, filled(R"({"stock": $, "reserved": null})", left));
+    deliver(1).expect(200);
+    CHECK(stock(2) == left + 1);
+}
+
+TEST_CASE_METHOD(WrongDelivery, "a checkout that pays for copies that never came waits for them",
+                 "[api][import]") {
+    check_out(shop, cart(copies_of(2, 2, R"({"payment": "stripe"})"))).expect(201);
+    take_back(GENERATE(false, true));
+    REQUIRE(stripe.pay(stripe.sessions().back().id, shop.now()));
+    shop.settle();
+    path = "/v1/orders/1";
+    shows(R"({"payment": "paid", "lines": [{"waiting": 2}]})");
+    post("shipment").expect(409);
+    deliver(3).expect(200);
+    post("shipment").expect(200);
+    CHECK(stock(2) == 1);
+}
+
+TEST_CASE_METHOD(WrongDelivery, "an undone shipment brings back no copies that never came", "[api][import]") {
+    place(copies_of(2, GENERATE(2, 3)));
+    post("shipment").expect(200);
+    take_back(GENERATE(false, true));
+    post("undo").expect(409, R"({"type": "urn:bookstored:count-first"})");
+    count(0);
+    const Answer order = post("undo").expect(200);
+    CHECK(order.number("/lines/0/waiting") == order.number("/lines/0/quantity"));
+    CHECK(stock(2) == 0);
 }
 
 TEST_CASE("a batch waits for the order group, but at most a second", "[api][import]") {
