@@ -278,7 +278,7 @@ constexpr CommandOption orders_options[] = {
     {"email", "ADDRESS", "Only the orders of this customer."},
     {"find", "TEXT", "A part of the customer's name, or an invoice's number."},
     {"unpaid", "", "Only orders that wait for their money."},
-    {"to-pack", "", "Only open orders that are paid or will be collected."},
+    {"to-pack", "", "Only open orders that are paid or will be collected, and are not ready yet."},
     {"overdue", "", "Only unpaid orders whose day to pay has passed."},
     {"owed", "", "Only orders for which the shop owes money."},
     {"waiting", "", "Only orders that wait for books."},

@@ -28,10 +28,10 @@ awaitable<http::Response> send_stock_changes(Context& context, ChangeStock chang
     } catch (const CommandFailed& e) {
         const std::string problem = e.what();
         if (!problem.starts_with("out of stock")) throw;
-        throw CommandFailed(problem +
-                            (change.take_from_orders
-                                 ? ", and open orders have too few; reservations keep theirs"
-                                 : "; --take-from-orders takes copies from the newest open orders"));
+        throw CommandFailed(problem + (change.take_from_orders
+                                           ? ", and open orders have too few; reservations keep theirs"
+                                           : "; any other copies are reserved or in open orders, and "
+                                             "--take-from-orders takes them from the newest orders"));
     }
 }
 
