@@ -414,6 +414,11 @@ class Office:
         self.send('POST', '/v1/stock-changes', {'take_from_orders': True, 'changes': [{'item': 6, 'delta': -1}]})
         self.send('POST', '/v1/book-batches', {'purpose': 'count', 'take_from_orders': True,
                                                'books': [{'id': 6, 'stock': 1}]})
+
+        self.send('POST', '/v1/books', {'id': 7, 'title': 'Never came', 'topic': 'gs', 'cost': 700, 'stock': 0})
+        note = self.send('POST', '/v1/book-batches', {'purpose': 'delivery', 'books': [{'id': 7, 'stock': 3}]})
+        self.send('POST', '/v1/reservations', {'lines': [{'item': 7, 'quantity': 2}], 'expires_in': 3600})
+        assert self.send('POST', f'/v1/imports/{note["import"]}/undo')['from_orders'] == 2
         assert self.send('POST', f'{first}/undo')['taken_from_orders']
         self.send('PATCH', '/v1/books/6', {'delta': 1})
 
