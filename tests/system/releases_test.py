@@ -220,7 +220,7 @@ class Level10(Level9):
         orders = read(shop, '/v1/orders')['orders']
         numbers = [paper['number'] for order in orders for paper in order.get('invoices', [])]
         self.assertCountEqual(set(numbers), numbers)
-        kept = shown['answers']['/v1/imports']['imports'][{'level10': 1, 'level11': 2, 'level12': 5}[self.release]]
+        kept = shown['answers']['/v1/imports']['imports'][{'level10': 1, 'level11': 2, 'level12': 6}[self.release]]
         undone = shop.post(f'/v1/imports/{kept["id"]}/undo', headers={'Idempotency-Key': 'undo'})
         self.assertNotIn('publisher', read(shop, '/v1/books/2'), undone.text)
         return new_types

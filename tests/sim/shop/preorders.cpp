@@ -71,7 +71,7 @@ private:
     }
 
     awaitable<void> visit() {
-        const std::int64_t item = random_number(1, books), kind = random_number(1, 6);
+        const std::int64_t item = random_number(1, books), kind = random_number(1, 7);
         const std::string line =
             R"({"item":)" + to_string(item) + R"(,"quantity":)" + to_string(random_number(1, 3));
         const std::string second =
@@ -79,6 +79,7 @@ private:
         if (kind <= 2) return check_out(line + R"(,"wait":true})" + second, sim::one_in(context_.random, 3));
         if (kind == 3) return post("/v1/orders", R"({"lines":[)" + line + "}]}");
         if (kind == 4) return reserve(line + "}");
+        if (kind == 7) return reserve(R"({"item":)" + to_string(books + 2) + "}");
         return read_book(random_frontend(), static_cast<std::uint64_t>(item));
     }
 
@@ -105,7 +106,8 @@ private:
             return post("/v1/stock-changes", R"({"changes":[{"item":)" + item + "," + change +
                                                  (takes ? R"(}],"take_from_orders":true})" : "}]}"));
         }
-        if (percent < 45) return deliver_and_correct(item, copies);
+        if (percent < 40) return deliver_and_correct(item, copies, false);
+        if (percent < 45) return deliver_and_correct(to_string(books + 2), random_number(2, 4), true);
         if (percent < 55)
             return edit(item, R"({"stock":0,"orderable":9,"arrives":")" + to_string(copies) + R"("})");
         if (percent < 58) return edit(item, R"({"arrives":"never"})");
@@ -167,12 +169,16 @@ private:
                               {"/adjustments", R"({"write_off":true})"}});
     }
 
-    /// Undoes the delivery, replaces it, or does both in either order.
-    awaitable<void> deliver_and_correct(std::string item, std::int64_t booked) {
+    /// Undoes the delivery, replaces it, or does both in either order. `reserves`: customers hold its copies.
+    awaitable<void> deliver_and_correct(std::string item, std::int64_t booked, bool reserves) {
         const std::string note = R"({"purpose":"delivery","books":[{"id":)" + item + R"(,"stock":)";
+        if (reserves) // customers must not find other copies
+            co_await post("/v1/stock-changes",
+                          R"({"take_from_orders":true,"changes":[{"counted":0,"item":)" + item + "}]}");
         const SentChange made = co_await send("/v1/book-batches", note + to_string(booked) + "}]}");
         if (!made.answer.contains("import")) co_return;
         const auto import = made.answer.at("import").to_number<std::uint64_t>();
+        if (reserves) co_await check_out(R"({"item":)" + item + "}", true);
         co_await pause(time_to_notice);
         if (sim::one_in(context_.random, 2)) {
             const bool is_undone = co_await undo_import(import);

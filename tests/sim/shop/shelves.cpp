@@ -107,8 +107,9 @@ private:
         if (entry.reason == "shortfall") return require(moved == 0, entry, "makes copies appear or vanish");
         if (entry.import && book.delivered.contains(entry.import->undoes))
             return check_delivery(entry, *entry.import, book, moved);
-        if (entry.key.empty() || !entry.reason.empty() || !requests_.contains(entry.key)) return;
+        if (entry.key.empty() || !requests_.contains(entry.key)) return;
         const boost::json::object& body = *requests_.at(entry.key);
+        if (body.contains("reason")) return;
         if (entry.import && body.contains("purpose"))
             return check_delivery(entry, *entry.import, book, moved);
         if (!body.contains("changes")) return;
@@ -132,8 +133,11 @@ private:
                 ? -book.delivered.at(mark.undoes)
                 : requests_.at(entry.key)->at("books").at(0).at("stock").as_int64() - book.booked[original];
         require(book.counted < (undoes ? mark.undoes : original), entry, "overrules a later count");
-        require(moved == std::max(wanted, -book.within_reach({}) - reserved(entry.items().at(0), entry)),
-                entry, "books other copies than have come");
+        // Below feature level 12, orders and reservations keep their copies.
+        const std::int64_t reach = number(entry.number) < ledger_.level_12_from
+                                       ? book.stock
+                                       : book.within_reach({}) + reserved(entry.items().at(0), entry);
+        require(moved == std::max(wanted, -reach), entry, "books other copies than have come");
         book.booked[original] += book.delivered[entry.number] = moved;
     }
 
