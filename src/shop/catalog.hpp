@@ -31,12 +31,17 @@ struct FormerBook {
 
 /// A book that is unlisted because its import was undone. A later import treats it as new.
 struct WithdrawnBook {
+    /// Stands for 0 from release_0_4_level on. The store takes a 0 in an added column for a missing value, so
+    /// such a row does not match its digest.
+    static constexpr std::int64_t none = -2;
+
     ItemId id{};
     EntryNumber import{};
     std::int64_t staying = -1; ///< ImportMark::staying; -1: unknown
+    std::int64_t staying_copies() const { return staying == none ? 0 : staying; }
     static constexpr auto fields() {
         return list(field("id", &WithdrawnBook::id), field("import", &WithdrawnBook::import),
-                    field("staying", &WithdrawnBook::staying, {.min = -1, .since = release_0_3_level}));
+                    field("staying", &WithdrawnBook::staying, {.min = none, .since = release_0_3_level}));
     }
 };
 

@@ -135,7 +135,9 @@ CatalogOutcome decide(Catalog& catalog, const PackOrders& command) {
     if (record::check(command)) return InvalidCommand{};
     if (!catalog.file_tariff.empty()) catalog.file_tariff.erase(EntryNumber{1});
     if (command.plain_tariff) catalog.file_tariff.put({EntryNumber{1}, *command.plain_tariff});
-    if (command.release_0_4) catalog.shop.release_0_4 = true;
+    if (command.release_0_4 && !std::exchange(catalog.shop.release_0_4, true))
+        for (const WithdrawnBook& row : catalog.withdrawn_books.rows())
+            if (row.staying == 0) catalog.withdrawn_books.put({row.id, row.import, WithdrawnBook::none});
     for (const AwaitedCopies& first : command.awaited)
         recall_awaited(catalog.holdings, first);
     if (command.is_last_page) catalog.shop.knows_awaited = true;

@@ -313,8 +313,9 @@ private:
         else if (purpose_ == Purpose::delivery && (!is_corrected_note || is_correction(import_)))
             stock = stock_after_delivery(book, stock, result.surprises);
         else
-            stock = std::max(book.stock, stock + (withdrawn.staying < 0 ? -book.sold - book.reserved
-                                                                        : book.stock - withdrawn.staying));
+            stock = std::max(book.stock, stock + (withdrawn.staying_copies() < 0
+                                                      ? -book.sold - book.reserved
+                                                      : book.stock - withdrawn.staying_copies()));
         Edited edit = edited(book, patch);
         if (auto refusal = refuse_invalid(edit.book)) return std::move(*refusal);
         return {std::move(result), std::move(edit)};

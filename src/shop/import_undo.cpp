@@ -185,8 +185,11 @@ void enact_import(Catalog& catalog, const Entry& entry) {
     if (!entry.import) return;
     const ImportMark& mark = *entry.import;
     const bool undoes = mark.undoes != EntryNumber{};
-    if (undoes && mark.added && entry.book)
-        catalog.withdrawn_books.put({entry.book->id, mark.id, mark.staying.value_or(-1)});
+    if (undoes && mark.added && entry.book) {
+        const bool is_none = mark.staying == 0 && catalog.has_release_0_4();
+        catalog.withdrawn_books.put(
+            {entry.book->id, mark.id, is_none ? WithdrawnBook::none : mark.staying.value_or(-1)});
+    }
     for (const ItemId item : undoes ? entry.items() : std::vector<ItemId>())
         if (catalog.counted(item).entry == mark.undoes && catalog.counted(item).relied_on < mark.undoes)
             catalog.note(item, &CountedBook::entry, mark.former_count);
