@@ -50,7 +50,7 @@ Purposes purposes_of(const OrderView& order);
 /// carries the unrefunded price of its copies from one call to the next.
 Purposes purposes_after(const OrderView& before, const OrderView& after, const Entry& entry,
                         Charges& returned);
-Charges charges_by_purposes(const OrderView& order, const Purposes& purposes);
+Charges charges_by_purposes(const OrderView& order, const Purposes& stored);
 /// The part of a return's refund that pays for its copies, and so repeats no failed refund.
 std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
                                const Charges& returned);

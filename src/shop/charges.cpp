@@ -206,10 +206,36 @@ void add_discount(Purposes& purposes, const OrderView& order, const Adjustment& 
     purposes.kept = plus(purposes.kept, lesser(beyond, purposes.kept), -1);
 }
 
-void follow_tax(Purposes& purposes, const OrderView& before, const OrderView& after) {
+// ---- Corrected addresses ----
+
+/// A paid order may owe the tax of a corrected address. The money for returned copies pays that first.
+void pay_debt_from_kept(Purposes& purposes, const OrderView& order) {
+    if (order.is_cancelled()) return;
+    purposes.kept = plus(purposes.kept, part_of(unpaid_part(order, purposes), purposes.kept), -1);
+}
+
+/// Gives no money a new purpose, because the address may be corrected back. settled() does that.
+Purposes after_correction(Purposes purposes, const OrderView& before, const OrderView& after) {
+    const std::int64_t former_bill = bill_of(before, purposes);
     const Charges former = ordered_prices(before), prices = ordered_prices(after);
     for (std::size_t i = 0; i < prices.size(); ++i)
         purposes.kept[i] = fraction(prices[i], purposes.kept[i], former[i]);
+    purposes.tax_fall += former_bill - bill_of(after, purposes);
+    return purposes;
+}
+
+/// Kept money pays for a higher tax, and goodwill repays a lower one. The next change of money stores that.
+Purposes settled(Purposes purposes, const OrderView& order) {
+    const std::int64_t fall = std::exchange(purposes.tax_fall, 0);
+    pay_debt_from_kept(purposes, order);
+    const std::int64_t debt = -unpaid_part(order, purposes); // no later dispute changes it
+    earmark(purposes, order, {}, std::min({fall, debt, goodwill_of(order, purposes)}));
+    return purposes;
+}
+
+/// The purposes that give the order's present charges.
+Purposes settled_purposes(const OrderView& order) {
+    return order.purposes ? settled(*order.purposes, order) : purposes_of(order);
 }
 
 } // namespace
@@ -269,20 +295,18 @@ Purposes purposes_of(const OrderView& order) {
 
 Purposes purposes_after(const OrderView& before, const OrderView& after, const Entry& entry,
                         Charges& returned) {
-    Purposes purposes = purposes_of(before);
+    if (entry.tax_change) return after_correction(purposes_of(before), before, after);
+    Purposes purposes = settled_purposes(before);
     const std::int64_t former_bill = bill_of(before, purposes);
     if (!entry.returned.empty()) returned = remove_copies(purposes, before, after);
     if (entry.adjustment && !entry.adjustment->write_off) add_discount(purposes, after, *entry.adjustment);
-    if (entry.tax_change) follow_tax(purposes, before, after);
     const std::int64_t fall = std::max<std::int64_t>(former_bill - bill_of(after, purposes), 0);
     const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
     if (refund < 0) release_refund(purposes, after, entry.refund_id, -refund);
     // A customer who has not paid owes nothing for returned copies.
     if (entry.type == entry_type::order_unpaid ? after.is_unpaid() : refund < 0 && before.is_unpaid())
         std::ranges::fill(purposes.kept, 0);
-    // A paid order may owe the tax of a corrected address. The money for returned copies pays that first.
-    if (!after.is_cancelled())
-        purposes.kept = plus(purposes.kept, part_of(unpaid_part(after, purposes), purposes.kept), -1);
+    pay_debt_from_kept(purposes, after);
     if (MUTANT("forgets-refund-purpose") && entry.adjustment)
         for (const Refund& one : after.refunds)
             release_refund(purposes, after, one.id, one.amount);
@@ -306,8 +330,9 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     return purposes;
 }
 
-Charges charges_by_purposes(const OrderView& order, const Purposes& purposes) {
+Charges charges_by_purposes(const OrderView& order, const Purposes& stored) {
     if (order.is_cancelled()) return Charges(order.lines.size() + 1);
+    const Purposes purposes = settled(stored, order);
     const Charges bill = lesser(plus(agreed_prices(order, purposes), purposes.kept), ordered_prices(order));
     const Charges charges =
         after_goodwill(order, bill, std::max<std::int64_t>(goodwill_of(order, purposes), 0));
@@ -316,13 +341,13 @@ Charges charges_by_purposes(const OrderView& order, const Purposes& purposes) {
 
 std::optional<std::int64_t> forgiven_debt(const OrderView& order) {
     if (!order.purposes || written_off(order) == 0) return std::nullopt;
-    return forgiven(order, *order.purposes);
+    return forgiven(order, settled_purposes(order));
 }
 
 std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
                                const Charges& returned) {
     if (before.unsent == 0) return 0;
-    Purposes purposes = purposes_of(before);
+    Purposes purposes = settled_purposes(before);
     const std::int64_t price =
         sum_of(entry.returned.empty() ? returned : remove_copies(purposes, before, after));
     return std::clamp<std::int64_t>(price - std::max<std::int64_t>(goodwill_of(before, purposes), 0), 0,

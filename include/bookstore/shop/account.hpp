@@ -86,9 +86,12 @@ struct Purposes {
         discounts;                  ///< of the copies that are left; with or without tax, like their prices
     std::vector<std::int64_t> kept; ///< money for returned copies that is not refunded; with tax
     std::vector<RefundPart> refunds = {};
+    /// How far corrected addresses have lowered the bill since money last changed. Below 0: raised it.
+    std::int64_t tax_fall = 0;
     static constexpr auto fields() {
         return list(field("discounts", &Purposes::discounts), field("kept", &Purposes::kept),
-                    field("refunds", &Purposes::refunds));
+                    field("refunds", &Purposes::refunds),
+                    field("tax_fall", &Purposes::tax_fall, hidden_rules_0_4));
     }
     bool operator==(const Purposes&) const = default;
 };

@@ -115,11 +115,18 @@ void check_totals(const shop::Entry& entry, const Ledger::Order& order, const Le
     check_single_payment(entry, order, state, price);
 }
 
+/// Feature level 12: the state that `entry` changes. Corrections of an address that follow each other act
+/// like the last one alone.
+const Ledger::OrderState& starting_point(const shop::Entry& entry, const Ledger::Order& order) {
+    const shop::Entry* first = order.before(entry).first_correction;
+    return order.before(entry.tax_change && first != nullptr ? *first : entry);
+}
+
 /// Feature level 12: the most that a charge may have for copies that came back before `entry`. Refunded
 /// copies stay refunded.
 std::int64_t kept_earlier(const shop::Entry& entry, const Ledger::Order& order,
                           const Ledger::OrderState& state, std::size_t i) {
-    const Ledger::OrderState& before = order.before(entry);
+    const Ledger::OrderState& before = starting_point(entry, order);
     const Position was(order, before, i), is(order, state, i);
     // Then the former charge does not tell that money.
     if (entry.type == shop::entry_type::refund_undone || has_mixed_reductions(before) ||
@@ -164,7 +171,7 @@ std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Ord
                                      const Ledger::OrderState& state, std::int64_t price,
                                      std::int64_t for_copies) {
     using namespace shop::entry_type;
-    const Ledger::OrderState& before = order.before(entry);
+    const Ledger::OrderState& before = starting_point(entry, order);
     const std::int64_t paid = sum_of_amounts(state.payments), written_off = sum_of_amounts(state.written_off),
                        held = paid - state.refunded() + state.unexplained - state.unsent;
     if (has_mixed_reductions(state) || entry.type == refund_undone || (held < 0 && entry.tax_change) ||
@@ -249,17 +256,21 @@ bool is_dispute_of_level_11(const shop::Entry& entry, const Ledger::Order& order
                              state.charged_back});
 }
 
+bool changes_money(const shop::Entry& entry) {
+    using namespace shop::entry_type;
+    const std::array types{order_returned, order_refunded, order_adjusted, order_cancelled,
+                           order_reopened, order_paid,     order_unpaid,   refund_undone};
+    return std::ranges::count(types, entry.type) > 0;
+}
+
 /// From feature level 11 on.
 void check_charges(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state,
                    bool has_level_12) {
-    using namespace shop::entry_type;
-    const std::array changing{order_returned, order_refunded, order_adjusted, order_cancelled,
-                              order_reopened, order_paid,     order_unpaid,   refund_undone};
     // A corrected address may also be the first change under the rules of feature level 12.
     const Ledger::OrderState& before = order.before(entry);
     const bool adopts_rules = entry.booking->purposes && (!before.by_purposes || state.has_older_charges);
-    const bool may_change = std::ranges::count(changing, entry.type) > 0 ||
-                            (entry.tax_change && (adopts_rules || state.prices != before.prices));
+    const bool may_change =
+        changes_money(entry) || (entry.tax_change && (adopts_rules || state.prices != before.prices));
     require(entry.booking->charges.empty() || may_change ||
                 (!has_level_12 && is_dispute_of_level_11(entry, order, state)),
             entry, "changes the charges");
@@ -449,6 +460,9 @@ void Ledger::book(const shop::Entry& entry, const Order& order, OrderState& stat
     move_money(entry, order, state);
     if (state.by_totals && !entry.undone)
         check_charges(entry, order, state, number(entry.number) >= level_12_from);
+    if (changes_money(entry)) state.first_correction = nullptr;
+    if (entry.tax_change && state.by_purposes && state.first_correction == nullptr)
+        state.first_correction = &entry;
     if (entry.expires_at) state.pay_by = entry.expires_at;
     if (entry.invoice) issue(entry, state);
     // An order must not lapse for tax that a corrected address has added.

@@ -99,6 +99,7 @@ void undo_last_step(const Entry& entry, const Ledger::Order& order, Ledger::Orde
     state.named = former.named;
     state.discounts = former.discounts;
     state.written_off = former.written_off;
+    if (first.type != shop::entry_type::order_shipped) state.first_correction = former.first_correction;
     state.has_older_charges = state.has_older_charges || !former.by_totals;
 }
 

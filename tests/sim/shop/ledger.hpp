@@ -72,6 +72,7 @@ struct Ledger {
         bool by_totals = false, by_purposes = false; ///< the rules of feature levels 11 and 12
         bool has_older_charges = false;              ///< from an earlier write-off, or restored by an undoing
         bool has_failed_refund = false, is_repriced = false;
+        const shop::Entry* first_correction = nullptr; ///< of the tax, since money last changed
         // For each charge.
         std::vector<std::int64_t> prices; ///< as ordered, with the present tax
         std::vector<std::int64_t> named,

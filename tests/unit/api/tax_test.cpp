@@ -163,6 +163,49 @@ TEST_CASE_METHOD(Massachusetts, "a returned copy pays the tax that a corrected s
     shows(R"({"refunded": 2500, "reduced_total": 0})");
 }
 
+TEST_CASE_METHOD(Massachusetts, "a wrong state that is corrected back leaves the account as it was",
+                 "[api][tax]") {
+    const auto correct = [&](const char* state) {
+        return shop.staff.patch(path + "/customer", filled(R"({"address": {"state": $}})", state));
+    };
+    const bool undoes_a_step = GENERATE(false, true);
+    const auto meanwhile = [&] {
+        shop.restart_all();
+        if (!undoes_a_step) return;
+        post("adjustments", R"({"item": 1, "amount": -100})").expect(201);
+        post("undo").expect(200);
+    };
+    SECTION("with money for a returned copy") {
+        place(to("NH"));
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        post("returns", copies_of(1)).expect(201);
+        correct("MA").expect(200, R"({"balance": 0})");
+        meanwhile();
+        correct("NH").expect(200, R"({"balance": 0, "flags": null})");
+        post("returns", R"({"lines": [], "refund": 1000})").expect(201);
+        shows(R"({"balance": 0, "reduced_total": 1500})");
+    }
+    SECTION("with a refund that has no purpose") {
+        place(to("MA"));
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        post("returns", R"({"lines": [], "refund": 300})").expect(201);
+        correct("NH").expect(200, R"({"balance": 0, "reduced_total": 2325})");
+        meanwhile();
+        correct("MA").expect(200, R"({"balance": 0, "reduced_total": 2325, "flags": null})");
+    }
+    SECTION("but a tax that was paid back is owed again") {
+        place(to("MA"));
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        correct("NH").expect(200, R"({"balance": -125})");
+        post("returns", R"({"lines": [], "refund": 125})").expect(201, R"({"balance": 0})");
+        meanwhile();
+        correct("MA").expect(200, R"({"balance": 125})");
+    }
+}
+
 TEST_CASE_METHOD(Massachusetts, "the journal learns no postal code", "[api][tax][customers]") {
     place(to("NY", R"({"customer": {"name": "A", "email": "a@mail.example", "address": {"line1": "1 Main St",
         "city": "Brooklyn", "country": "US", "state": "NY", "postal_code": "11201"}}})"));
