@@ -29,7 +29,8 @@ awaitable<http::Response> send_stock_changes(Context& context, ChangeStock chang
         const std::string problem = e.what();
         if (!problem.starts_with("out of stock")) throw;
         throw CommandFailed(problem + (change.take_from_orders
-                                           ? ", and open orders have too few; reservations keep theirs"
+                                           ? ", and open orders have too few; reservations keep theirs, so "
+                                             "count again when those have ended"
                                            : "; any other copies are reserved or in open orders, and "
                                              "--take-from-orders takes them from the newest orders"));
     }
