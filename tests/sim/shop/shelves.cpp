@@ -40,10 +40,12 @@ public:
                     "takes copies that are gone");
     }
 
-    void compare(const shop::StoredBook& stored) {
+    /// `last` is the journal's last entry. Only reservations may have copies that the shelf lacks.
+    void compare(const shop::StoredBook& stored, const shop::Entry& last) {
         const Title& book = books_[stored.id];
         const std::int64_t waiting = book.lacking_before(last_order);
-        if (stored.stock != std::max<std::int64_t>(book.stock, 0) || stored.orderable != book.orderable ||
+        if (stored.stock != std::max<std::int64_t>(book.stock, 0) ||
+            book.stock + reserved(stored.id, last) < 0 || stored.orderable != book.orderable ||
             stored.waiting != waiting || (waiting > 0 && (book.stock > 0 || book.never)))
             throw sim::Failure("the model has " + std::to_string(book.stock) + " free, " +
                                std::to_string(book.orderable) + " orderable and " + std::to_string(waiting) +
@@ -241,7 +243,7 @@ void check_shelves(const Entries& entries, const Ledger& ledger, const Observati
     for (const shop::Entry& entry : entries | std::views::values)
         model.add(entry);
     for (const shop::StoredBook& book : books)
-        model.compare(book);
+        model.compare(book, entries.rbegin()->second);
 }
 
 } // namespace bookstore::shopsim
