@@ -188,7 +188,8 @@ public:
     /// See serve_order().
     CatalogOutcome serve(const StoredBook& book) {
         const OrderLine line = *std::ranges::find(order_.lines, book.id, &SoldLine::item);
-        if (const ShortBook missing = catalog_.shortfall(book.id); missing.copies > 0)
+        // A shortfall lasts while reservations have its copies. Waiting orders are served meanwhile.
+        if (const ShortBook missing = catalog_.shortfall(book.id); missing.copies > 0 && line.on_shelf() > 0)
             return take_away(line, book, missing);
         const std::string arrives = book.book().arrives;
         if (book.stock == 0 && arrives == arrives_never)

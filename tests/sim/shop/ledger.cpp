@@ -427,6 +427,8 @@ Ledger::ByItem Ledger::move_copies(const Entry& entry, const Order& order, const
     require(gives_up || entry.undone || entry.type == order_reopened || entry.type == order_allocated ||
                 entry.type == order_deallocated || entry.stock.empty(),
             entry, "moves copies without a cause");
+    require(entry.type != order_deallocated || entry.shortfall_deltas().front().delta < 0, entry,
+            "takes no copy");
     ByItem expected;
     if (state.status == "completed")
         for (const shop::Line& back : entry.returned)

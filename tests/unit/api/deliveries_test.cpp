@@ -99,6 +99,20 @@ TEST_CASE_METHOD(WrongDelivery, "a checkout that pays for copies that never came
     CHECK(stock(2) == 1);
 }
 
+TEST_CASE_METHOD(WrongDelivery, "a waiting order follows its book during a shortfall that lasts",
+                 "[api][import]") {
+    staff.key("held").post("/v1/reservations", copies_of(2, 2)).expect(201);
+    place(copies_of(2));
+    take_back(GENERATE(false, true));
+    shows(R"({"lines": [{"waiting": 1}]})");
+    staff.patch("/v1/books/2", R"({"arrives": "2030-01-01"})").expect(200);
+    shows(R"({"lines": [{"waiting": 1, "arrives": "2030-01-01"}]})");
+    REQUIRE(each(staff.all("/v1/journal?order=1&limit=9", "entries"), "type") ==
+            R"(["order.placed","order.deallocated","order.rescheduled"])");
+    staff.patch("/v1/books/2", R"({"arrives": "never"})").expect(200);
+    shows(R"({"status": "cancelled"})");
+}
+
 TEST_CASE_METHOD(WrongDelivery, "an undone shipment brings back no copies that never came", "[api][import]") {
     place(copies_of(2, GENERATE(2, 3)));
     post("shipment").expect(200);
