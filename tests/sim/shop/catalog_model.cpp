@@ -177,13 +177,14 @@ void deduct_held(json::object& book, std::int64_t former_stock) {
 }
 
 /// The books after waiting orders have got free copies, and open orders have given up missing ones.
+/// Reservations keep theirs, so those are not for sale, and no order waits for them.
 BookSet with_orders_served(BookSet books) {
     for (const std::uint64_t id : ids_where(books, [](const auto&) { return true; })) {
-        const std::int64_t waiting = count_in(*books[id], "waiting"),
-                           given = std::min(number_in(*books[id], "stock"), waiting);
-        if (given == 0) continue;
+        const std::int64_t stock = number_in(*books[id], "stock"), waiting = count_in(*books[id], "waiting"),
+                           given = std::clamp(stock, -count_in(*books[id], "unshipped"), waiting);
+        if (given == 0 && stock >= 0) continue;
         json::object book = *books[id];
-        merge_into(book, {{"delta", -given}, {"waiting", waiting - given}});
+        merge_into(book, {{"stock", std::max<std::int64_t>(stock - given, 0)}, {"waiting", waiting - given}});
         if (given == waiting) book.erase("waiting");
         put_book(books, std::move(book));
     }
