@@ -122,10 +122,11 @@ std::int64_t unpaid_part(const OrderView& order, const Purposes& purposes) {
            granted_refunds(order);
 }
 
-/// A write-off forgives only what is still unpaid.
+/// A write-off or a waived tax forgives only what is still unpaid.
 std::int64_t forgiven(const OrderView& order, const Purposes& purposes) {
     if (MUTANT("keeps-write-off")) return written_off(order);
-    return std::max<std::int64_t>(std::min(unpaid_part(order, purposes), written_off(order)), 0);
+    return std::max<std::int64_t>(
+        std::min(unpaid_part(order, purposes), written_off(order) + purposes.waived_tax), 0);
 }
 
 // ---- The purposes of refunds ----
@@ -210,17 +211,27 @@ void add_discount(Purposes& purposes, const OrderView& order, const Adjustment& 
 
 /// A paid order may owe the tax of a corrected address. The money for returned copies pays that first.
 void pay_debt_from_kept(Purposes& purposes, const OrderView& order) {
-    if (order.is_cancelled()) return;
-    purposes.kept = plus(purposes.kept, part_of(unpaid_part(order, purposes), purposes.kept), -1);
+    const Charges used = part_of(unpaid_part(order, purposes), purposes.kept);
+    if (order.is_cancelled() || sum_of(used) == 0) return;
+    purposes.kept = plus(purposes.kept, used, -1);
+    purposes.kept_for_tax = plus(used, purposes.kept_for_tax);
 }
 
 /// Gives no money a new purpose, because the address may be corrected back. settled() does that.
 Purposes after_correction(Purposes purposes, const OrderView& before, const OrderView& after) {
-    const std::int64_t former_bill = bill_of(before, purposes);
     const Charges former = ordered_prices(before), prices = ordered_prices(after);
-    for (std::size_t i = 0; i < prices.size(); ++i)
-        purposes.kept[i] = fraction(prices[i], purposes.kept[i], former[i]);
+    if (sum_of(prices) < sum_of(former))
+        purposes.kept = plus(purposes.kept, std::exchange(purposes.kept_for_tax, {}));
+    const std::int64_t former_bill = bill_of(before, purposes);
+    for (Charges* amounts : {&purposes.kept, &purposes.kept_for_tax})
+        for (std::size_t i = 0; i < std::min(amounts->size(), prices.size()); ++i)
+            (*amounts)[i] = fraction(prices[i], (*amounts)[i], former[i]);
     purposes.tax_fall += former_bill - bill_of(after, purposes);
+    // A bill that was refunded or written off in full has no tax.
+    if (sum_of(before.charges) == 0) {
+        purposes.waived_tax = 0;
+        purposes.waived_tax = sum_of(charges_by_purposes(after, purposes));
+    }
     return purposes;
 }
 
@@ -302,10 +313,14 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     if (entry.adjustment && !entry.adjustment->write_off) add_discount(purposes, after, *entry.adjustment);
     const std::int64_t fall = std::max<std::int64_t>(former_bill - bill_of(after, purposes), 0);
     const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
-    if (refund < 0) release_refund(purposes, after, entry.refund_id, -refund);
+    if (refund < 0) {
+        release_refund(purposes, after, entry.refund_id, -refund);
+        purposes.waived_tax = 0;
+    }
     // A customer who has not paid owes nothing for returned copies.
     if (entry.type == entry_type::order_unpaid ? after.is_unpaid() : refund < 0 && before.is_unpaid())
         std::ranges::fill(purposes.kept, 0);
+    if (after.received() != before.received()) purposes.kept_for_tax.clear();
     pay_debt_from_kept(purposes, after);
     if (MUTANT("forgets-refund-purpose") && entry.adjustment)
         for (const Refund& one : after.refunds)
@@ -327,6 +342,8 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
         repaid = goodwill;
     earmark(purposes, after, {}, std::min(repaid, goodwill));
     pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), purposes.kept));
+    // The tax was deducted from a full refund, so the customer has paid it.
+    if (sum_of(purposes.kept) == 0 && granted_refunds(after) > 0) purposes.kept_for_tax.clear();
     return purposes;
 }
 

@@ -401,8 +401,8 @@ Refusal Refused::refusal() const {
                 "could be undone."};
     case Reason::step_superseded:
         return {409, "order-state",
-                "A later change depends on this step, so it cannot be undone. The order's payments and "
-                "refunds must first be as they were just after the step."};
+                "A later change depends on this step, so it cannot be undone. The order's payments, "
+                "refunds and tax must first be as they were just after the step."};
     case Reason::step_at_stripe:
         return {409, "order-state",
                 "Stripe was asked to refund money for this step, so it cannot be undone."};

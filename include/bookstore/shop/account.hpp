@@ -88,10 +88,14 @@ struct Purposes {
     std::vector<RefundPart> refunds = {};
     /// How far corrected addresses have lowered the bill since money last changed. Below 0: raised it.
     std::int64_t tax_fall = 0;
+    std::vector<std::int64_t> kept_for_tax = {}; ///< has left `kept` to pay the tax of a corrected address
+    std::int64_t waived_tax = 0; ///< that a corrected address would have added to charges of 0
     static constexpr auto fields() {
         return list(field("discounts", &Purposes::discounts), field("kept", &Purposes::kept),
                     field("refunds", &Purposes::refunds),
-                    field("tax_fall", &Purposes::tax_fall, hidden_rules_0_4));
+                    field("tax_fall", &Purposes::tax_fall, hidden_rules_0_4),
+                    field("kept_for_tax", &Purposes::kept_for_tax, hidden_rules_0_4),
+                    field("waived_tax", &Purposes::waived_tax, rules_0_4));
     }
     bool operator==(const Purposes&) const = default;
 };

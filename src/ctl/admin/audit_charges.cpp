@@ -80,6 +80,7 @@ std::string_view broken_totals_rule(const shop::OrderView& order) {
         // A write-off forgives only money that has not come.
         for (const shop::Adjustment& one : order.adjustments)
             if (one.write_off && charged_sum(order) + refunds >= order.received()) reductions += one.amount;
+        reductions -= order.purposes->waived_tax;
         for (const shop::RefundPart& part : order.purposes->refunds)
             refunds -= part.amount;
     }
@@ -113,6 +114,9 @@ std::string_view broken_return_rule(const shop::OrderView& order, const shop::En
 /// Level 12: the change of the purposes.
 std::string_view broken_purpose_rule(const shop::OrderView& order, const shop::Entry& entry,
                                      const shop::OrderView& after, const shop::Purposes& purposes) {
+    if (purposes.waived_tax > (order.purposes ? order.purposes->waived_tax : 0) &&
+        !(entry.tax_change && charged_sum(order) == 0))
+        return "it waives a tax that is due";
     for (std::size_t i = 0; i < after.charges.size(); ++i) {
         const bool is_line = i < order.lines.size();
         const shop::ItemId item = is_line ? order.lines[i].item : shop::ItemId{};

@@ -52,7 +52,7 @@ void JournalAudit::add_to_queues(const shop::Entry& entry) {
             orderable_[number(book->id)] = book->orderable;
         if (entry.type == type::stock_opened) { // entries may be lost before it
             awaited_[number(book->id)] = book->waiting;
-            shortfalls_.erase(number(book->id));
+            if (restored_ != shop::EntryNumber{}) shortfalls_.erase(number(book->id));
             holders_.clear();
             queues_.erase(queues_.lower_bound({book->id, {}}),
                           queues_.upper_bound({book->id, shop::OrderNumber{shop::order_number_max}}));

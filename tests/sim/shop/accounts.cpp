@@ -68,7 +68,7 @@ std::int64_t rounding_of(const Ledger::Order& order, const Ledger::OrderState& s
 
 /// Whether the charges do not tell which part of them is written off, refunded, or kept for returned copies.
 bool has_mixed_reductions(const Ledger::OrderState& state) {
-    return state.has_older_charges ||
+    return state.has_older_charges || state.waived_tax > 0 ||
            (sum_of_amounts(state.written_off) > 0 && (state.ever_refunded > 0 || state.is_repriced));
 }
 
@@ -122,6 +122,11 @@ const Ledger::OrderState& starting_point(const shop::Entry& entry, const Ledger:
     return order.before(entry.tax_change && first != nullptr ? *first : entry);
 }
 
+/// Whether `entry` may give back money for returned copies that has paid the tax of an earlier correction.
+bool may_free_kept_money(const shop::Entry& entry, const Ledger::OrderState& before) {
+    return entry.tax_change && before.is_repriced && !before.returned.empty();
+}
+
 /// Feature level 12: the most that a charge may have for copies that came back before `entry`. Refunded
 /// copies stay refunded.
 std::int64_t kept_earlier(const shop::Entry& entry, const Ledger::Order& order,
@@ -130,7 +135,7 @@ std::int64_t kept_earlier(const shop::Entry& entry, const Ledger::Order& order,
     const Position was(order, before, i), is(order, state, i);
     // Then the former charge does not tell that money.
     if (entry.type == shop::entry_type::refund_undone || has_mixed_reductions(before) ||
-        (before.status == "cancelled" && state.is_repriced))
+        may_free_kept_money(entry, before) || (before.status == "cancelled" && state.is_repriced))
         return is.with_tax((was.ordered - was.unsupplied) * was.cost) - is.with_tax(was.left * was.cost);
     if (entry.type == shop::entry_type::order_unpaid && order.placed->payment_id.empty() &&
         state.money() < before.charged && !state.is_repriced)
@@ -175,7 +180,7 @@ std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Ord
     const std::int64_t paid = sum_of_amounts(state.payments), written_off = sum_of_amounts(state.written_off),
                        held = paid - state.refunded() + state.unexplained - state.unsent;
     if (has_mixed_reductions(state) || entry.type == refund_undone || (held < 0 && entry.tax_change) ||
-        (state.charged_back > 0 && paid > *order.placed->total))
+        may_free_kept_money(entry, before) || (state.charged_back > 0 && paid > *order.placed->total))
         return std::nullopt;
     const bool is_plain = state.ever_refunded == 0 && !state.is_repriced;
     if (is_plain && has_any_copy(order, state)) return std::clamp(held, price - written_off, price);
@@ -218,8 +223,11 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
             "asks for money for returned copies");
     // A write-off forgives only money that has not come.
     const bool is_overpaid = sum_of_amounts(state.payments) - state.ever_refunded > state.charged;
-    require(reduced <= state.ever_refunded + (is_overpaid ? 0 : written_off), entry,
+    require(reduced <= state.ever_refunded + state.waived_tax + (is_overpaid ? 0 : written_off), entry,
             "charges less than was agreed");
+    require(!entry.tax_change || before.charged > 0 ||
+                state.balance() <= std::max(before.balance(), state.unexplained),
+            entry, "asks for the tax of a bill that was 0");
     // A refund by several methods has several entries. Only the first one names the copies.
     const bool continues =
         entry.type == shop::entry_type::order_returned && !entry.step && entry.returned.empty();
@@ -326,7 +334,10 @@ std::vector<std::int64_t> prices_with(const shop::Entry& placed, std::vector<std
 void follow_tax(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
     const shop::Taxation& to = entry.tax_change->to;
     state.prices = prices_with(*order.placed, to.added_tax);
-    state.is_repriced = state.is_repriced || state.prices != order.before(entry).prices;
+    const Ledger::OrderState& before = order.before(entry);
+    state.is_repriced = state.is_repriced || state.prices != before.prices;
+    if (before.charged == 0 && before.status != "cancelled")
+        state.waived_tax += above_zero(sum_of_amounts(state.prices) - sum_of_amounts(before.prices));
     for (std::size_t i = 0; i < order.placed->lines.size(); ++i) {
         const Position line(order, state, i);
         const std::int64_t percent = tax_added_by(*order.placed).empty() ? 0 : std::stoll(to.rates.at(i));

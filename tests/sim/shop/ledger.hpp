@@ -73,6 +73,7 @@ struct Ledger {
         bool has_older_charges = false;              ///< from an earlier write-off, or restored by an undoing
         bool has_failed_refund = false, is_repriced = false;
         const shop::Entry* first_correction = nullptr; ///< of the tax, since money last changed
+        std::int64_t waived_tax = 0;                   ///< at most: by corrections while nothing was charged
         // For each charge.
         std::vector<std::int64_t> prices; ///< as ordered, with the present tax
         std::vector<std::int64_t> named,

@@ -179,12 +179,23 @@ TEST_CASE_METHOD(Massachusetts, "a wrong state that is corrected back leaves the
         place(to("NH"));
         post("payment").expect(200);
         post("shipment").expect(200);
+        const bool corrects_first = GENERATE(false, true);
+        if (corrects_first) correct("MA").expect(200, R"({"balance": 125})");
         post("returns", copies_of(1)).expect(201);
-        correct("MA").expect(200, R"({"balance": 0})");
+        if (!corrects_first) correct("MA").expect(200, R"({"balance": 0})");
         meanwhile();
         correct("NH").expect(200, R"({"balance": 0, "flags": null})");
         post("returns", R"({"lines": [], "refund": 1000})").expect(201);
         shows(R"({"balance": 0, "reduced_total": 1500})");
+    }
+    SECTION("but a tax that was deducted from a full refund is owed") {
+        place(to("NH"));
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        correct("MA").expect(200);
+        post("returns", copies_of(1, 1, R"({"refund": 937})")).expect(201, R"({"balance": 0})");
+        meanwhile();
+        correct("NH").expect(200, R"({"balance": -63})");
     }
     SECTION("with a refund that has no purpose") {
         place(to("MA"));
@@ -203,6 +214,37 @@ TEST_CASE_METHOD(Massachusetts, "a wrong state that is corrected back leaves the
         post("returns", R"({"lines": [], "refund": 125})").expect(201, R"({"balance": 0})");
         meanwhile();
         correct("MA").expect(200, R"({"balance": 125})");
+    }
+}
+
+TEST_CASE_METHOD(Massachusetts, "a corrected state does not bring back a bill that is refunded or forgiven",
+                 "[api][tax]") {
+    place(to("NH"));
+    post("invoices").expect(201);
+    post("shipment").expect(200);
+    const bool is_refunded = GENERATE(false, true);
+    if (is_refunded) {
+        post("payment").expect(200);
+        post("returns", R"({"lines": [], "refund": 2500, "method": "cash"})").expect(201);
+    } else {
+        post("adjustments", R"({"write_off": true})").expect(201);
+    }
+    shop.settle();
+    const std::string invoices = each(shop.staff.all("/v1/invoices?limit=9", "invoices"), "number");
+    for (const char* state : {"MA", "NH", "NY", "MA"}) {
+        shop.staff.patch(path + "/customer", filled(R"({"address": {"state": $}})", state)).expect(200);
+        shows(R"({"balance": 0, "reduced_total": 0, "flags": null})");
+        reports(R"({"tax": 0})");
+    }
+    CHECK(each(shop.staff.all("/v1/invoices?limit=9", "invoices"), "number") == invoices);
+    if (is_refunded) {
+        shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/0/id"))
+            .expect(200, R"({"balance": 125})");
+    } else {
+        shop.staff.patch(path + "/customer", R"({"address": {"state": "NH"}})").expect(200);
+        post("undo").expect(200, R"({"balance": 2500})");
+        shop.staff.patch(path + "/customer", R"({"address": {"state": "MA"}})")
+            .expect(200, R"({"balance": 2625})");
     }
 }
 

@@ -207,6 +207,8 @@ TEST_CASE("a discount, a refund or a write-off that loses its purpose is named",
     const shop::Entry lowered = with_purposes(adjusting_entry(discount, {-20, 0}), 20);
     const shop::Entry back = booked(return_entry(1, 1, 100), {-100, 0});
     const shop::Entry forgiven = adjusting_entry({.write_off = true, .amount = -250}, {-200, -50});
+    shop::Entry waiving = with_purposes(booked(paid, {-20, 0}), 0);
+    waiving.booking.value().purposes.value().waived_tax = 20;
     check_cases(
         12,
         {{{lowered, with_purposes(booked(return_entry(1, 1, 0), {-90, 0}), 10)}, ""},
@@ -216,6 +218,7 @@ TEST_CASE("a discount, a refund or a write-off that loses its purpose is named",
          {{paid, back, lowered}, ""},
          {{paid, back, with_purposes(adjusting_entry(discount, {}), 20, 20)}, "a refund loses its purpose"},
          {{paid, booked(change_entry(step::order_disputed), {-200, -50})}, "it changes the charges"},
+         {{waiving}, "it waives a tax that is due"},
          {{forgiven, booked(paid, {200, 50})}, ""},
          {{forgiven, paid}, "fall by more than the refund"}});
 }
@@ -280,6 +283,12 @@ TEST_CASE("a shortfall takes its copies from the newest open order", "[ctl][audi
               .mismatches.kept.empty());
     CHECK(after_damage({losing_entry(1, 1)}).mismatches.kept ==
           Faults{"entry 5 takes item 3 from an order before order 2, which has copies"});
+
+    // A shortfall may last beyond a recovery, which opens the stock again.
+    shop::Entry opened = of_order(0, change_entry(step::stock_opened)), settled = damage;
+    opened.book.emplace().id = novel;
+    settled.shortfall = shop::Shortfall{{{novel, -1}}};
+    CHECK(after_damage({opened, settled}).shortfalls().at(number(novel)) == 0);
 
     ShopFacts facts{{ReplicaFacts{}}, {ReplicaFacts{}}, ""};
     facts.catalogs[0].journal_head = shop::EntryNumber{4};
