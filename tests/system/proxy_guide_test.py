@@ -128,13 +128,18 @@ class Guide(ProxyTest):
             finally:
                 broken.shutdown()
 
-    def try_example(self, start_proxy) -> None:
+    def try_example(self, start_proxy, has_noticed=lambda: True) -> None:
+        """`has_noticed`: whether the proxy knows that no frontend can sell."""
+        def shows_pages_until_it_has_noticed() -> bool:
+            is_last = http.request(self.public, 'GET', '/v1/shop/ready').status == 503 and has_noticed()
+            self.assertEqual({200}, {answer.status for answer in ask_all(address, [('GET', '/')] * 8)})
+            return is_last
+
         self.assert_avoids_a_half_broken_frontend(start_proxy)
         address = start_proxy()
         self.assert_serves_only_the_public(address)
         self.shop.kill('order', 0)
-        wait_until(lambda: http.request(self.public, 'GET', '/v1/shop/ready').status == 503)
-        self.assertEqual(200, http.request(address, 'GET', '/').status)
+        wait_until(shows_pages_until_it_has_noticed)
         self.lose_the_frontend(address)
 
     def test_nginx(self) -> None:
@@ -147,7 +152,8 @@ class Guide(ProxyTest):
     def test_haproxy(self) -> None:
         config = HAPROXY.split('frontend web')[0] + '  log stdout format raw daemon\n' + self.local(
             block_with('frontend shop')).replace('frontend shop', 'frontend shop\n  bind 127.0.0.1:{port}')
-        self.try_example(lambda: self.proxy('haproxy', ['haproxy', '-f', '{folder}/config'], config))
+        self.try_example(lambda: self.proxy('haproxy', ['haproxy', '-f', '{folder}/config'], config),
+                         lambda: 'backend selling has no server' in self.proxy_log.read_text())
         self.assertIn('GET /office 200', self.proxy_log.read_text())
 
     def test_caddy(self) -> None:
