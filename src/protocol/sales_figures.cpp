@@ -98,6 +98,41 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
     return parts;
 }
 
+std::vector<SalesPart> moved_refunds(const std::vector<SalesPart>& refunds, const shop::Entry& entry,
+                                     const shop::OrderView& after) {
+    SalesSum sum;
+    const auto add = [&](const std::string& country, std::string_view rate, std::int64_t amount) {
+        sum.add({.rate = std::string(rate.empty() ? SalesPart::no_rate : rate),
+                 .figures = {.takings = amount, .refunds = amount},
+                 .country = country,
+                 .method = shop::method_of(after, entry),
+                 .currency = after.currency,
+                 .test = after.test.value_or(false)});
+    };
+    const std::string place = after.tax_place().value_or("unknown");
+    const bool had_rates = entry.tax_change && !entry.tax_change->from.tax.empty();
+    shop::OrderView unrefunded = after;
+    unrefunded.charges = shop::charges_of(after);
+    for (const SalesPart& part : refunds) {
+        const std::int64_t amount = part.figures.refunds;
+        if (part.rate.empty()) {
+            const auto line = std::ranges::find(after.lines, part.item, &shop::SoldLine::item);
+            unrefunded.charges[static_cast<std::size_t>(line - after.lines.begin())] += amount;
+            continue;
+        }
+        add(part.country, part.rate, -amount);
+        if (part.rate != SalesPart::no_rate || !had_rates) continue;
+        // An overpayment has no rate, and counts as shipping by book.
+        add(place, part.rate, amount);
+        unrefunded.charges.back() -= amount;
+    }
+    for (const shop::Share& share : shop::by_rate(unrefunded, shop::Basis::charged))
+        add(place, share.rate, share.gross);
+    for (const shop::Share& share : shop::by_rate(after, shop::Basis::charged))
+        add(place, share.rate, -share.gross);
+    return sum.parts();
+}
+
 void SalesSum::add(SalesPart part) {
     if (has_no_sales(part)) return;
     SalesPart& sum =

@@ -77,6 +77,8 @@ void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base
 
 // ---- ledger.cpp ----
 
+/// The largest debt that corrected addresses can explain.
+std::int64_t further_tax(const OrderView& order);
 /// Whether the order waits, although a dispute or a refund in Stripe's dashboard has taken all its money.
 bool waits_without_money(const OrderView& order);
 

@@ -362,6 +362,8 @@ Entry entry_of(Order order);
 /// ends here, so a catalog that takes the entry over reaches the same state. Sets the numbers of the entry
 /// and of its book. `reserves`: the entry makes a reservation, which gets its number.
 void publish(Catalog& catalog, Entry& entry, bool reserves = false);
+/// The number that publish() would give `entry` now.
+EntryNumber coming_number(const Catalog& catalog, const Entry& entry);
 
 CatalogOutcome decide(Catalog& catalog, const StartJournal& start);
 CatalogOutcome decide(Catalog& catalog, const OpenStock& open);

@@ -97,8 +97,16 @@ Charges agreed_prices(const OrderView& order, const Purposes& purposes) {
     return plus(prices, lesser(with_tax(order, purposes.discounts), prices), -1);
 }
 
+/// The money for returned copies that stays charged for them.
+Charges free_kept(const Purposes& purposes) {
+    Charges amounts = plus(purposes.kept, purposes.kept_for_tax, -1);
+    for (std::int64_t& amount : amounts)
+        amount = std::max<std::int64_t>(amount, 0);
+    return amounts;
+}
+
 std::int64_t bill_of(const OrderView& order, const Purposes& purposes) {
-    return sum_of(agreed_prices(order, purposes)) + sum_of(purposes.kept);
+    return sum_of(agreed_prices(order, purposes)) + sum_of(free_kept(purposes));
 }
 
 std::int64_t written_off(const OrderView& order) {
@@ -122,14 +130,81 @@ std::int64_t unpaid_part(const OrderView& order, const Purposes& purposes) {
            granted_refunds(order);
 }
 
+/// The sum of `bill` with the order's present tax.
+std::int64_t price_of(const ForgivenBill& bill, const OrderView& order) {
+    const Charges prices = prices_without(order, bill.returned);
+    const Charges discounts = with_tax(order, plus(Charges(prices.size()), bill.discounts));
+    return sum_of(prices) - sum_of(lesser(discounts, prices));
+}
+
+/// The write-offs, less the tax that corrected addresses have taken from their bill since.
+std::int64_t write_offs_left(const OrderView& order, const Purposes& purposes) {
+    const std::optional<ForgivenBill>& bill = purposes.forgiven_bill;
+    if (!bill) return written_off(order);
+    return std::max<std::int64_t>(std::min(price_of(*bill, order) - bill->rest, written_off(order)), 0);
+}
+
 /// A write-off or a waived tax forgives only what is still unpaid.
 std::int64_t forgiven(const OrderView& order, const Purposes& purposes) {
     if (MUTANT("keeps-write-off")) return written_off(order);
     return std::max<std::int64_t>(
-        std::min(unpaid_part(order, purposes), written_off(order) + purposes.waived_tax), 0);
+        std::min(unpaid_part(order, purposes), write_offs_left(order, purposes) + purposes.waived_tax), 0);
+}
+
+// ---- Money for returned copies under another tax ----
+
+/// The charge at another price of its line, whose price without tax is `shown`.
+std::int64_t repriced(const EarlierCharge& charge, std::int64_t price, std::int64_t shown) {
+    if (price == charge.price) return charge.amount;
+    return fraction(price, fraction(shown, charge.amount, charge.price), shown);
+}
+
+/// The money for returned copies in `charge` under the order's present tax. `i` is its position.
+std::int64_t kept_in(const EarlierCharge& charge, const OrderView& order, const Purposes& purposes,
+                     std::size_t i) {
+    const std::int64_t amount = repriced(charge, ordered_prices(order)[i], shown_price(order, i));
+    return std::max<std::int64_t>(amount - agreed_prices(order, purposes)[i], 0);
+}
+
+/// The charge before the corrections, unless money has changed it since. Each correction starts from there,
+/// so that roundings do not add up.
+EarlierCharge uncorrected_charge(const OrderView& order, const Purposes& purposes, std::size_t i) {
+    if (i < purposes.uncorrected.size() && purposes.uncorrected[i].price > 0 &&
+        kept_in(purposes.uncorrected[i], order, purposes, i) == purposes.kept[i])
+        return purposes.uncorrected[i];
+    if (purposes.kept[i] == 0) return {};
+    return {agreed_prices(order, purposes)[i] + purposes.kept[i], ordered_prices(order)[i]};
+}
+
+void set_kept(Purposes& purposes, const OrderView& order, std::size_t i, const EarlierCharge& charge) {
+    purposes.uncorrected.resize(purposes.kept.size());
+    purposes.uncorrected[i] = charge;
+    purposes.kept[i] = kept_in(charge, order, purposes, i);
+}
+
+/// Charges the copies again that `part` has refunded. Its `amount` has the tax of its own time.
+void keep_again(Purposes& purposes, const OrderView& order, const RefundPart& part, std::int64_t amount) {
+    const std::size_t i = charge_of(part.item, order);
+    const std::int64_t price = ordered_prices(order)[i];
+    if (part.price == 0 || part.price == price) {
+        purposes.kept[i] += amount;
+        return;
+    }
+    EarlierCharge charge = uncorrected_charge(order, purposes, i);
+    if (charge.price == 0) charge = {agreed_prices(order, purposes)[i], price};
+    set_kept(purposes, order, i, {repriced(charge, part.price, shown_price(order, i)) + amount, part.price});
 }
 
 // ---- The purposes of refunds ----
+
+/// Adds it if it is missing under the present tax.
+RefundPart& part_for(Purposes& purposes, const Refund& refund, ItemId item) {
+    const auto same = std::ranges::find_if(purposes.refunds, [&](const RefundPart& part) {
+        return part.refund == refund.id && part.item == item && part.price == 0;
+    });
+    return same != purposes.refunds.end() ? *same
+                                          : purposes.refunds.emplace_back(RefundPart{refund.id, item});
+}
 
 /// Gives `amount` of the newest refunds a purpose: see RefundPart::item.
 void earmark(Purposes& purposes, const OrderView& order, ItemId item, std::int64_t amount) {
@@ -139,11 +214,7 @@ void earmark(Purposes& purposes, const OrderView& order, ItemId item, std::int64
         for (const RefundPart& part : purposes.refunds)
             free -= part.refund == refund.id ? part.amount : 0;
         if (free <= 0) continue;
-        auto same = std::ranges::find_if(purposes.refunds, [&](const RefundPart& part) {
-            return part.refund == refund.id && part.item == item;
-        });
-        if (same == purposes.refunds.end()) same = purposes.refunds.insert(same, RefundPart{refund.id, item});
-        same->amount += std::min(free, amount);
+        part_for(purposes, refund, item).amount += std::min(free, amount);
         amount -= free;
     }
 }
@@ -161,13 +232,16 @@ void release_refund(Purposes& purposes, const OrderView& order, const std::strin
         const std::int64_t freed = std::clamp<std::int64_t>(most, 0, part.amount);
         part.amount -= freed;
         amount -= freed;
-        if (part.item != ItemId{}) purposes.kept[charge_of(part.item, order)] += freed;
+        const std::int64_t deducted = part.refund == id ? std::exchange(part.deducted, 0) : 0;
+        if (part.item != ItemId{} && freed + deducted > 0)
+            keep_again(purposes, order, part, freed + deducted);
     };
     for (RefundPart& part : purposes.refunds)
         if (part.refund == id) release(part, amount);
     for (RefundPart& part : purposes.refunds | std::views::reverse)
         release(part, -goodwill_of(order, purposes));
-    std::erase_if(purposes.refunds, [](const RefundPart& part) { return part.amount == 0; });
+    std::erase_if(purposes.refunds,
+                  [](const RefundPart& part) { return part.amount == 0 && part.deducted == 0; });
 }
 
 /// The money that the shop owes beyond the bill. Goodwill has repaid none of it.
@@ -204,40 +278,39 @@ void add_discount(Purposes& purposes, const OrderView& order, const Adjustment& 
     wanted[charge_of(adjustment.item, order)] -= adjustment.amount;
     purposes.discounts = lesser(wanted, shown_prices_of_rest(order));
     const Charges beyond = plus(with_tax(order, wanted), with_tax(order, purposes.discounts), -1);
-    purposes.kept = plus(purposes.kept, lesser(beyond, purposes.kept), -1);
+    purposes.kept = plus(purposes.kept, lesser(beyond, free_kept(purposes)), -1);
 }
 
 // ---- Corrected addresses ----
 
-/// A paid order may owe the tax of a corrected address. The money for returned copies pays that first.
-void pay_debt_from_kept(Purposes& purposes, const OrderView& order) {
-    const Charges used = part_of(unpaid_part(order, purposes), purposes.kept);
-    if (order.is_cancelled() || sum_of(used) == 0) return;
-    purposes.kept = plus(purposes.kept, used, -1);
-    purposes.kept_for_tax = plus(used, purposes.kept_for_tax);
+/// `order` does not have the write-off yet.
+void note_write_off(Purposes& purposes, const OrderView& order, const Adjustment& write_off) {
+    if (order.added_tax.empty()) return;
+    ForgivenBill bill{returned_copies(order), purposes.discounts};
+    bill.rest = price_of(bill, order) - write_offs_left(order, purposes) + write_off.amount;
+    purposes.forgiven_bill = std::move(bill);
 }
 
-/// Gives no money a new purpose, because the address may be corrected back. settled() does that.
-Purposes after_correction(Purposes purposes, const OrderView& before, const OrderView& after) {
-    const Charges former = ordered_prices(before), prices = ordered_prices(after);
-    if (sum_of(prices) < sum_of(former))
-        purposes.kept = plus(purposes.kept, std::exchange(purposes.kept_for_tax, {}));
-    const std::int64_t former_bill = bill_of(before, purposes);
-    for (Charges* amounts : {&purposes.kept, &purposes.kept_for_tax})
-        for (std::size_t i = 0; i < std::min(amounts->size(), prices.size()); ++i)
-            (*amounts)[i] = fraction(prices[i], (*amounts)[i], former[i]);
-    purposes.tax_fall += former_bill - bill_of(after, purposes);
-    // A bill that was refunded or written off in full has no tax.
-    if (sum_of(before.charges) == 0) {
-        purposes.waived_tax = 0;
-        purposes.waived_tax = sum_of(charges_by_purposes(after, purposes));
-    }
-    return purposes;
+/// A paid order may owe the tax of a corrected address. The money for returned copies pays that first.
+void pay_debt_from_kept(Purposes& purposes, const OrderView& order) {
+    const Charges used = part_of(unpaid_part(order, purposes), free_kept(purposes));
+    if (!order.is_cancelled() && sum_of(used) > 0) purposes.kept_for_tax = plus(used, purposes.kept_for_tax);
+}
+
+/// The tax was deducted from a full refund, so the customer has paid it, unless that refund is taken back.
+void deduct_tax_from_refund(Purposes& purposes, const OrderView& order) {
+    if (sum_of(free_kept(purposes)) > 0 || order.refunds.empty()) return;
+    for (std::size_t i = 0; i < order.lines.size(); ++i)
+        if (purposes.kept[i] > 0)
+            part_for(purposes, order.refunds.back(), order.lines[i].item).deducted +=
+                std::exchange(purposes.kept[i], 0);
+    purposes.kept_for_tax.clear();
 }
 
 /// Kept money pays for a higher tax, and goodwill repays a lower one. The next change of money stores that.
-Purposes settled(Purposes purposes, const OrderView& order) {
-    const std::int64_t fall = std::exchange(purposes.tax_fall, 0);
+Purposes with_tax_paid(Purposes purposes, const OrderView& order) {
+    const std::int64_t fall = std::exchange(purposes.tax_fall, std::nullopt).value_or(0);
+    if (fall > 0) purposes.kept_for_tax.clear();
     pay_debt_from_kept(purposes, order);
     const std::int64_t debt = -unpaid_part(order, purposes); // no later dispute changes it
     earmark(purposes, order, {}, std::min({fall, debt, goodwill_of(order, purposes)}));
@@ -245,8 +318,28 @@ Purposes settled(Purposes purposes, const OrderView& order) {
 }
 
 /// The purposes that give the order's present charges.
-Purposes settled_purposes(const OrderView& order) {
-    return order.purposes ? settled(*order.purposes, order) : purposes_of(order);
+Purposes present_purposes(const OrderView& order) {
+    return order.purposes ? with_tax_paid(*order.purposes, order) : purposes_of(order);
+}
+
+/// Gives no money a new purpose, because the address may be corrected back. with_tax_paid() does that.
+Purposes after_correction(const Purposes& former, const OrderView& before, const OrderView& after) {
+    if (before.added_tax.empty()) return former; // the prices stay
+    Purposes purposes = former;
+    purposes.corrected_after_payment = was_paid_in_full(after);
+    for (std::size_t i = 0; i < purposes.kept.size(); ++i)
+        set_kept(purposes, after, i, uncorrected_charge(before, former, i));
+    for (RefundPart& part : purposes.refunds)
+        if (part.price == 0 && part.item != ItemId{})
+            part.price = ordered_prices(before)[charge_of(part.item, before)];
+    // A bill that was refunded or written off in full before the corrections has no tax.
+    if (!former.tax_fall && sum_of(before.charges) == 0) {
+        purposes.waived_tax = 0;
+        purposes.waived_tax = sum_of(charges_by_purposes(after, purposes));
+    } else {
+        purposes.tax_fall = former.tax_fall.value_or(0) + bill_of(before, former) - bill_of(after, purposes);
+    }
+    return purposes;
 }
 
 } // namespace
@@ -307,27 +400,30 @@ Purposes purposes_of(const OrderView& order) {
 Purposes purposes_after(const OrderView& before, const OrderView& after, const Entry& entry,
                         Charges& returned) {
     if (entry.tax_change) return after_correction(purposes_of(before), before, after);
-    Purposes purposes = settled_purposes(before);
+    Purposes purposes = present_purposes(before);
     const std::int64_t former_bill = bill_of(before, purposes);
     if (!entry.returned.empty()) returned = remove_copies(purposes, before, after);
     if (entry.adjustment && !entry.adjustment->write_off) add_discount(purposes, after, *entry.adjustment);
+    if (entry.adjustment && entry.adjustment->write_off) note_write_off(purposes, before, *entry.adjustment);
     const std::int64_t fall = std::max<std::int64_t>(former_bill - bill_of(after, purposes), 0);
     const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
     if (refund < 0) {
         release_refund(purposes, after, entry.refund_id, -refund);
         purposes.waived_tax = 0;
+        purposes.kept_for_tax.clear(); // the refund may have caused that debt
     }
     // A customer who has not paid owes nothing for returned copies.
-    if (entry.type == entry_type::order_unpaid ? after.is_unpaid() : refund < 0 && before.is_unpaid())
+    if (entry.type == entry_type::order_unpaid ? after.is_unpaid() : refund < 0 && before.is_unpaid()) {
         std::ranges::fill(purposes.kept, 0);
-    if (after.received() != before.received()) purposes.kept_for_tax.clear();
+        purposes.kept_for_tax.clear();
+    }
     pay_debt_from_kept(purposes, after);
     if (MUTANT("forgets-refund-purpose") && entry.adjustment)
         for (const Refund& one : after.refunds)
             release_refund(purposes, after, one.id, one.amount);
 
     returned.resize(purposes.kept.size());
-    const Charges for_copies = part_of(refund, lesser(returned, purposes.kept));
+    const Charges for_copies = part_of(refund, lesser(returned, free_kept(purposes)));
     pay_for_copies(purposes, after, for_copies);
     returned = plus(returned, for_copies, -1);
 
@@ -338,19 +434,20 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     // Refunding a part payment only gives that back.
     if (after.is_cancelled() || before.is_unpaid()) repaid = std::max(repaid, rest);
     if ((entry.type == entry_type::order_unpaid || before.is_unpaid()) && !was_paid_in_full(after) &&
-        debt + written_off(after) < 0)
+        debt + write_offs_left(after, purposes) < 0)
         repaid = goodwill;
     earmark(purposes, after, {}, std::min(repaid, goodwill));
-    pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), purposes.kept));
-    // The tax was deducted from a full refund, so the customer has paid it.
-    if (sum_of(purposes.kept) == 0 && granted_refunds(after) > 0) purposes.kept_for_tax.clear();
+    pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), free_kept(purposes)));
+    if (refund > 0 || goodwill_of(after, purposes) > 0) deduct_tax_from_refund(purposes, after);
+    if (!was_paid_in_full(after)) purposes.corrected_after_payment = false;
     return purposes;
 }
 
 Charges charges_by_purposes(const OrderView& order, const Purposes& stored) {
     if (order.is_cancelled()) return Charges(order.lines.size() + 1);
-    const Purposes purposes = settled(stored, order);
-    const Charges bill = lesser(plus(agreed_prices(order, purposes), purposes.kept), ordered_prices(order));
+    const Purposes purposes = with_tax_paid(stored, order);
+    const Charges bill =
+        lesser(plus(agreed_prices(order, purposes), free_kept(purposes)), ordered_prices(order));
     const Charges charges =
         after_goodwill(order, bill, std::max<std::int64_t>(goodwill_of(order, purposes), 0));
     return plus(charges, part_of(forgiven(order, purposes), charges), -1);
@@ -358,13 +455,13 @@ Charges charges_by_purposes(const OrderView& order, const Purposes& stored) {
 
 std::optional<std::int64_t> forgiven_debt(const OrderView& order) {
     if (!order.purposes || written_off(order) == 0) return std::nullopt;
-    return forgiven(order, settled_purposes(order));
+    return forgiven(order, present_purposes(order));
 }
 
 std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
                                const Charges& returned) {
     if (before.unsent == 0) return 0;
-    Purposes purposes = settled_purposes(before);
+    Purposes purposes = present_purposes(before);
     const std::int64_t price =
         sum_of(entry.returned.empty() ? returned : remove_copies(purposes, before, after));
     return std::clamp<std::int64_t>(price - std::max<std::int64_t>(goodwill_of(before, purposes), 0), 0,

@@ -247,12 +247,11 @@ void OrderView::derive() {
     balance = balance_of(*this);
     test = test.value_or(false);
     if (!invoices) invoices.emplace();
-    // An order must not lapse for tax that a corrected address has added to the total that was shown.
-    const std::int64_t further_tax =
-        added_tax.empty() ? 0 : std::max<std::int64_t>(sum_of(ordered_prices(*this)) - total, 0);
+    // An order must not lapse for tax that a corrected address has added.
     if (has_account() && !is_cancelled())
-        payment = payment_id.empty() && balance > (received() > 0 ? further_tax : 0) ? payment_status::unpaid
-                                                                                     : payment_status::paid;
+        payment = payment_id.empty() && balance > (received() > 0 ? further_tax(*this) : 0)
+                      ? payment_status::unpaid
+                      : payment_status::paid;
 }
 
 void open_account(OrderView& order) {

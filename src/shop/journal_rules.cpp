@@ -146,11 +146,13 @@ void open_all_again(ShopRow& shop) {
     shop.opening_change = shop.changes;
 }
 
+bool needs_opening(const ShopRow& shop, const StoredBook& book) {
+    return shop.opening != ItemId{} && book.id >= shop.opening && book.change_number <= shop.opening_change;
+}
+
 /// A book that has changed since the opening began was opened before that change.
 void open_book(Catalog& catalog, const StoredBook& book, base::WallTime at) {
-    const ShopRow& shop = catalog.shop;
-    if (shop.opening == ItemId{} || book.id < shop.opening || book.change_number > shop.opening_change)
-        return;
+    if (!needs_opening(catalog.shop, book)) return;
     Entry entry;
     entry.at = at;
     entry.type = entry_type::stock_opened;
@@ -242,6 +244,15 @@ Entry entry_of(Order order) {
     entry.key = std::move(order.key);
     entry.lines = std::move(order.lines);
     return entry;
+}
+
+EntryNumber coming_number(const Catalog& catalog, const Entry& entry) {
+    std::uint64_t next = number(catalog.journal.head().number) + 1;
+    for (const ItemId item : changed_books(entry))
+        if (const StoredBook* book = catalog.inventory.find(item);
+            book != nullptr && needs_opening(catalog.shop, *book))
+            ++next;
+    return EntryNumber{next};
 }
 
 void publish(Catalog& catalog, Entry& entry, bool reserves) {

@@ -237,6 +237,13 @@ bool is_closed_dispute(std::string_view status) {
     return std::ranges::count(closed, status) > 0;
 }
 
+std::int64_t further_tax(const OrderView& order) {
+    if (order.added_tax.empty()) return 0;
+    // The payment, or a refund since, may have followed a wrong address without any tax.
+    if (order.purposes && order.purposes->corrected_after_payment) return sum_of(order.added_tax);
+    return std::max<std::int64_t>(sum_of(ordered_prices(order)) - order.total, 0);
+}
+
 bool waits_without_money(const OrderView& order) {
     return order.waits() && refund_max(order) == 0 &&
            (order.charged_back() > 0 || std::ranges::any_of(order.refunds, is_from_dashboard));
@@ -268,8 +275,7 @@ std::vector<std::string> flags_of(const OrderView& order) {
     const bool is_due = order.by_totals && !order.lapsed &&
                         (order.is_cancelled() || std::ranges::any_of(order.lines, &OrderLine::unsupplied));
     if (owes && !failed) flags.emplace_back(is_due ? "refund_due" : "overpaid");
-    if (!order.is_unpaid() && sum_of(ordered_prices(order)) > order.total &&
-        balance_of(order) > order.unexplained)
+    if (!order.is_unpaid() && further_tax(order) > 0 && balance_of(order) > order.unexplained)
         flags.emplace_back("underpaid");
     if (order.unrated && !order.is_cancelled()) flags.emplace_back("no_tax_rate");
     return flags;

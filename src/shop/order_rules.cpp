@@ -337,6 +337,7 @@ private:
         if (by_totals_ && made.type == entry_type::order_returned && made.refund > 0)
             booking.gives_back = order_.is_unpaid();
         if (order_.has_account()) made.booking = booking;
+        made.number = coming_number(catalog_, made); // the id of its refund
         OrderView after = order_;
         advance(after, made);
         if (by_totals_ && !made.undone) book_charges(made, booking, after);

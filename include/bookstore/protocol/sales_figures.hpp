@@ -75,6 +75,11 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
                                 const shop::OrderView& after, bool by_book,
                                 shop::Basis basis = shop::Basis::paid);
 
+/// The further sales of a corrected address: they move the order's `refunds` so far to the new rows, with
+/// the takings that were paid back. `refunds` has their sums by rate, and again by book.
+std::vector<SalesPart> moved_refunds(const std::vector<SalesPart>& refunds, const shop::Entry& entry,
+                                     const shop::OrderView& after);
+
 class SalesSum {
 public:
     static constexpr std::size_t parts_max = 50'000; ///< of one report

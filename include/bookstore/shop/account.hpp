@@ -73,29 +73,61 @@ struct RefundPart {
     std::string refund; ///< Refund::id
     ItemId item{};      ///< it has paid for returned copies of this book; 0: it has repaid a debt
     std::int64_t amount = 0;
+    std::int64_t price = 0;    ///< of its line, with the tax of that time; 0: no correction has followed
+    std::int64_t deducted = 0; ///< further money for these copies, which has paid a corrected address's tax
     static constexpr auto fields() {
         return list(field("refund", &RefundPart::refund), field("item", &RefundPart::item),
-                    field("amount", &RefundPart::amount, {.min = 0}));
+                    field("amount", &RefundPart::amount, {.min = 0}),
+                    field("price", &RefundPart::price, hidden_rules_0_4),
+                    field("deducted", &RefundPart::deducted, hidden_rules_0_4));
     }
     bool operator==(const RefundPart&) const = default;
 };
 
-/// The purposes of an order's adjustments and refunds. The first two lists have an amount for each charge.
+/// A charge with money for returned copies, and its line's price, under an earlier tax. A price of 0: none.
+struct EarlierCharge {
+    std::int64_t amount = 0, price = 0;
+    static constexpr auto fields() {
+        return list(field("amount", &EarlierCharge::amount), field("price", &EarlierCharge::price));
+    }
+    bool operator==(const EarlierCharge&) const = default;
+};
+
+/// An order's bill at its last write-off. A lower tax on that bill lowers the write-offs.
+struct ForgivenBill {
+    std::vector<std::int64_t> returned, discounts; ///< the copies of each line, and Purposes::discounts
+    std::int64_t rest = 0;                         ///< of the bill after the write-offs, with tax
+    static constexpr auto fields() {
+        return list(field("returned", &ForgivenBill::returned), field("discounts", &ForgivenBill::discounts),
+                    field("rest", &ForgivenBill::rest));
+    }
+    bool operator==(const ForgivenBill&) const = default;
+};
+
+/// The purposes of an order's adjustments and refunds. A list of amounts has one for each charge, but the
+/// optional ones may be empty.
 struct Purposes {
     std::vector<std::int64_t>
         discounts;                  ///< of the copies that are left; with or without tax, like their prices
     std::vector<std::int64_t> kept; ///< money for returned copies that is not refunded; with tax
     std::vector<RefundPart> refunds = {};
     /// How far corrected addresses have lowered the bill since money last changed. Below 0: raised it.
-    std::int64_t tax_fall = 0;
-    std::vector<std::int64_t> kept_for_tax = {}; ///< has left `kept` to pay the tax of a corrected address
+    /// Nothing: no address was corrected since, or the charges were 0.
+    std::optional<std::int64_t> tax_fall = {};
+    std::vector<std::int64_t> kept_for_tax = {}; ///< the part of `kept` that pays a corrected address's tax
     std::int64_t waived_tax = 0; ///< that a corrected address would have added to charges of 0
+    std::vector<EarlierCharge> uncorrected = {};    ///< corrections derive `kept` from these
+    std::optional<ForgivenBill> forgiven_bill = {}; ///< only with tax on top
+    bool corrected_after_payment = false; ///< the tax has changed after a payment in full, which still stands
     static constexpr auto fields() {
         return list(field("discounts", &Purposes::discounts), field("kept", &Purposes::kept),
                     field("refunds", &Purposes::refunds),
                     field("tax_fall", &Purposes::tax_fall, hidden_rules_0_4),
                     field("kept_for_tax", &Purposes::kept_for_tax, hidden_rules_0_4),
-                    field("waived_tax", &Purposes::waived_tax, rules_0_4));
+                    field("waived_tax", &Purposes::waived_tax, rules_0_4),
+                    field("uncorrected", &Purposes::uncorrected, hidden_rules_0_4),
+                    field("forgiven_bill", &Purposes::forgiven_bill, hidden_rules_0_4),
+                    field("corrected_after_payment", &Purposes::corrected_after_payment, rules_0_4));
     }
     bool operator==(const Purposes&) const = default;
 };

@@ -102,20 +102,33 @@ std::string_view broken_return_rule(const shop::OrderView& order, const shop::En
         return "the returned lines keep their charges and their tax";
     const std::vector<std::int64_t> prices = shop::ordered_prices(order);
     // Waiting copies leave the bill without a refund, as do those of an order that no payment has paid in
-    // full.
-    const bool keeps_rest = !entry.queue && !order.payments.empty() &&
-                            order.payments.front().amount >= order.total &&
+    // full, or whose debt is forgiven.
+    const bool keeps_rest = !entry.queue && shop::forgiven_debt(order).value_or(0) == 0 &&
+                            !order.payments.empty() && order.payments.front().amount >= order.total &&
                             std::reduce(prices.begin(), prices.end()) <= order.total;
     return keeps_rest && charged_sum(order) - charged_sum(after) > money(order) - money(after)
                ? "the charges fall by more than the refund"
                : "";
 }
 
+/// Level 12: the most tax that `entry` may waive. A lower tax counts, because it lowers a write-off. Each
+/// charge may round a cent up.
+std::int64_t waivable_tax(const shop::OrderView& order, const shop::Entry& entry,
+                          const shop::OrderView& after) {
+    if (!entry.tax_change || charged_sum(order) > 0) return 0;
+    const std::vector<std::int64_t> former = shop::ordered_prices(order),
+                                    prices = shop::ordered_prices(after);
+    std::int64_t most = 0;
+    for (std::size_t i = 0; i < prices.size(); ++i)
+        most += prices[i] == former[i] ? 0 : std::abs(prices[i] - former[i]) + 1;
+    return most;
+}
+
 /// Level 12: the change of the purposes.
 std::string_view broken_purpose_rule(const shop::OrderView& order, const shop::Entry& entry,
                                      const shop::OrderView& after, const shop::Purposes& purposes) {
-    if (purposes.waived_tax > (order.purposes ? order.purposes->waived_tax : 0) &&
-        !(entry.tax_change && charged_sum(order) == 0))
+    if (purposes.waived_tax >
+        (order.purposes ? order.purposes->waived_tax : 0) + waivable_tax(order, entry, after))
         return "it waives a tax that is due";
     for (std::size_t i = 0; i < after.charges.size(); ++i) {
         const bool is_line = i < order.lines.size();

@@ -20,7 +20,7 @@ using OrderSet = boost::icl::interval_set<std::uint64_t>;
 using storage::sqlite::Statement;
 
 /// Raise it when the tables, the postings, the figures or the flags change: replicas then build a new file.
-constexpr std::uint64_t ledger_format = 3;
+constexpr std::uint64_t ledger_format = 4;
 
 constexpr const char* ledger_schema = R"(
     PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
@@ -28,6 +28,7 @@ constexpr const char* ledger_schema = R"(
     CREATE TABLE IF NOT EXISTS position(id INTEGER PRIMARY KEY, value);
     CREATE TABLE IF NOT EXISTS orders(number INTEGER PRIMARY KEY, state, shipped_at);
     CREATE TABLE IF NOT EXISTS indexes(kind, number, PRIMARY KEY(kind, number)) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS refunds(number, kind, parts, PRIMARY KEY(number, kind)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS strays(payment_id PRIMARY KEY) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS entries(id INTEGER PRIMARY KEY, at, postings, sales0, sales1, sales2, sales3);
     CREATE INDEX IF NOT EXISTS entries_by_time ON entries(at);
@@ -171,6 +172,8 @@ private:
     }
     void post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
               const shop::OrderView& after, bool first = true);
+    void follow_refunds(SalesKinds& sales, std::size_t kind, const shop::Entry& entry,
+                        const shop::OrderView& after);
     void insert(const LedgerTransaction& posted, SalesKinds sales);
     void post_invoice(const shop::Entry& entry, const shop::Invoice& invoice, const shop::OrderView& order);
     void move_supply(const shop::Entry& entry, shop::OrderView before, shop::OrderView after);
@@ -272,7 +275,38 @@ void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, con
         entry.type == shop::entry_type::order_placed ? SalesKinds() : supplies_of(before, entry, after);
     sales[0] = sales_of(before, entry, after, false);
     sales[1] = sales_of(before, entry, after, true);
+    for (std::size_t kind = 0; kind < sales.size() && after.is_checkout(); kind += 2)
+        follow_refunds(sales, kind, entry, after);
     insert(posted, std::move(sales));
+}
+
+/// Adds up an order's refunds of `kind`, which is by rate, and of the next kind, which is by book. A
+/// corrected address takes them along in its `sales`.
+void LedgerStore::File::follow_refunds(SalesKinds& sales, std::size_t kind, const shop::Entry& entry,
+                                       const shop::OrderView& after) {
+    std::optional<SalesParts>&by_rate = sales[kind], &by_book = sales[kind + 1];
+    if (!by_rate || !by_book) return;
+    SalesSum sum;
+    const auto add_refunds = [&](const SalesParts& parts) {
+        for (const SalesPart& part : parts)
+            sum.add({.rate = part.rate,
+                     .item = part.item,
+                     .figures = {.refunds = part.figures.refunds},
+                     .country = part.country});
+    };
+    add_refunds(*by_rate);
+    add_refunds(*by_book);
+    if (sum.size() == 0 && !entry.tax_change) return;
+    const SalesParts earlier =
+        find<SalesParts>("SELECT parts FROM refunds WHERE number = ? AND kind = ?", entry.order, kind)
+            .value_or(SalesParts());
+    add_refunds(earlier);
+    if (entry.tax_change) {
+        const SalesParts moved = moved_refunds(earlier, entry, after);
+        add_refunds(moved);
+        by_rate->insert(by_rate->end(), moved.begin(), moved.end());
+    }
+    sql("REPLACE INTO refunds VALUES(?, ?, ?)", entry.order, kind, sealed(sum.parts())).run();
 }
 
 void LedgerStore::File::insert(const LedgerTransaction& posted, SalesKinds sales) {

@@ -66,10 +66,36 @@ std::int64_t rounding_of(const Ledger::Order& order, const Ledger::OrderState& s
     return !tax_added_by(*order.placed).empty() && !state.returned.empty() && is_divided_twice ? 1 : 0;
 }
 
+/// The agreed prices of `bill`, with the tax of `state`.
+std::int64_t price_with_tax_of(const Ledger::Order& order, const Ledger::OrderState& bill,
+                               const Ledger::OrderState& state) {
+    std::int64_t price = 0;
+    for (std::size_t i = 0; i < state.prices.size(); ++i) {
+        Position one(order, bill, i);
+        one.price = state.prices[i];
+        price += one.agreed();
+    }
+    return price;
+}
+
+/// A write-off forgives no tax that has since turned out not to be due.
+std::int64_t write_offs_of(const Ledger::Order& order, const Ledger::OrderState& state) {
+    const std::int64_t all = sum_of_amounts(state.written_off);
+    if (state.last_write_off == nullptr) return all;
+    const std::int64_t price = price_with_tax_of(order, order.before(*state.last_write_off), state);
+    return std::clamp<std::int64_t>(price - state.unforgiven, 0, all);
+}
+
+/// Whether money for returned copies may have paid the tax of a corrected address.
+bool is_repriced_with_returns(const Ledger::OrderState& state) {
+    return state.is_repriced && !state.returned.empty();
+}
+
 /// Whether the charges do not tell which part of them is written off, refunded, or kept for returned copies.
 bool has_mixed_reductions(const Ledger::OrderState& state) {
     return state.has_older_charges || state.waived_tax > 0 ||
-           (sum_of_amounts(state.written_off) > 0 && (state.ever_refunded > 0 || state.is_repriced));
+           (sum_of_amounts(state.written_off) > 0 &&
+            (state.ever_refunded > 0 || is_repriced_with_returns(state)));
 }
 
 /// The price of the copies that the customer has, and the money that the shop keeps for returned ones.
@@ -123,8 +149,9 @@ const Ledger::OrderState& starting_point(const shop::Entry& entry, const Ledger:
 }
 
 /// Whether `entry` may give back money for returned copies that has paid the tax of an earlier correction.
-bool may_free_kept_money(const shop::Entry& entry, const Ledger::OrderState& before) {
-    return entry.tax_change && before.is_repriced && !before.returned.empty();
+bool may_free_kept_money(const shop::Entry& entry, const Ledger::OrderState& before,
+                         const Ledger::OrderState& state) {
+    return entry.tax_change && is_repriced_with_returns(before) && state.prices != before.prices;
 }
 
 /// Feature level 12: the most that a charge may have for copies that came back before `entry`. Refunded
@@ -135,15 +162,16 @@ std::int64_t kept_earlier(const shop::Entry& entry, const Ledger::Order& order,
     const Position was(order, before, i), is(order, state, i);
     // Then the former charge does not tell that money.
     if (entry.type == shop::entry_type::refund_undone || has_mixed_reductions(before) ||
-        may_free_kept_money(entry, before) || (before.status == "cancelled" && state.is_repriced))
+        may_free_kept_money(entry, before, state) || (before.status == "cancelled" && state.is_repriced))
         return is.with_tax((was.ordered - was.unsupplied) * was.cost) - is.with_tax(was.left * was.cost);
     if (entry.type == shop::entry_type::order_unpaid && order.placed->payment_id.empty() &&
         state.money() < before.charged && !state.is_repriced)
         return 0; // a customer who has not paid owes nothing for returned copies
+    if (entry.tax_change && before.charges[i] > was.agreed())
+        return above_zero(share_of(before.charges[i], is.price, was.price) - is.agreed());
     const std::int64_t beyond_rest =
         entry.adjustment ? state.named[i] - before.named[i] - (is.discount - was.discount) : 0;
-    return above_zero(share_of(above_zero(before.charges[i] - was.agreed()), is.price, was.price) -
-                      is.with_tax(beyond_rest));
+    return above_zero(before.charges[i] - was.agreed() - is.with_tax(beyond_rest));
 }
 
 /// The agreed prices of the copies that `entry` takes back from a customer who has paid for them.
@@ -177,12 +205,12 @@ std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Ord
                                      std::int64_t for_copies) {
     using namespace shop::entry_type;
     const Ledger::OrderState& before = starting_point(entry, order);
-    const std::int64_t paid = sum_of_amounts(state.payments), written_off = sum_of_amounts(state.written_off),
+    const std::int64_t paid = sum_of_amounts(state.payments), written_off = write_offs_of(order, state),
                        held = paid - state.refunded() + state.unexplained - state.unsent;
     if (has_mixed_reductions(state) || entry.type == refund_undone || (held < 0 && entry.tax_change) ||
-        may_free_kept_money(entry, before) || (state.charged_back > 0 && paid > *order.placed->total))
+        may_free_kept_money(entry, before, state) || (state.charged_back > 0 && paid > *order.placed->total))
         return std::nullopt;
-    const bool is_plain = state.ever_refunded == 0 && !state.is_repriced;
+    const bool is_plain = state.ever_refunded == 0 && !is_repriced_with_returns(state);
     if (is_plain && has_any_copy(order, state)) return std::clamp(held, price - written_off, price);
     if (entry.type == order_unpaid || entry.type == order_reopened || written_off > 0) return std::nullopt;
     // The shipping leaves an unpaid bill with the last copy.
@@ -200,7 +228,10 @@ std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Ord
 /// below it only by refunds and write-offs.
 void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
     const std::vector<std::int64_t> back = prices_of_return(entry, order, state);
-    const std::int64_t rounding = rounding_of(order, state), written_off = sum_of_amounts(state.written_off);
+    const std::int64_t rounding = rounding_of(order, state), written_off = write_offs_of(order, state);
+    const shop::Purposes purposes = entry.booking->purposes.value_or(shop::Purposes());
+    for (const shop::RefundPart& part : purposes.refunds)
+        require(state.refund_ids.contains(part.refund), entry, "gives a purpose to an unknown refund");
     // The refund of a return pays for its copies, as far as earlier goodwill does not.
     const Ledger::OrderState& before = order.before(entry);
     const std::int64_t unpaid = sum_of_amounts(back) - (full_price(order, before) - before.charged);
@@ -225,9 +256,13 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
     const bool is_overpaid = sum_of_amounts(state.payments) - state.ever_refunded > state.charged;
     require(reduced <= state.ever_refunded + state.waived_tax + (is_overpaid ? 0 : written_off), entry,
             "charges less than was agreed");
-    require(!entry.tax_change || before.charged > 0 ||
-                state.balance() <= std::max(before.balance(), state.unexplained),
-            entry, "asks for the tax of a bill that was 0");
+    if (const Ledger::OrderState& start = starting_point(entry, order); entry.tax_change) {
+        require(start.charged > 0 || state.balance() <= std::max(before.balance(), state.unexplained), entry,
+                "asks for the tax of a bill that was 0");
+        require(start.prices != state.prices || start.charges == state.charges || !start.by_purposes ||
+                    start.has_older_charges,
+                entry, "corrects an address back, and leaves other charges");
+    }
     // A refund by several methods has several entries. Only the first one names the copies.
     const bool continues =
         entry.type == shop::entry_type::order_returned && !entry.step && entry.returned.empty();
@@ -300,6 +335,10 @@ void note_adjustment(const shop::Entry& entry, const Ledger::Order& order, Ledge
     if (made.write_off) {
         require(lowered == -made.amount && lowered == state.balance() - state.unexplained, entry,
                 "writes off another amount than is owed");
+        if (entry.step) {
+            state.unforgiven = price_with_tax_of(order, state, state) - write_offs_of(order, state) - lowered;
+            state.last_write_off = &entry;
+        }
         std::ranges::transform(state.written_off, made.lowers, state.written_off.begin(), std::plus());
         state.has_older_charges = state.has_older_charges || !entry.step;
         return;
@@ -335,8 +374,9 @@ void follow_tax(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
     const shop::Taxation& to = entry.tax_change->to;
     state.prices = prices_with(*order.placed, to.added_tax);
     const Ledger::OrderState& before = order.before(entry);
+    state.is_corrected_after_payment = state.by_purposes && state.paid_in_full_by > 0;
     state.is_repriced = state.is_repriced || state.prices != before.prices;
-    if (before.charged == 0 && before.status != "cancelled")
+    if (starting_point(entry, order).charged == 0 && before.status != "cancelled")
         state.waived_tax += above_zero(sum_of_amounts(state.prices) - sum_of_amounts(before.prices));
     for (std::size_t i = 0; i < order.placed->lines.size(); ++i) {
         const Position line(order, state, i);
@@ -395,12 +435,19 @@ void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
                                  (entry.booking || state.payment == "unpaid")),
                 entry, "pays an order that is not due");
         state.payments.push_back(*entry.total);
+        if (state.paid_in_full_by == 0 && state.status != "cancelled" &&
+            *entry.total >= order.before(entry).balance())
+            state.paid_in_full_by = state.payments.size();
         state.staff_money[method.empty() ? "bank" : method] += *entry.total;
         if (state.status != "cancelled") state.payment = "paid";
     } else if (entry.type == order_unpaid) {
         require(!state.payments.empty() && entry.total == state.payments.back() && entry.total <= left &&
                     (order.placed->payment_id.empty() || state.payments.size() > 1),
                 entry, "takes back no payment of the staff");
+        if (state.paid_in_full_by == state.payments.size()) {
+            state.paid_in_full_by = 0;
+            state.is_corrected_after_payment = false;
+        }
         state.payments.pop_back();
         state.staff_money[method] -= *entry.total;
     } else if (entry.type == refund_undone) {
@@ -422,6 +469,7 @@ void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
         const std::string id =
             entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
         require(state.refunds.emplace(id, entry.refund).second, entry, "counts a refund again");
+        state.refund_ids.insert(id);
         state.ever_refunded += entry.refund;
         if (!entry.payment_id.empty()) return;
         state.staff_refunds.insert(id);
@@ -476,9 +524,13 @@ void Ledger::book(const shop::Entry& entry, const Order& order, OrderState& stat
         state.first_correction = &entry;
     if (entry.expires_at) state.pay_by = entry.expires_at;
     if (entry.invoice) issue(entry, state);
-    // An order must not lapse for tax that a corrected address has added.
+    // An order must not lapse for tax that a corrected address has added. After a full payment, that may be
+    // all of its tax.
+    const std::int64_t known = state.is_corrected_after_payment
+                                   ? sum_of_amounts(prices_with(*order.placed, {}))
+                                   : *order.placed->total;
     const std::int64_t further_tax =
-        state.payments.empty() ? 0 : above_zero(sum_of_amounts(state.prices) - *order.placed->total);
+        state.payments.empty() ? 0 : above_zero(sum_of_amounts(state.prices) - known);
     if (state.status == "cancelled")
         state.charged = 0;
     else if (!state.has_account)

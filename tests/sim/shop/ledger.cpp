@@ -99,7 +99,13 @@ void undo_last_step(const Entry& entry, const Ledger::Order& order, Ledger::Orde
     state.named = former.named;
     state.discounts = former.discounts;
     state.written_off = former.written_off;
-    if (first.type != shop::entry_type::order_shipped) state.first_correction = former.first_correction;
+    state.last_write_off = former.last_write_off;
+    state.unforgiven = former.unforgiven;
+    if (first.type != shop::entry_type::order_shipped) {
+        state.first_correction = former.first_correction;
+        state.waived_tax = former.waived_tax;
+        state.is_corrected_after_payment = former.is_corrected_after_payment;
+    }
     state.has_older_charges = state.has_older_charges || !former.by_totals;
 }
 

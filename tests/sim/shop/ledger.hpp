@@ -66,6 +66,8 @@ struct Ledger {
         std::vector<std::int64_t> charges; ///< of the lines and the shipping; empty: only their sum is known
         std::int64_t charged = 0, charged_back = 0, unexplained = 0, invoiced = 0;
         std::vector<std::int64_t> payments;
+        std::size_t paid_in_full_by = 0; ///< so many of the payments; 0: none has ended the debt
+        bool is_corrected_after_payment = false;
         std::vector<std::string> invoices; ///< their numbers
         std::optional<base::WallTime> pay_by;
 
@@ -74,6 +76,8 @@ struct Ledger {
         bool has_failed_refund = false, is_repriced = false;
         const shop::Entry* first_correction = nullptr; ///< of the tax, since money last changed
         std::int64_t waived_tax = 0;                   ///< at most: by corrections while nothing was charged
+        const shop::Entry* last_write_off = nullptr;   ///< under the rules of feature level 12
+        std::int64_t unforgiven = 0;                   ///< the part of its bill that stayed charged
         // For each charge.
         std::vector<std::int64_t> prices; ///< as ordered, with the present tax
         std::vector<std::int64_t> named,
@@ -82,10 +86,11 @@ struct Ledger {
         std::map<std::string, std::int64_t> staff_money; ///< by method
         std::set<std::string> staff_refunds;             ///< those that Stripe does not have
         std::set<std::string>
-            final_refunds;              ///< the shop has not noted their method, so they cannot be taken back
-        std::int64_t ever_refunded = 0; ///< with failed refunds
-        std::int64_t unsent = 0;        ///< of failed refunds, and not sent again
-        std::int64_t corrections = 0;   ///< of the customer's data
+            final_refunds; ///< the shop has not noted their method, so they cannot be taken back
+        std::set<std::string> refund_ids; ///< of all refunds that it has ever had
+        std::int64_t ever_refunded = 0;   ///< with failed refunds
+        std::int64_t unsent = 0;          ///< of failed refunds, and not sent again
+        std::int64_t corrections = 0;     ///< of the customer's data
 
         std::int64_t refunded() const;
         /// The money that the shop has received and still has.

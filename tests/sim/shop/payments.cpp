@@ -112,12 +112,15 @@ std::optional<std::string> Simulation::unsettled() {
 
 void Simulation::wait_until_settled() {
     stripe_->mail_server.end_faults();
-    const auto end = schedule_.now() + base::seconds(60);
+    // A low limit at Stripe stays after the faults, and the shop pauses for up to a minute after each
+    // refusal.
+    const bool is_throttled = scenario_.payments->requests_per_second < Payments().requests_per_second;
+    const auto end = schedule_.now() + base::seconds(is_throttled ? 180 : 60);
     for (bool converged = false;;) {
         const auto problem = unsettled();
         if (!problem && converged) return;
         if (problem && schedule_.now() >= end)
-            throw sim::Failure("a minute after the faults, " + *problem + describe());
+            throw sim::Failure("long after the faults, " + *problem + describe());
         converged = !problem;
         converged ? wait_until_converged()
                   : run_for(base::milliseconds(scenario_.lasting_fault ? 1'000 : 250));

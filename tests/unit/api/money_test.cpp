@@ -222,6 +222,14 @@ TEST_CASE_METHOD(Till, "a refund that was entered by mistake is taken back", "[a
     reports(R"({"takings": 2260, "refunds": 0, "tax": 260})");
 }
 
+TEST_CASE_METHOD(Till, "an earlier refund that is taken back charges its own copy again", "[api][money]") {
+    sell(book_and_map);
+    const std::string id = post("returns", copies_of(1, 1, R"({"refund": 1070})")).text("/refunds/0/id");
+    post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201);
+    shop.staff.remove(path + "/refunds/" + id).expect(200, R"({"refunded": 1190, "balance": 0})");
+    reports(R"({"takings": 2260, "refunds": 1190, "tax": 70})");
+}
+
 TEST_CASE_METHOD(Till, "a part payment that went back pays for nothing", "[api][money]") {
     place(copies_of(1, 2));
     post("payment", R"({"amount": 2100})").expect(200);

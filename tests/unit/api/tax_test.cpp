@@ -1,5 +1,7 @@
 /// \file
 /// Tax on top of the price, tax by region and postal code, and the tax of plain purchases.
+#include <bookstore/base/random.hpp>
+
 #include "unit/api/counter.hpp"
 
 namespace bookstore::api::tax_test {
@@ -31,6 +33,9 @@ struct Massachusetts : Counter {
             .expect(200);
     }
 
+    Answer correct(const std::string& state) const {
+        return shop.staff.patch(path + "/customer", filled(R"({"address": {"state": $}})", state));
+    }
     Answer quote(const std::string& country, const std::string& state, const std::string& code = "") const {
         return shop.guest.post(
             "/v1/quotes",
@@ -124,35 +129,32 @@ TEST_CASE_METHOD(Massachusetts, "a returned copy pays the tax that a corrected s
     place(to("NH", filled(R"({"payment": $})", GENERATE("stripe", "later"))));
     if (shows("{}").text("/payment") == "unpaid") post("payment").expect(200);
     post("shipment").expect(200);
-    const auto correct = [&] {
-        shop.staff.patch(path + "/customer", R"({"address": {"state": "MA"}})").expect(200);
-    };
     const auto suggestion = [&](const char* query) {
         return shop.staff.get(path + "/suggested-refund" + query).number("/refund");
     };
     // The customer has paid 25.00, and keeps one copy: 10.63 with tax, and 5.00 for the shipping.
     SECTION("with the refund") {
-        correct();
+        correct("MA").expect(200);
         CHECK(suggestion("?lines=1") == 937);
         post("returns", copies_of(1, 1, R"({"refund": 937})")).expect(201);
     }
     SECTION("before the refund") {
         const bool corrects_first = GENERATE(true, false);
-        if (corrects_first) correct();
+        if (corrects_first) correct("MA").expect(200);
         post("returns", copies_of(1)).expect(201, R"({"balance": 0})");
-        if (!corrects_first) correct();
+        if (!corrects_first) correct("MA").expect(200);
         shows(R"({"balance": 0, "flags": null})");
         post("returns", R"({"lines": [], "refund": 937})").expect(201);
     }
     SECTION("after a refund that is taken back") {
         post("returns", copies_of(1, 1, R"({"refund": 1000, "method": "cash"})")).expect(201);
-        correct();
+        correct("MA").expect(200);
         const std::string refund = shows(R"({"balance": 63})").text("/refunds/0/id");
         shop.staff.remove(path + "/refunds/" + refund).expect(200, R"({"balance": 0})");
         post("returns", R"({"lines": [], "refund": 937})").expect(201);
     }
     SECTION("after a payment that is taken back") {
-        correct();
+        correct("MA").expect(200);
         post("payment", R"({"amount": 125})").expect(200);
         post("returns", copies_of(1)).expect(201);
         shop.staff.remove(path + "/payment").expect(200, R"({"balance": 0})");
@@ -165,9 +167,6 @@ TEST_CASE_METHOD(Massachusetts, "a returned copy pays the tax that a corrected s
 
 TEST_CASE_METHOD(Massachusetts, "a wrong state that is corrected back leaves the account as it was",
                  "[api][tax]") {
-    const auto correct = [&](const char* state) {
-        return shop.staff.patch(path + "/customer", filled(R"({"address": {"state": $}})", state));
-    };
     const bool undoes_a_step = GENERATE(false, true);
     const auto meanwhile = [&] {
         shop.restart_all();
@@ -183,6 +182,8 @@ TEST_CASE_METHOD(Massachusetts, "a wrong state that is corrected back leaves the
         if (corrects_first) correct("MA").expect(200, R"({"balance": 125})");
         post("returns", copies_of(1)).expect(201);
         if (!corrects_first) correct("MA").expect(200, R"({"balance": 0})");
+        post("payment", R"({"amount": 50})").expect(200, R"({"balance": -50})");
+        shop.staff.remove(path + "/payment").expect(200, R"({"balance": 0})");
         meanwhile();
         correct("NH").expect(200, R"({"balance": 0, "flags": null})");
         post("returns", R"({"lines": [], "refund": 1000})").expect(201);
@@ -206,6 +207,16 @@ TEST_CASE_METHOD(Massachusetts, "a wrong state that is corrected back leaves the
         meanwhile();
         correct("MA").expect(200, R"({"balance": 0, "reduced_total": 2325, "flags": null})");
     }
+    SECTION("with a debt that the wrong state has hidden") {
+        place(to("NH"));
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        correct("MA").expect(200);
+        post("returns", R"({"lines": [], "refund": 2500})").expect(201, R"({"balance": 125})");
+        correct("NH").expect(200, R"({"balance": 0})");
+        meanwhile();
+        correct("MA").expect(200, R"({"balance": 125})");
+    }
     SECTION("but a tax that was paid back is owed again") {
         place(to("MA"));
         post("payment").expect(200);
@@ -213,7 +224,18 @@ TEST_CASE_METHOD(Massachusetts, "a wrong state that is corrected back leaves the
         correct("NH").expect(200, R"({"balance": -125})");
         post("returns", R"({"lines": [], "refund": 125})").expect(201, R"({"balance": 0})");
         meanwhile();
-        correct("MA").expect(200, R"({"balance": 125})");
+        correct("MA").expect(200, R"({"balance": 125, "payment": "paid", "flags": ["underpaid"]})");
+    }
+    SECTION("with a write-off that covers the bill only under the wrong state") {
+        place(to("MA"));
+        post("shipment").expect(200);
+        post("payment", R"({"amount": 2100})").expect(200);
+        post("adjustments", R"({"write_off": true})").expect(201);
+        correct("NH").expect(200);
+        shop.staff.remove(path + "/payment").expect(200);
+        post("adjustments", R"({"item": 1, "amount": -2000})").expect(201, R"({"balance": 100})");
+        correct("MA").expect(200, R"({"balance": 0})");
+        correct("NH").expect(200, R"({"balance": 100})");
     }
 }
 
@@ -246,6 +268,237 @@ TEST_CASE_METHOD(Massachusetts, "a corrected state does not bring back a bill th
         shop.staff.patch(path + "/customer", R"({"address": {"state": "MA"}})")
             .expect(200, R"({"balance": 2625})");
     }
+}
+
+/// The tax is 8.875 % in New York, and a second book costs 19.99.
+struct Brooklyn : Massachusetts {
+    Brooklyn() {
+        shop.staff.patch("/v1/books/1", R"({"stock": 1000})").expect(200);
+        shop.staff.patch("/v1/books/3", R"({"cost": 1999, "stock": 1000})").expect(200);
+    }
+    std::string order(const std::string& state) {
+        place(filled(
+            R"({"lines": [{"item": 1, "quantity": 3}, {"item": 3}], "delivery": "post", "customer": {"name": "A",
+            "email": $, "address": {"line1": "1 Main St", "city": "Salem", "country": "US", "state": $,
+            "postal_code": "11201"}}})",
+            filled("reader$@mail.example", ++customers), state));
+        return path;
+    }
+    std::pair<std::int64_t, std::int64_t> balance_and_refund() const {
+        return {shop.staff.get(path).number("/balance"),
+                shop.staff.get(path + "/suggested-refund").number("/refund")};
+    }
+
+    int customers = 0;
+};
+
+TEST_CASE_METHOD(Brooklyn, "a wrong state leaves no cent of difference after a part refund", "[api][tax]") {
+    for (int refund = 1040; refund < 1089; refund += 3) {
+        CAPTURE(refund);
+        order("NY");
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        post("returns", copies_of(1, 1, filled(R"({"refund": $})", refund))).expect(201, R"({"balance": 0})");
+        const auto former = balance_and_refund();
+        correct("NH").expect(200);
+        post("payment", R"({"amount": 1})").expect(200);
+        shop.staff.remove(path + "/payment").expect(200);
+        correct("MA").expect(200);
+        correct("NY").expect(200, R"({"balance": 0, "flags": null})");
+        CHECK(balance_and_refund() == former);
+    }
+}
+
+TEST_CASE_METHOD(Brooklyn, "a copy that comes back under a wrong state leaves no debt", "[api][tax]") {
+    const std::array<std::string, 3> states{"NY", "MA", "NH"};
+    for (std::size_t n = 0; n < 30; ++n) {
+        CAPTURE(n);
+        order(states[n % 3]);
+        post("adjustments", filled(R"({"item": 1, "amount": -$})", 101 + 7 * n)).expect(201);
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        correct(states[(n + 1 + n % 2) % 3]).expect(200);
+        post("returns", copies_of(1)).expect(201);
+        correct(states[n % 3]).expect(200, R"({"balance": 0, "flags": null})");
+    }
+}
+
+TEST_CASE_METHOD(Brooklyn, "a wrong state leaves a single kept cent as it was", "[api][tax]") {
+    order("MA");
+    post("adjustments", R"({"item": 1, "amount": -12})").expect(201);
+    post("payment").expect(200);
+    post("shipment").expect(200);
+    post("returns", copies_of(1, 1, R"({"refund": 1056})")).expect(201);
+    post("adjustments", R"({"shipping": true, "amount": -100})").expect(201, R"({"balance": -100})");
+    correct("NH").expect(200);
+    correct("MA").expect(200, R"({"balance": -100})");
+}
+
+TEST_CASE_METHOD(Brooklyn, "a refund that is taken back under a wrong state leaves no debt", "[api][tax]") {
+    const std::array<std::string, 3> states{"NY", "MA", "NH"};
+    for (std::size_t n = 0; n < 24; ++n) {
+        CAPTURE(n);
+        order(states[n % 3]);
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        const bool refunds_first = n % 4 < 2;
+        const auto refund = [&] {
+            post("returns", copies_of(1, 1, filled(R"({"refund": $})", 1000 - 7 * n))).expect(201);
+        };
+        if (refunds_first) refund();
+        correct(states[(n + 1 + n % 2) % 3]).expect(200);
+        if (!refunds_first) refund();
+        if (!refunds_first) correct(states[n % 3]).expect(200);
+        shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/0/id")).expect(200);
+        correct(states[n % 3]).expect(200, R"({"balance": 0, "flags": null})");
+    }
+}
+
+TEST_CASE_METHOD(Massachusetts, "a paid order does not lapse for a tax that was refunded", "[api][tax]") {
+    place(to("MA"));
+    post("payment").expect(200);
+    correct("NH").expect(200);
+    post("returns", R"({"lines": [], "refund": 125})").expect(201);
+    correct("MA").expect(200, R"({"status": "open", "payment": "paid", "flags": ["underpaid"]})");
+    SECTION("also after a mistaken payment") {
+        post("payment", R"({"amount": 125})").expect(200, R"({"balance": 0, "flags": null})");
+        shop.staff.remove(path + "/payment").expect(200, R"({"balance": 125, "payment": "paid"})");
+    }
+    SECTION("but for more than its tax") {
+        post("payment", R"({"amount": 2625})").expect(200);
+        post("returns", R"({"lines": [], "refund": 2500})").expect(201);
+        shop.staff.remove(path + "/payment")
+            .expect(200, R"({"balance": 2625, "payment": "unpaid", "flags": null})");
+    }
+    SECTION("and a return takes the write-off of that tax back") {
+        post("adjustments", R"({"write_off": true})").expect(201);
+        post("returns", copies_of(1)).expect(201, R"({"balance": -937})");
+    }
+}
+
+TEST_CASE_METHOD(Massachusetts, "a bill that was paid under a wrong state stays paid", "[api][tax]") {
+    place(to("MA"));
+    correct("NH").expect(200);
+    post("payment").expect(200, R"({"paid": 2500})");
+    correct("MA").expect(200, R"({"balance": 125, "payment": "paid", "flags": ["underpaid"]})");
+    shop.staff.remove(path + "/payment").expect(200);
+    post("payment", R"({"amount": 2600})").expect(200, R"({"balance": 25, "payment": "unpaid"})");
+}
+
+TEST_CASE_METHOD(Brooklyn, "no tax is deducted from an earlier refund", "[api][tax]") {
+    shop.staff.patch("/v1/books/3", R"({"cost": 100})").expect(200);
+    order("NH");
+    post("payment", R"({"amount": 3700})").expect(200);
+    post("shipment").expect(200);
+    post("returns", R"({"lines": [], "refund": 100})").expect(201, R"({"balance": 0})");
+    correct("NY").expect(200);
+    post("returns", copies_of(3)).expect(201);
+    correct("NH").expect(200, R"({"balance": 0})");
+}
+
+TEST_CASE_METHOD(Brooklyn, "corrections in a row act like the last one alone", "[api][tax]") {
+    const std::array<std::string, 3> states{"NY", "MA", "NH"};
+    base::Random random(1);
+    const auto any_state = [&] { return states[random.below(states.size())]; };
+    for (int round = 0; round < 12; ++round) {
+        const std::string first = any_state(), straight = order(first), winding = order(first);
+        for (int step = 0; step < 12; ++step) {
+            const std::uint64_t kind = random.below(9), amount = 1 + random.below(1200);
+            const std::string state = any_state();
+            CAPTURE(round, step, kind, amount, state);
+            const auto take_step = [&] {
+                if (step < 2) return post(step == 0 ? "shipment" : "payment");
+                if (kind == 0) return post("returns", copies_of(1));
+                if (kind == 1) return post("returns", copies_of(1, 1, filled(R"({"refund": $})", amount)));
+                if (kind == 2) return post("returns", filled(R"({"lines": [], "refund": $})", amount));
+                if (kind == 3)
+                    return post("adjustments", filled(R"({"item": 1, "amount": -$})", 1 + amount / 4));
+                if (kind == 4) return post("adjustments", R"({"write_off": true})");
+                if (kind == 5) return post("payment", filled(R"({"amount": $})", amount));
+                return kind == 6 ? shop.staff.remove(path + "/payment") : correct(state);
+            };
+            path = straight;
+            const int status = take_step().status();
+            const auto expected = balance_and_refund();
+            const std::string right = shop.staff.get(path).text("/customer/address/state");
+            path = winding;
+            REQUIRE(take_step().status() == status);
+            for (const std::string& next : {any_state(), any_state(), right})
+                correct(next).expect(200);
+            REQUIRE(balance_and_refund() == expected);
+        }
+    }
+}
+
+TEST_CASE_METHOD(Massachusetts, "a write-off falls with the tax of its bill", "[api][tax]") {
+    const auto take_payment_back = [&] { shop.staff.remove(path + "/payment").expect(200); };
+    SECTION("so that of a wrong tax goes with it") {
+        place(to("NH"));
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        correct("MA").expect(200);
+        post("adjustments", R"({"write_off": true})").expect(201, R"({"balance": 0})");
+        const bool corrects_first = GENERATE(false, true);
+        if (!corrects_first) take_payment_back();
+        correct("NH").expect(200);
+        if (corrects_first) take_payment_back();
+        shows(R"({"balance": 2500, "written_off": 0})");
+    }
+    SECTION("also that of a copy that has come back since") {
+        place(to("NH"));
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        correct("MA").expect(200);
+        post("adjustments", R"({"write_off": true})").expect(201);
+        post("returns", copies_of(1)).expect(201);
+        correct("NH").expect(200);
+        take_payment_back();
+        shows(R"({"balance": 1500})");
+    }
+    SECTION("but does not rise with it") {
+        place(to("NH"));
+        post("shipment").expect(200);
+        post("payment", R"({"amount": 2000})").expect(200);
+        post("adjustments", R"({"write_off": true})").expect(201);
+        correct("MA").expect(200, R"({"balance": 125})");
+        post("returns", copies_of(1)).expect(201);
+        correct("NH").expect(200);
+        take_payment_back();
+        shows(R"({"balance": 1000})");
+    }
+    SECTION("and a later one forgives all that is left") {
+        place(to("NY"));
+        post("payment").expect(200);
+        post("shipment").expect(200);
+        correct("MA").expect(200, R"({"balance": 25})");
+        post("adjustments", R"({"write_off": true})").expect(201);
+        correct("NH").expect(200, R"({"balance": -100})");
+        take_payment_back();
+        shows(R"({"balance": 2500})");
+        post("adjustments", R"({"write_off": true})").expect(201, R"({"balance": 0})");
+        post("undo").expect(200, R"({"balance": 2500})");
+    }
+}
+
+TEST_CASE_METHOD(Massachusetts, "a corrected state takes its refunds along in the reports", "[api][tax]") {
+    const std::string report = "/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=country" +
+                               std::string(GENERATE("", "&basis=supply"));
+    place(to("MA"));
+    post("adjustments", R"({"shipping": true, "amount": -400})").expect(201);
+    post("payment").expect(200);
+    post("shipment").expect(200);
+    post("returns", copies_of(1, 1, R"({"refund": 1062})")).expect(201);
+    correct("NY").expect(200, R"({"balance": -19})");
+    post("returns", R"({"lines": [], "refund": 100})").expect(201);
+    shop.settle();
+    CHECK_THAT(shop.staff.get(report).response.body, Contains("US-NY") && !Contains("US-MA"));
+    shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/1/id")).expect(200);
+    shop.restart_all();
+    correct("MA").expect(200, R"({"balance": 0})");
+    shop.settle();
+    shop.staff.get(report).expect(
+        200, R"({"rows": [{"country": "US-MA", "rate": "0", "takings": 100, "refunds": 0},
+        {"country": "US-MA", "rate": "6.25", "takings": 2125, "refunds": 1062, "tax": 63}]})");
 }
 
 TEST_CASE_METHOD(Massachusetts, "the journal learns no postal code", "[api][tax][customers]") {
