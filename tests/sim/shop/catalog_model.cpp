@@ -191,6 +191,24 @@ BookSet with_orders_served(BookSet books) {
     return books;
 }
 
+/// A command itself moves the copies of 20 orders, and its `answer` shows the books at that moment. The
+/// leader moves those of the further orders that it names afterwards.
+BookSet after_first_step(BookSet served, const json::object& answer) {
+    constexpr std::size_t orders_max = 20;
+    for (const auto& [name, sign] : {std::pair("put_aside", 1), {"taken_from_orders", -1}}) {
+        if (!answer.contains(name)) continue;
+        for (const json::value& move : answer.at(name).as_array() | std::views::drop(orders_max)) {
+            json::object book = *served.at(id_in(move.as_object(), "item"));
+            const std::int64_t waiting =
+                count_in(book, "waiting") + sign * number_in(move.as_object(), "quantity");
+            merge_into(book, {{"stock", 0}, {"waiting", waiting}});
+            if (waiting == 0) book.erase("waiting");
+            put_book(served, std::move(book));
+        }
+    }
+    return served;
+}
+
 /// A stock may already be below `floor`, while the steps of a shortfall last.
 bool falls_below(const BookSet& before, const json::object& book, std::int64_t floor) {
     const json::object* old = find_book(before, id_in(book));
@@ -460,7 +478,7 @@ Prediction predict(const BookSet& books, const SentChange& change, const ImportR
 bool explains(const Prediction& prediction, const SentChange& change) {
     using enum SentChange::Kind;
     if (change.status != prediction.status || change.status >= 400) return change.status == prediction.status;
-    const BookSet served = with_orders_served(prediction.books);
+    const BookSet served = after_first_step(with_orders_served(prediction.books), change.answer);
     if (change.kind == stock || change.answer.contains("books"))
         return shows_books(change.answer, served, prediction.items,
                            change.kind == stock ? Members::all : Members::original);
