@@ -665,8 +665,10 @@ private:
     /// A refund that is new and has failed gets order.refunded first, so that a late event cannot add it.
     CatalogOutcome note_refund(const Refund& refund) {
         if (std::ranges::count(order_.refunds, refund.id, &Refund::id) == 0) {
-            // The shop may have decided on a refund that Stripe will refuse, so the sum may exceed the total.
-            if (refund.amount > order_.total || order_.refunded > 2 * order_.total)
+            // The shop may have decided on a refund that Stripe will refuse, so the sum may exceed the
+            // payments.
+            const std::int64_t paid = catalog_.has_release_0_4() ? order_.received() : 0;
+            if (refund.amount > order_.total || order_.refunded > order_.total + std::max(paid, order_.total))
                 return Refused{Reason::too_much_money};
             if (!has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
             Booking booking{.unexplained = refund.lost ? refund.amount : 0};

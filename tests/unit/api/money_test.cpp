@@ -73,6 +73,15 @@ TEST_CASE_METHOD(Till, "a copy that was refunded in the dashboard is not suggest
         shop.staff.get(path + "/suggested-refund" + query).expect(400);
 }
 
+TEST_CASE_METHOD(Till, "a refund in the dashboard counts after a large surplus was paid back",
+                 "[api][money]") {
+    by_card(copies_of(1));
+    post("payment", R"({"amount": 5000})").expect(200);
+    refund(5000).expect(201, R"({"balance": 0})");
+    REQUIRE(stripe.refund(session, 1070, shop.now()));
+    shows(R"({"refunded": 6070, "balance": 0, "reduced_total": 0})");
+}
+
 TEST_CASE_METHOD(Till, "a withdrawn order is flagged until its shipping is repaid, too", "[api][money]") {
     sell(by_post);
     CHECK(suggested("") == 1070);
