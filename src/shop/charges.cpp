@@ -326,7 +326,9 @@ Purposes present_purposes(const OrderView& order) {
 Purposes after_correction(const Purposes& former, const OrderView& before, const OrderView& after) {
     if (before.added_tax.empty()) return former; // the prices stay
     Purposes purposes = former;
-    purposes.corrected_after_payment = was_paid_in_full(after);
+    // A return or an adjustment can settle the rest of a bill. An earlier correction cannot: it may be wrong.
+    const bool was_settled = !former.tax_fall && before.received() > 0 && !before.is_unpaid();
+    if (was_settled || was_paid_in_full(after)) purposes.corrected_after_payment = true;
     for (std::size_t i = 0; i < purposes.kept.size(); ++i)
         set_kept(purposes, after, i, uncorrected_charge(before, former, i));
     for (RefundPart& part : purposes.refunds)
@@ -409,8 +411,8 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
     if (refund < 0) {
         release_refund(purposes, after, entry.refund_id, -refund);
-        purposes.waived_tax = 0;
         purposes.kept_for_tax.clear(); // the refund may have caused that debt
+        if (sum_of(charges_by_purposes(after, purposes)) > 0) purposes.waived_tax = 0;
     }
     // A customer who has not paid owes nothing for returned copies.
     if (entry.type == entry_type::order_unpaid ? after.is_unpaid() : refund < 0 && before.is_unpaid()) {
@@ -439,7 +441,8 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     earmark(purposes, after, {}, std::min(repaid, goodwill));
     pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), free_kept(purposes)));
     if (refund > 0 || goodwill_of(after, purposes) > 0) deduct_tax_from_refund(purposes, after);
-    if (!was_paid_in_full(after)) purposes.corrected_after_payment = false;
+    if (entry.type == entry_type::order_unpaid && !was_paid_in_full(after))
+        purposes.corrected_after_payment = false;
     return purposes;
 }
 
@@ -450,7 +453,9 @@ Charges charges_by_purposes(const OrderView& order, const Purposes& stored) {
         lesser(plus(agreed_prices(order, purposes), free_kept(purposes)), ordered_prices(order));
     const Charges charges =
         after_goodwill(order, bill, std::max<std::int64_t>(goodwill_of(order, purposes), 0));
-    return plus(charges, part_of(forgiven(order, purposes), charges), -1);
+    // A later payment takes a write-off back, with its tax. It does not take a refund back.
+    const std::int64_t uncharged = written_off(order) > 0 ? forgiven(order, purposes) : purposes.waived_tax;
+    return plus(charges, part_of(uncharged, charges), -1);
 }
 
 std::optional<std::int64_t> forgiven_debt(const OrderView& order) {

@@ -256,6 +256,9 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
     const bool is_overpaid = sum_of_amounts(state.payments) - state.ever_refunded > state.charged;
     require(reduced <= state.ever_refunded + state.waived_tax + (is_overpaid ? 0 : written_off), entry,
             "charges less than was agreed");
+    require(entry.type != shop::entry_type::order_paid || before.charged > 0 || state.charged == 0 ||
+                state.waived_tax == 0 || sum_of_amounts(state.written_off) > 0,
+            entry, "keeps the tax of a refunded bill from a further payment");
     if (const Ledger::OrderState& start = starting_point(entry, order); entry.tax_change) {
         require(start.charged > 0 || state.balance() <= std::max(before.balance(), state.unexplained), entry,
                 "asks for the tax of a bill that was 0");
@@ -374,7 +377,10 @@ void follow_tax(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
     const shop::Taxation& to = entry.tax_change->to;
     state.prices = prices_with(*order.placed, to.added_tax);
     const Ledger::OrderState& before = order.before(entry);
-    state.is_corrected_after_payment = state.by_purposes && state.paid_in_full_by > 0;
+    const bool was_settled =
+        before.first_correction == nullptr && !before.payments.empty() && before.payment == "paid";
+    if (state.by_purposes && (was_settled || state.paid_in_full_by > 0))
+        state.is_corrected_after_payment = true;
     state.is_repriced = state.is_repriced || state.prices != before.prices;
     if (starting_point(entry, order).charged == 0 && before.status != "cancelled")
         state.waived_tax += above_zero(sum_of_amounts(state.prices) - sum_of_amounts(before.prices));
@@ -444,10 +450,8 @@ void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
         require(!state.payments.empty() && entry.total == state.payments.back() && entry.total <= left &&
                     (order.placed->payment_id.empty() || state.payments.size() > 1),
                 entry, "takes back no payment of the staff");
-        if (state.paid_in_full_by == state.payments.size()) {
-            state.paid_in_full_by = 0;
-            state.is_corrected_after_payment = false;
-        }
+        if (state.paid_in_full_by == state.payments.size()) state.paid_in_full_by = 0;
+        if (state.paid_in_full_by == 0) state.is_corrected_after_payment = false;
         state.payments.pop_back();
         state.staff_money[method] -= *entry.total;
     } else if (entry.type == refund_undone) {

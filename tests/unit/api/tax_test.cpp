@@ -260,6 +260,12 @@ TEST_CASE_METHOD(Massachusetts, "a corrected state does not bring back a bill th
     }
     CHECK(each(shop.staff.all("/v1/invoices?limit=9", "invoices"), "number") == invoices);
     if (is_refunded) {
+        // A second transfer is owed in full.
+        post("payment", R"({"amount": 2500})").expect(200, R"({"balance": -2500})");
+        post("returns", R"({"lines": [], "refund": 2500})").expect(201, R"({"balance": 0})");
+        shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/1/id"))
+            .expect(200, R"({"balance": -2500})");
+        shop.staff.remove(path + "/payment").expect(200, R"({"balance": 0})");
         shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/0/id"))
             .expect(200, R"({"balance": 125})");
     } else {
@@ -383,6 +389,33 @@ TEST_CASE_METHOD(Massachusetts, "a bill that was paid under a wrong state stays 
     correct("MA").expect(200, R"({"balance": 125, "payment": "paid", "flags": ["underpaid"]})");
     shop.staff.remove(path + "/payment").expect(200);
     post("payment", R"({"amount": 2600})").expect(200, R"({"balance": 25, "payment": "unpaid"})");
+}
+
+TEST_CASE_METHOD(Massachusetts, "a bill that was settled under a wrong state stays paid", "[api][tax]") {
+    place(to("MA"));
+    correct("NH").expect(200);
+    post("payment", R"({"amount": 1500})").expect(200, R"({"payment": "unpaid"})");
+    SECTION("by an adjustment") {
+        post("adjustments", R"({"item": 1, "amount": -1000})").expect(201);
+    }
+    SECTION("by a return") {
+        post("returns", copies_of(1)).expect(201);
+    }
+    SECTION("by a write-off") {
+        post("adjustments", R"({"write_off": true})").expect(201);
+    }
+    shows(R"({"balance": 0, "payment": "paid"})");
+    for (const char* state : {"NY", "MA"})
+        correct(state).expect(200, R"({"payment": "paid", "flags": ["underpaid"]})");
+    post("adjustments", R"({"shipping": true, "amount": -1})").expect(201, R"({"payment": "paid"})");
+    shop.staff.remove(path + "/payment").expect(200, R"({"payment": "unpaid"})");
+}
+
+TEST_CASE_METHOD(Massachusetts, "a wrong state alone does not settle a bill for good", "[api][tax]") {
+    place(to("MA"));
+    post("payment", R"({"amount": 2500})").expect(200);
+    correct("NH").expect(200, R"({"payment": "paid"})");
+    correct("MA").expect(200, R"({"balance": 125, "payment": "unpaid"})");
 }
 
 TEST_CASE_METHOD(Brooklyn, "no tax is deducted from an earlier refund", "[api][tax]") {
