@@ -118,7 +118,7 @@ std::int64_t written_off(const OrderView& order) {
 
 /// The refunded money whose purpose is unknown.
 std::int64_t goodwill_of(const OrderView& order, const Purposes& purposes) {
-    std::int64_t rest = granted_refunds(order);
+    std::int64_t rest = granted_refunds(order) - purposes.goodwill_for_tax;
     for (const RefundPart& part : purposes.refunds)
         rest -= part.amount;
     return rest;
@@ -226,6 +226,11 @@ void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& a
     purposes.kept = plus(purposes.kept, amounts, -1);
 }
 
+/// Up to `most` of the goodwill that has repaid a lower tax is goodwill again.
+void free_goodwill(Purposes& purposes, std::int64_t most) {
+    purposes.goodwill_for_tax -= std::min(std::max<std::int64_t>(most, 0), purposes.goodwill_for_tax);
+}
+
 /// Removes the purposes of a refund that was taken back. After a failed one, they may be under another id.
 void release_refund(Purposes& purposes, const OrderView& order, const std::string& id, std::int64_t amount) {
     const auto release = [&](RefundPart& part, std::int64_t most) {
@@ -238,6 +243,7 @@ void release_refund(Purposes& purposes, const OrderView& order, const std::strin
     };
     for (RefundPart& part : purposes.refunds)
         if (part.refund == id) release(part, amount);
+    free_goodwill(purposes, -goodwill_of(order, purposes));
     for (RefundPart& part : purposes.refunds | std::views::reverse)
         release(part, -goodwill_of(order, purposes));
     std::erase_if(purposes.refunds,
@@ -246,7 +252,7 @@ void release_refund(Purposes& purposes, const OrderView& order, const std::strin
 
 /// The money that the shop owes beyond the bill. Goodwill has repaid none of it.
 std::int64_t surplus_of(const OrderView& order, const Purposes& purposes) {
-    std::int64_t beyond_total = order.received() - order.total;
+    std::int64_t beyond_total = order.received() - order.total - purposes.goodwill_for_tax;
     for (const RefundPart& part : purposes.refunds)
         beyond_total -= part.item == ItemId{} ? part.amount : 0;
     // A payment that makes up for a lost dispute is no surplus.
@@ -297,6 +303,22 @@ void pay_debt_from_kept(Purposes& purposes, const OrderView& order) {
     if (!order.is_cancelled() && sum_of(used) > 0) purposes.kept_for_tax = plus(used, purposes.kept_for_tax);
 }
 
+/// Lets `refund` pay for the copies that it comes with, whose unrefunded prices are `returned`. Returns that
+/// part. The last copies pay a tax that is owed first, so that refunding all the money leaves no debt.
+std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund,
+                           Charges& returned) {
+    returned.resize(purposes.kept.size());
+    const Charges amounts =
+        part_of(refund, lesser(returned, has_copies(order) ? purposes.kept : free_kept(purposes)));
+    pay_for_copies(purposes, order, amounts);
+    returned = plus(returned, amounts, -1);
+    if (sum_of(amounts) > 0 && !purposes.kept_for_tax.empty()) {
+        purposes.kept_for_tax = lesser(purposes.kept_for_tax, purposes.kept);
+        pay_debt_from_kept(purposes, order);
+    }
+    return sum_of(amounts);
+}
+
 /// The tax was deducted from a full refund, so the customer has paid it, unless that refund is taken back.
 void deduct_tax_from_refund(Purposes& purposes, const OrderView& order) {
     if (sum_of(free_kept(purposes)) > 0 || order.refunds.empty()) return;
@@ -307,13 +329,22 @@ void deduct_tax_from_refund(Purposes& purposes, const OrderView& order) {
     purposes.kept_for_tax.clear();
 }
 
+/// The last refund of `order` goes on by another method, so its deduction came too early.
+void undo_deduction(Purposes& purposes, const OrderView& order) {
+    for (RefundPart& part : purposes.refunds)
+        if (part.deducted > 0 && part.refund == order.refunds.back().id)
+            purposes.kept[charge_of(part.item, order)] += std::exchange(part.deducted, 0);
+}
+
 /// Kept money pays for a higher tax, and goodwill repays a lower one. The next change of money stores that.
 Purposes with_tax_paid(Purposes purposes, const OrderView& order) {
     const std::int64_t fall = std::exchange(purposes.tax_fall, std::nullopt).value_or(0);
     if (fall > 0) purposes.kept_for_tax.clear();
+    free_goodwill(purposes, -fall);
     pay_debt_from_kept(purposes, order);
     const std::int64_t debt = -unpaid_part(order, purposes); // no later dispute changes it
-    earmark(purposes, order, {}, std::min({fall, debt, goodwill_of(order, purposes)}));
+    purposes.goodwill_for_tax +=
+        std::max<std::int64_t>(std::min({fall, debt, goodwill_of(order, purposes)}), 0);
     return purposes;
 }
 
@@ -409,6 +440,7 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     if (entry.adjustment && entry.adjustment->write_off) note_write_off(purposes, before, *entry.adjustment);
     const std::int64_t fall = std::max<std::int64_t>(former_bill - bill_of(after, purposes), 0);
     const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
+    if (refund > 0 && entry.returned.empty() && sum_of(returned) > 0) undo_deduction(purposes, before);
     if (refund < 0) {
         release_refund(purposes, after, entry.refund_id, -refund);
         purposes.kept_for_tax.clear(); // the refund may have caused that debt
@@ -424,21 +456,18 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
         for (const Refund& one : after.refunds)
             release_refund(purposes, after, one.id, one.amount);
 
-    returned.resize(purposes.kept.size());
-    const Charges for_copies = part_of(refund, lesser(returned, free_kept(purposes)));
-    pay_for_copies(purposes, after, for_copies);
-    returned = plus(returned, for_copies, -1);
+    const std::int64_t for_copies = refund_copies(purposes, after, refund, returned);
 
     // Earlier goodwill covers only a debt from a falling bill: a later payment does not take it back.
-    const std::int64_t rest = std::max<std::int64_t>(refund - sum_of(for_copies), 0);
+    const std::int64_t rest = std::max<std::int64_t>(refund - for_copies, 0);
     const std::int64_t goodwill = goodwill_of(after, purposes), debt = surplus_of(after, purposes);
     std::int64_t repaid = std::min(debt, rest + fall);
     // Refunding a part payment only gives that back.
     if (after.is_cancelled() || before.is_unpaid()) repaid = std::max(repaid, rest);
     if ((entry.type == entry_type::order_unpaid || before.is_unpaid()) && !was_paid_in_full(after) &&
         debt + write_offs_left(after, purposes) < 0)
-        repaid = goodwill;
-    earmark(purposes, after, {}, std::min(repaid, goodwill));
+        repaid = goodwill + std::exchange(purposes.goodwill_for_tax, 0);
+    earmark(purposes, after, {}, std::min(repaid, goodwill_of(after, purposes)));
     pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), free_kept(purposes)));
     if (refund > 0 || goodwill_of(after, purposes) > 0) deduct_tax_from_refund(purposes, after);
     if (entry.type == entry_type::order_unpaid && !was_paid_in_full(after))

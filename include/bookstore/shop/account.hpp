@@ -118,7 +118,8 @@ struct Purposes {
     std::int64_t waived_tax = 0; ///< that a corrected address would have added to charges of 0
     std::vector<EarlierCharge> uncorrected = {};    ///< corrections derive `kept` from these
     std::optional<ForgivenBill> forgiven_bill = {}; ///< only with tax on top
-    bool corrected_after_payment = false; ///< the tax has changed after a payment in full, which still stands
+    bool corrected_after_payment = false;           ///< the tax has changed after the bill was settled
+    std::int64_t goodwill_for_tax = 0; ///< refunds without a purpose, which repay a tax while it stays lower
     static constexpr auto fields() {
         return list(field("discounts", &Purposes::discounts), field("kept", &Purposes::kept),
                     field("refunds", &Purposes::refunds),
@@ -127,7 +128,8 @@ struct Purposes {
                     field("waived_tax", &Purposes::waived_tax, rules_0_4),
                     field("uncorrected", &Purposes::uncorrected, hidden_rules_0_4),
                     field("forgiven_bill", &Purposes::forgiven_bill, hidden_rules_0_4),
-                    field("corrected_after_payment", &Purposes::corrected_after_payment, rules_0_4));
+                    field("corrected_after_payment", &Purposes::corrected_after_payment, rules_0_4),
+                    field("goodwill_for_tax", &Purposes::goodwill_for_tax, hidden_rules_0_4));
     }
     bool operator==(const Purposes&) const = default;
 };

@@ -220,7 +220,13 @@ std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Ord
     // A lower price lowers the charges, and so does a refund beyond the shop's debt. Earlier goodwill counts
     // towards a debt, but a payment does not take it back.
     const std::int64_t goodwill = before.payment == "unpaid" ? 0 : refund_of(entry) - for_copies;
-    const std::int64_t least = before.charged - (full_price(order, before) - price) - goodwill;
+    const std::int64_t rise = price - full_price(order, before);
+    std::int64_t least = before.charged + rise - goodwill;
+    // A lower tax that turns out to be wrong gives the customer's goodwill back.
+    if (entry.tax_change && rise > 0) {
+        if (!before.goodwill_for_tax) return std::nullopt;
+        least -= std::min(rise, *before.goodwill_for_tax);
+    }
     return above_zero(std::max(least, std::min({held, price, before.charged - for_copies})));
 }
 
@@ -269,7 +275,11 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
     // A refund by several methods has several entries. Only the first one names the copies.
     const bool continues =
         entry.type == shop::entry_type::order_returned && !entry.step && entry.returned.empty();
-    if (const auto fair = fair_sum(entry, order, state, price, for_copies))
+    // The money for the copies pays a tax that is owed: after their refund, or for the last ones before it.
+    const std::int64_t for_tax =
+        std::min(before.is_repriced ? above_zero(before.balance() - before.unexplained) : 0,
+                 sum_of_amounts(back) - (has_any_copy(order, state) ? for_copies : 0));
+    if (const auto fair = fair_sum(entry, order, state, price - for_tax, for_copies))
         require(state.charged <= *fair + rounding * std::ssize(back) &&
                     state.charged >= *fair - rounding * std::ssize(back) - (continues ? entry.refund : 0),
                 entry, "charges " + std::to_string(state.charged) + " instead of " + std::to_string(*fair));
@@ -300,6 +310,20 @@ bool is_dispute_of_level_11(const shop::Entry& entry, const Ledger::Order& order
     return entry.dispute == "lost" && fall > 0 &&
            fall <= std::min({sum_of_amounts(state.payments) - *order.placed->total, state.ever_refunded,
                              state.charged_back});
+}
+
+/// The goodwill that corrections have used up. Money that is taken back may have been a part of it.
+std::optional<std::int64_t> goodwill_for_tax(const shop::Entry& entry, const Ledger::Order& order,
+                                             const Ledger::OrderState& state) {
+    if (entry.tax_change && state.by_purposes && state.ever_refunded > 0) {
+        const Ledger::OrderState& start = starting_point(entry, order);
+        if (!start.goodwill_for_tax || has_mixed_reductions(start) || start.charged == 0) return std::nullopt;
+        return above_zero(*start.goodwill_for_tax + (full_price(order, start) - start.charged) -
+                          (full_price(order, state) - state.charged));
+    }
+    const bool takes_back = entry.type == shop::entry_type::refund_undone ||
+                            (entry.type == shop::entry_type::order_unpaid && state.paid_in_full_by == 0);
+    return takes_back && state.goodwill_for_tax != 0 ? std::nullopt : state.goodwill_for_tax;
 }
 
 bool changes_money(const shop::Entry& entry) {
@@ -523,6 +547,7 @@ void Ledger::book(const shop::Entry& entry, const Order& order, OrderState& stat
     move_money(entry, order, state);
     if (state.by_totals && !entry.undone)
         check_charges(entry, order, state, number(entry.number) >= level_12_from);
+    state.goodwill_for_tax = goodwill_for_tax(entry, order, state);
     if (changes_money(entry)) state.first_correction = nullptr;
     if (entry.tax_change && state.by_purposes && state.first_correction == nullptr)
         state.first_correction = &entry;

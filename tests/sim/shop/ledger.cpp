@@ -104,6 +104,7 @@ void undo_last_step(const Entry& entry, const Ledger::Order& order, Ledger::Orde
     if (first.type != shop::entry_type::order_shipped) {
         state.first_correction = former.first_correction;
         state.waived_tax = former.waived_tax;
+        state.goodwill_for_tax = former.goodwill_for_tax;
         state.is_corrected_after_payment = former.is_corrected_after_payment;
     }
     state.has_older_charges = state.has_older_charges || !former.by_totals;

@@ -78,6 +78,7 @@ struct Ledger {
         std::int64_t waived_tax = 0;                   ///< at most: by corrections while nothing was charged
         const shop::Entry* last_write_off = nullptr;   ///< under the rules of feature level 12
         std::int64_t unforgiven = 0;                   ///< the part of its bill that stayed charged
+        std::optional<std::int64_t> goodwill_for_tax = 0; ///< has repaid a lower tax; nothing: unknown
         // For each charge.
         std::vector<std::int64_t> prices; ///< as ordered, with the present tax
         std::vector<std::int64_t> named,

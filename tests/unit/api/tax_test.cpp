@@ -418,6 +418,56 @@ TEST_CASE_METHOD(Massachusetts, "a wrong state alone does not settle a bill for 
     correct("MA").expect(200, R"({"balance": 125, "payment": "unpaid"})");
 }
 
+TEST_CASE_METHOD(Massachusetts, "goodwill survives money that moves under a wrong state", "[api][tax]") {
+    place(to("MA"));
+    post("payment").expect(200);
+    post("shipment").expect(200);
+    post("returns", R"({"lines": [], "refund": 300})").expect(201);
+    correct("NH").expect(200, R"({"balance": 0})");
+    post("payment", R"({"amount": 100})").expect(200, R"({"balance": -100})");
+    shop.restart_all();
+    SECTION("a further transfer") {
+        correct("MA").expect(200, R"({"balance": -100, "reduced_total": 2325})");
+    }
+    SECTION("a payment that is taken back") {
+        shop.staff.remove(path + "/payment").expect(200);
+        correct("MA").expect(200, R"({"balance": 0, "reduced_total": 2325, "flags": null})");
+    }
+    SECTION("further goodwill") {
+        post("returns", R"({"lines": [], "refund": 150})").expect(201);
+        correct("MA").expect(200, R"({"balance": 0, "reduced_total": 2275})");
+    }
+    SECTION("a return") {
+        post("returns", copies_of(1)).expect(201);
+        correct("MA").expect(200, R"({"balance": -100, "reduced_total": 2325})");
+    }
+    SECTION("unless it is taken back itself") {
+        shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/0/id"))
+            .expect(200, R"({"balance": -225})");
+        correct("MA").expect(200, R"({"balance": -100})");
+    }
+}
+
+TEST_CASE_METHOD(Massachusetts, "refunding a copy does not forgive the tax of the other", "[api][tax]") {
+    place(to("NH"));
+    const int cash = GENERATE(500, 937, 950, 2000); // it goes back first
+    post("payment", filled(R"({"amount": $, "method": "bank"})", 2500 - cash)).expect(200);
+    post("payment", filled(R"({"amount": $, "method": "cash"})", cash)).expect(200);
+    post("shipment").expect(200);
+    correct("MA").expect(200, R"({"balance": 125})");
+    const int refund = GENERATE(1000, 1062); // the copy's price as it was paid, and with its tax
+    post("returns", copies_of(1, 1, filled(R"({"refund": $})", refund))).expect(201);
+    shows(filled(R"({"balance": $, "reduced_total": 1563, "flags": ["underpaid"]})", refund - 937));
+    SECTION("so a payment of that tax is no surplus") {
+        post("payment", filled(R"({"amount": $})", refund - 937))
+            .expect(200, R"({"balance": 0, "flags": null})");
+    }
+    SECTION("until that one comes back, too") {
+        post("returns", copies_of(1, 1, filled(R"({"refund": $})", 2500 - refund))).expect(201);
+        shows(R"({"balance": 0, "reduced_total": 0})");
+    }
+}
+
 TEST_CASE_METHOD(Brooklyn, "no tax is deducted from an earlier refund", "[api][tax]") {
     shop.staff.patch("/v1/books/3", R"({"cost": 100})").expect(200);
     order("NH");
