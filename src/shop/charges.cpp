@@ -340,8 +340,11 @@ void undo_deduction(Purposes& purposes, const OrderView& order) {
 Purposes with_tax_paid(Purposes purposes, const OrderView& order) {
     const std::int64_t fall = std::exchange(purposes.tax_fall, std::nullopt).value_or(0);
     if (fall > 0) purposes.kept_for_tax.clear();
+    const bool frees_goodwill = fall < 0 && purposes.goodwill_for_tax > 0;
     free_goodwill(purposes, -fall);
     pay_debt_from_kept(purposes, order);
+    if (frees_goodwill)
+        pay_for_copies(purposes, order, part_of(goodwill_of(order, purposes), free_kept(purposes)));
     const std::int64_t debt = -unpaid_part(order, purposes); // no later dispute changes it
     purposes.goodwill_for_tax +=
         std::max<std::int64_t>(std::min({fall, debt, goodwill_of(order, purposes)}), 0);

@@ -98,12 +98,7 @@ std::string_view broken_return_rule(const shop::OrderView& order, const shop::En
         return one.refundable() + one.charged_back() + one.unexplained;
     };
     if (charged_sum(order) > money(order)) return {};
-    // The later part of a refund by several methods may leave the tax of a corrected address owed.
-    const bool may_owe_tax =
-        entry.returned.empty() && order.purposes && order.purposes->corrected_after_payment;
-    const std::vector<std::int64_t> rest = shop::prices_of_rest(after);
-    if (charged_sum(after) >
-        std::max<std::int64_t>(money(after), may_owe_tax ? std::reduce(rest.begin(), rest.end()) : 0))
+    if (charged_sum(after) > std::max<std::int64_t>(money(after), 0))
         return "the returned lines keep their charges and their tax";
     const std::vector<std::int64_t> prices = shop::ordered_prices(order);
     // Waiting copies leave the bill without a refund, as do those of an order that no payment has paid in

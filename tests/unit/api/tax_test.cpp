@@ -440,6 +440,7 @@ TEST_CASE_METHOD(Massachusetts, "goodwill survives money that moves under a wron
     SECTION("a return") {
         post("returns", copies_of(1)).expect(201);
         correct("MA").expect(200, R"({"balance": -100, "reduced_total": 2325})");
+        reports(R"({"tax": 107})"); // the goodwill pays for that copy, and not for the untaxed shipping
     }
     SECTION("unless it is taken back itself") {
         shop.staff.remove(path + "/refunds/" + shows("{}").text("/refunds/0/id"))
