@@ -38,6 +38,18 @@ std::optional<base::Duration> median_checkout(const std::deque<Visit>& visits, s
     return times[times.size() / 2];
 }
 
+/// Of the requests at `frontends` that began at `from` or later, and have ended.
+bool over_a_fifth_failed(const std::deque<Visit>& visits, const std::set<HostId>& frontends,
+                         base::TimePoint from) {
+    std::size_t ended = 0, failed = 0;
+    for (const Visit& visit : visits) {
+        if (!visit.took || visit.began < from || !frontends.contains(visit.frontend)) continue;
+        ++ended;
+        failed += visit.failed;
+    }
+    return failed > ended / 5;
+}
+
 } // namespace
 
 std::vector<Host*> Simulation::processes_of(unsigned machine) {
@@ -96,9 +108,11 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
 
     for (const unsigned machine : broken)
         require_retreat(fault, machine);
+    std::set<HostId> healthy;
     for (const HostId id : client_context_->frontends) {
         const Host& frontend = *hosts_[id];
         if (broken.contains(machine_of(frontend))) continue;
+        healthy.insert(id);
         require_service(fault, frontend, began + first_wait_max);
         // A narrow link makes checkouts wait behind an import.
         if (fault == LastingFault::narrow_link || is_slower) continue;
@@ -111,6 +125,10 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
             fail("a checkout at " + frontend.name() + " takes " + in_ms(*now) + " instead of " +
                  in_ms(*usual));
     }
+    // TCP can stall one frontend's connection for half of the observed time, so the frontends count together.
+    if (fault == LastingFault::lost_packets &&
+        over_a_fifth_failed(seen_.visits, healthy, began + first_wait_max))
+        fail("the healthy hosts have failed more than a fifth of their requests");
     if (fault == LastingFault::narrow_link) // slower, and nothing else
         for (unsigned machine = 0; machine < 3; ++machine)
             require_service(fault, process_of(Role::frontend, machine), began);
@@ -180,17 +198,14 @@ void Simulation::require_service(LastingFault fault, const Host& frontend, base:
     const base::Duration wait_max = fault == LastingFault::narrow_link ? first_wait_max
                                     : fault == LastingFault::slow_disk ? scenario_.config.timings.lease
                                                                        : scenario_.config.timings.slow();
-    std::size_t served = 0, unlucky = 0;
+    std::size_t served = 0;
     for (const Visit& visit : seen_.visits) {
         if (visit.frontend != frontend.id() || visit.began < from) continue;
         if (fault == LastingFault::no_order_majority && !visit.needs_only_catalog) continue;
         const std::string what = visit.request + " at " + frontend.name() + ", " + in_ms(visit.began - from) +
                                  " after the shop should be as usual, ";
         // Any request may lose its packets again and again, so promise 12 does not cover that fault.
-        if (visit.failed && fault == LastingFault::lost_packets) {
-            ++unlucky;
-            continue;
-        }
+        if (visit.failed && fault == LastingFault::lost_packets) continue;
         if (visit.failed) return fail(what + "has failed");
         const base::Duration took = visit.took.value_or(schedule_.now() - visit.began);
         if (took > wait_max + round_trips_max * tolerated_delay() && !visit.may_wait)
@@ -198,7 +213,6 @@ void Simulation::require_service(LastingFault fault, const Host& frontend, base:
         if (visit.took) ++served;
     }
     if (served == 0) fail(frontend.name() + " has served nobody");
-    if (unlucky > served / 4) fail(frontend.name() + " has failed more than a fifth of its requests");
 }
 
 /// A minority, mostly with a leader, and never the host of the only frontend.
