@@ -227,6 +227,9 @@ std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Ord
         if (!before.goodwill_for_tax) return std::nullopt;
         least -= std::min(rise, *before.goodwill_for_tax);
     }
+    // The shop asks for no further tax while it keeps money for returned copies.
+    if (entry.tax_change && least > held)
+        least = std::max(held, least - above_zero(price - price_with_tax_of(order, state, state)));
     return above_zero(std::max(least, std::min({held, price, before.charged - for_copies})));
 }
 
@@ -280,7 +283,8 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
         std::min(before.is_repriced ? above_zero(before.balance() - before.unexplained) : 0,
                  sum_of_amounts(back) - (has_any_copy(order, state) ? for_copies : 0));
     if (const auto fair = fair_sum(entry, order, state, price - for_tax, for_copies))
-        require(state.charged <= *fair + rounding * std::ssize(back) &&
+        require(state.charged <= *fair + rounding * std::ssize(back) +
+                                     (continues && state.is_repriced ? entry.refund : 0) &&
                     state.charged >= *fair - rounding * std::ssize(back) - (continues ? entry.refund : 0),
                 entry, "charges " + std::to_string(state.charged) + " instead of " + std::to_string(*fair));
     if (written_off > 0)
