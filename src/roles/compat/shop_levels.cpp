@@ -35,10 +35,15 @@ Checking<void> ShopLevels::require(std::uint64_t level, base::TimePoint deadline
     co_return check(level);
 }
 
+bool ShopLevels::lacks(std::uint64_t level) const {
+    const auto is_below = [&](Role role) {
+        return of(role) != 0 && of(role) < level && monitor_.up(role) > 0;
+    };
+    return is_below(Role::catalog) || is_below(Role::order);
+}
+
 http::Response ShopLevels::refusal(std::uint64_t level) const {
-    for (const Role role : {Role::catalog, Role::order})
-        if (const auto used = of(role); used != 0 && used < level && monitor_.up(role) > 0)
-            return feature_level_response(level);
+    if (lacks(level)) return feature_level_response(level);
     const Role silent = of(Role::catalog) < level ? Role::catalog : Role::order;
     return http::problem_from(
         base::Errc::not_ready,

@@ -312,6 +312,33 @@ TEST_CASE("the level of accounts waits for the last frontend", "[api][accounts]"
     old.shop.run_until([&] { return old.post("invoices").status() == 201; });
 }
 
+TEST_CASE("a frontend that hears of that level later knows a repeated checkout", "[api][accounts]") {
+    const std::string invoicing = pay_later + "invoices = always\n";
+    Shop shop({.frontends = 2, .settings = invoicing + "[consensus]\nfeature-level-max = 9\n"});
+    shop.staff.patch("/v1/books/1", R"({"stock": 1000})").expect(200);
+    const Client reusing = shop.staff.new_key();
+    reusing.post("/v1/checkouts", cart()).expect(201);
+    reusing.post("/v1/checkouts", cart("{}", "other@mail.example")).expect(422);
+
+    shop.configure(invoicing);
+    for (const char* process : {"catalog-0", "order-0", "frontend-0"})
+        shop.restart(process);
+    shop.run_for(base::milliseconds(GENERATE(300, 700))); // their heartbeats are apart
+    shop.kill("frontend-1");
+    shop.start("frontend-1");
+    std::array<std::string, 2> frontends{"frontend-0", "frontend-1"};
+    for (int round = 0; round < 50; ++round) {
+        const Client client = shop.staff.new_key().repeating();
+        const Answer made = client.at(frontends[0]).post("/v1/checkouts", cart()).expect(201);
+        client.at(frontends[1])
+            .post("/v1/checkouts", cart())
+            .expect(201, filled(R"({"order": $})", made.number("/order")));
+        std::swap(frontends[0], frontends[1]);
+        shop.run_for(base::milliseconds(100));
+    }
+    shop.staff.get("/v1/invoices?limit=1").expect(200, R"({"invoices": [{}]})");
+}
+
 TEST_CASE("orders from below the level of accounts stay as they were, and can be changed",
           "[api][accounts]") {
     Counter old("[consensus]\nfeature-level-max = 9\n");
