@@ -102,7 +102,7 @@ void Simulation::pass_two_nights() {
 }
 
 std::optional<std::string> Simulation::unsettled() {
-    if (!stripe_->idle()) return "Stripe cannot deliver its events";
+    if (!stripe_->idle()) return "a request, a payment or an event is still under way at Stripe";
     const Entries entries = replica_checker_.entries();
     seen_.deadlines_pause |= replica_checker_.was_restored();
     if (auto missing = stripe_->mail_server.find_missing(entries, replica_checker_.outbox(), seen_))

@@ -315,17 +315,7 @@ void Simulation::start_preorder_clients() {
 Stats Simulation::check_preorders() {
     const bool has_gap = seen_.may_have_gap() && replica_checker_.was_restored();
     run_for(base::seconds(3)); // reservations end
-    const auto end = schedule_.now() + base::seconds(90);
-    seen_.deadlines_pause |= replica_checker_.was_restored();
-    for (wait_until_converged(); !has_gap; wait_until_converged()) {
-        const Entries entries = replica_checker_.entries();
-        const std::optional<std::string> problem =
-            stripe_->idle()
-                ? find_unsettled(Ledger(entries), *stripe_, seen_, clients_clock_.wall(schedule_.now()))
-                : "Stripe cannot deliver its events";
-        if (!problem) break;
-        if (schedule_.now() >= end) throw sim::Failure("long after the faults, " + *problem);
-    }
+    has_gap ? wait_until_converged() : wait_until_settled();
     const auto orders = replica_checker_.check(seen_).first;
     for (const SentChange& sent : seen_.changes) {
         const auto count = std::ranges::count(orders, sent.key, &verify::BookedOrder::key);
