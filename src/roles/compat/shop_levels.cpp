@@ -1,5 +1,7 @@
 #include "roles/compat/shop_levels.hpp"
 
+#include <algorithm>
+
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
 
@@ -35,15 +37,23 @@ Checking<void> ShopLevels::require(std::uint64_t level, base::TimePoint deadline
     co_return check(level);
 }
 
-bool ShopLevels::lacks(std::uint64_t level) const {
-    const auto is_below = [&](Role role) {
-        return of(role) != 0 && of(role) < level && monitor_.up(role) > 0;
+boost::asio::awaitable<bool> ShopLevels::wait_until_certain(std::uint64_t level,
+                                                            base::TimePoint deadline) const {
+    const auto asked = static_cast<std::int64_t>(scheduler_.wall_now());
+    const auto denies = [level, asked](const cluster::ReplicaView& view) {
+        const cluster::Heartbeat& last = view.last;
+        return view.last_seen && last.leader && last.ready && last.group_feature_level < level &&
+               base::milliseconds(static_cast<std::int64_t>(*view.last_seen) - asked) > last.round_trip;
     };
-    return is_below(Role::catalog) || is_below(Role::order);
+    return wait_until(
+        [this, level, denies] { return has(level) || std::ranges::any_of(monitor_.views(), denies); },
+        deadline);
 }
 
 http::Response ShopLevels::refusal(std::uint64_t level) const {
-    if (lacks(level)) return feature_level_response(level);
+    for (const Role role : {Role::catalog, Role::order})
+        if (const auto used = of(role); used != 0 && used < level && monitor_.up(role) > 0)
+            return feature_level_response(level);
     const Role silent = of(Role::catalog) < level ? Role::catalog : Role::order;
     return http::problem_from(
         base::Errc::not_ready,

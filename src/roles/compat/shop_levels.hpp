@@ -24,8 +24,6 @@ public:
     bool has(std::uint64_t level) const {
         return of(cluster::Role::catalog) >= level && of(cluster::Role::order) >= level;
     }
-    /// Whether replicas that are up use a lower level.
-    bool lacks(std::uint64_t level) const;
     /// A new shop raises its level at once, but only the next heartbeat tells of it. Waits until `reached`
     /// holds, for two heartbeats and half the time to `deadline` at most, and returns its value.
     boost::asio::awaitable<bool> wait_until(std::function<bool()> reached, base::TimePoint deadline) const;
@@ -33,7 +31,10 @@ public:
     Checked<void> check(std::uint64_t level) const { return has(level) ? Checked<void>() : refusal(level); }
     /// The same after that wait.
     Checking<void> require(std::uint64_t level, base::TimePoint deadline) const;
-    /// 503 to a request that needs `level`. Asks for an upgrade only if the shop lacks() it.
+    /// Waits in that way until has(level) is certain: it holds, or a leader denies it in a heartbeat that is
+    /// sent after this call. False: it is still uncertain.
+    boost::asio::awaitable<bool> wait_until_certain(std::uint64_t level, base::TimePoint deadline) const;
+    /// 503 to a request that needs `level`. Asks for an upgrade only if replicas that are up use a lower one.
     http::Response refusal(std::uint64_t level) const;
 
     /// Orders have accounts and invoices.

@@ -313,17 +313,19 @@ TEST_CASE("the level of accounts waits for the last frontend", "[api][accounts]"
 }
 
 TEST_CASE("a frontend that hears of that level later knows a repeated checkout", "[api][accounts]") {
-    const std::string invoicing = pay_later + "invoices = always\n";
+    const int interval_ms = GENERATE(1'000, 5'000); // a request cannot wait for the slower heartbeats
+    const std::string invoicing =
+        pay_later + "invoices = always\n[health]\ninterval-ms = " + std::to_string(interval_ms) + "\n";
     Shop shop({.frontends = 2, .settings = invoicing + "[consensus]\nfeature-level-max = 9\n"});
     shop.staff.patch("/v1/books/1", R"({"stock": 1000})").expect(200);
-    const Client reusing = shop.staff.new_key();
+    const Client reusing = shop.staff.new_key().repeating();
     reusing.post("/v1/checkouts", cart()).expect(201);
     reusing.post("/v1/checkouts", cart("{}", "other@mail.example")).expect(422);
 
     shop.configure(invoicing);
     for (const char* process : {"catalog-0", "order-0", "frontend-0"})
         shop.restart(process);
-    shop.run_for(base::milliseconds(GENERATE(300, 700))); // their heartbeats are apart
+    shop.run_for(base::milliseconds(interval_ms * GENERATE(3, 5, 7) / 10)); // their heartbeats are apart
     shop.kill("frontend-1");
     shop.start("frontend-1");
     std::array<std::string, 2> frontends{"frontend-0", "frontend-1"};
@@ -334,7 +336,7 @@ TEST_CASE("a frontend that hears of that level later knows a repeated checkout",
             .post("/v1/checkouts", cart())
             .expect(201, filled(R"({"order": $})", made.number("/order")));
         std::swap(frontends[0], frontends[1]);
-        shop.run_for(base::milliseconds(100));
+        shop.run_for(base::milliseconds(interval_ms / 10));
     }
     shop.staff.get("/v1/invoices?limit=1").expect(200, R"({"invoices": [{}]})");
 }

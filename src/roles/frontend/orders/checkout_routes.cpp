@@ -200,8 +200,8 @@ Checking<std::uint64_t> store_customer(const RouteContext& context, shop::StoreC
     CO_TRY(outcome, co_await context.link.store(command, deadline));
     // Another frontend may have heard of the level sooner. A wrong refusal would make the client order again.
     if (std::holds_alternative<shop::KeyReused>(outcome)) {
-        const auto level = co_await context.levels.require(shop::release_0_2_level, deadline);
-        if (!level && !context.levels.lacks(shop::release_0_2_level)) co_return base::Errc::not_ready;
+        const bool is_certain = co_await context.levels.wait_until_certain(shop::release_0_2_level, deadline);
+        if (!is_certain) co_return base::Errc::not_ready;
     }
     const shop::Billing copy{command.customer.name, command.customer.address};
     if (std::holds_alternative<shop::KeyReused>(outcome) && context.levels.has_accounts() &&
