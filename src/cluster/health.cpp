@@ -42,6 +42,7 @@ void ReplicaHealth::answered(const Heartbeat& heartbeat, base::WallTime at) {
     view_.last = heartbeat;
     view_.last.checkout = checkout;
     view_.last.group_feature_level = level;
+    if (knows_level) view_.level_asked_at = heartbeat.asked_at;
     view_.last_seen = at;
     view_.unresponsive = false;
     missed_ = 0;
@@ -149,6 +150,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
         const ReplicaView before = replica.health.view();
         if (answer) {
             Heartbeat heartbeat = *answer;
+            heartbeat.asked_at = started;
             heartbeat.round_trip = scheduler.now() - started;
             replica.health.answered(heartbeat, scheduler.wall_now());
         } else if (answer.error() == base::Errc::unreachable || answer.error() == base::Errc::connection_lost)
@@ -240,6 +242,12 @@ void HealthMonitor::report_refused(Role role, unsigned id) {
     replica.health.refused();
     impl_->report_change(before, replica.health.view());
     impl_->poll(replica);
+}
+
+void HealthMonitor::refresh() const {
+    for (const Role role : {Role::catalog, Role::order})
+        for (auto& replica : impl_->of(role))
+            if (replica.health.view().state == ReplicaState::up) impl_->poll(replica);
 }
 
 base::TimePoint HealthMonitor::awaited_until(Role role) const {

@@ -39,15 +39,15 @@ Checking<void> ShopLevels::require(std::uint64_t level, base::TimePoint deadline
 
 boost::asio::awaitable<bool> ShopLevels::wait_until_certain(std::uint64_t level,
                                                             base::TimePoint deadline) const {
-    const auto asked = static_cast<std::int64_t>(scheduler_.wall_now());
-    const auto denies = [level, asked](const cluster::ReplicaView& view) {
-        const cluster::Heartbeat& last = view.last;
-        return view.last_seen && last.leader && last.ready && last.group_feature_level < level &&
-               base::milliseconds(static_cast<std::int64_t>(*view.last_seen) - asked) > last.round_trip;
+    const auto denies = [level, began = scheduler_.now()](const cluster::ReplicaView& view) {
+        return view.last.leader && view.level_asked_at >= began && view.last.group_feature_level < level;
     };
-    return wait_until(
-        [this, level, denies] { return has(level) || std::ranges::any_of(monitor_.views(), denies); },
-        deadline);
+    const auto check_or_ask = [this, level, denies] {
+        const bool is_certain = has(level) || std::ranges::any_of(monitor_.views(), denies);
+        if (!is_certain) monitor_.refresh();
+        return is_certain;
+    };
+    return wait_until(check_or_ask, deadline);
 }
 
 http::Response ShopLevels::refusal(std::uint64_t level) const {

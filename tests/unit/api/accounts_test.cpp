@@ -318,9 +318,10 @@ TEST_CASE("a frontend that hears of that level later knows a repeated checkout",
         pay_later + "invoices = always\n[health]\ninterval-ms = " + std::to_string(interval_ms) + "\n";
     Shop shop({.frontends = 2, .settings = invoicing + "[consensus]\nfeature-level-max = 9\n"});
     shop.staff.patch("/v1/books/1", R"({"stock": 1000})").expect(200);
-    const Client reusing = shop.staff.new_key().repeating();
-    reusing.post("/v1/checkouts", cart()).expect(201);
-    reusing.post("/v1/checkouts", cart("{}", "other@mail.example")).expect(422);
+    const Client reusing = shop.staff.new_key();
+    reusing.repeating().post("/v1/checkouts", cart()).expect(201);
+    for (int attempt = 0; attempt < 2; ++attempt) // at most one of them meets a regular slow heartbeat
+        reusing.post("/v1/checkouts", cart("{}", "other@mail.example")).expect(422);
 
     shop.configure(invoicing);
     for (const char* process : {"catalog-0", "order-0", "frontend-0"})
