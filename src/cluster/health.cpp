@@ -42,7 +42,7 @@ void ReplicaHealth::answered(const Heartbeat& heartbeat, base::WallTime at) {
     view_.last = heartbeat;
     view_.last.checkout = checkout;
     view_.last.group_feature_level = level;
-    if (knows_level) view_.level_asked_at = heartbeat.asked_at;
+    if (knows_level && heartbeat.leader) view_.level_asked_at = heartbeat.asked_at;
     view_.last_seen = at;
     view_.unresponsive = false;
     missed_ = 0;
@@ -247,7 +247,7 @@ void HealthMonitor::report_refused(Role role, unsigned id) {
 void HealthMonitor::refresh() const {
     for (const Role role : {Role::catalog, Role::order})
         for (auto& replica : impl_->of(role))
-            if (replica.health.view().state == ReplicaState::up) impl_->poll(replica);
+            if (replica.health.view().state != ReplicaState::down) impl_->poll(replica);
 }
 
 base::TimePoint HealthMonitor::awaited_until(Role role) const {

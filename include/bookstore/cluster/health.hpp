@@ -57,7 +57,7 @@ struct ReplicaView {
     bool unresponsive = false; ///< does not answer; false before the first heartbeat has ended
     /// The least and the second greatest round trip of the last heartbeats, once there are enough of them.
     base::Duration quickest{}, usually_within = base::Duration::max();
-    /// Heartbeat::asked_at of the last heartbeat that told the feature level of the group.
+    /// Heartbeat::asked_at of the last heartbeat in which it led its group and told the feature level.
     base::TimePoint level_asked_at = base::TimePoint::min();
 
     /// Distance delays every heartbeat, and a busy machine only some. So replicas on one machine are equal.
@@ -106,7 +106,7 @@ public:
     void on_change(std::function<void(const ReplicaView&)> handler);
     /// A request met a refused or reset connection: counts at once, and the replica is polled again at once.
     void report_refused(Role role, unsigned id);
-    /// Polls the catalog and order replicas that are up at once, except those with a pending heartbeat.
+    /// Polls the catalog and order replicas at once, except those that are down or have a pending heartbeat.
     void refresh() const;
 
     /// Requests wait until this time for a replica of `role`: the last one that was up has just gone, and
