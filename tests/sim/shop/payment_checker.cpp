@@ -229,12 +229,24 @@ private:
                 "takes the payment of another checkout");
     }
 
+    /// Whether, before `release`, the shelf has fewer copies of one of its books than are promised.
+    bool lacks_copies(const Entry& release) const {
+        Ledger::ByItem stock;
+        for (const auto& [position, earlier] : entries_) {
+            if (position >= number(release.number)) break;
+            for (const auto& [item, delta] : net_deltas(earlier))
+                stock[item] += delta;
+        }
+        return std::ranges::any_of(release.stock, [&](const auto& line) { return stock[line.item] < 0; });
+    }
+
     void check_release(const Entry& entry) const {
         const Ledger::Hold& hold = ledger_.holds.at(number(entry.reservation));
         if (!hold.made->checkout) {
             const base::WallTime end = *hold.made->expires_at;
-            require(entry.at >= end || was_sent(Kind::release, hold.made->key), entry,
-                    "releases a reservation early");
+            require(entry.at >= end || was_sent(Kind::release, hold.made->key) ||
+                        (was_sent(Kind::buy, hold.made->key) && lacks_copies(entry)),
+                    entry, "releases a reservation early");
             require(seen_.clocks_jump || entry.at <= shop::later_by(std::max(end, seen_.calm_since), 3),
                     entry, "releases a reservation more than 3 s late");
         }
