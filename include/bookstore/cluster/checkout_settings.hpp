@@ -34,7 +34,9 @@ struct MailSettings {
     std::filesystem::path password_file;
     std::filesystem::path ca_file; ///< empty: the system's authorities
     std::string from, staff;
-    std::string alerts; ///< gets the mails about findings; empty: nobody
+    std::string alerts;        ///< gets the mails about findings; empty: nobody
+    std::string greeting = {}; ///< the name in EHLO; empty: one that the server accepts
+    std::string login = {};    ///< a mechanism of SASL, such as "PLAIN"; empty: one that the server offers
 };
 
 struct WebhookEndpoint {
