@@ -20,6 +20,7 @@ struct HttpCall {
     std::string url;
     http::Headers headers = {};
     std::string body = {};
+    base::Duration connect_time = base::seconds(10); ///< for the name, TCP and TLS
 };
 
 struct Mail {
@@ -35,7 +36,7 @@ struct Reply {
     std::string problem = {};        ///< for the log, when there was no answer or a mail was refused
     base::Duration retry_after = {}; ///< of HTTP
     bool has_message = false;        ///< the mail server has answered after it received the message
-    bool cannot_connect = false; ///< no TCP connection within 10 s, no TLS, or no greeting of a mail server
+    bool cannot_connect = false;     ///< no TCP connection in time, no TLS, or no greeting of a mail server
 };
 
 /// Thread: the loop. Calls end by their deadline. Redirects are not followed.

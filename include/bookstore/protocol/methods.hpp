@@ -97,6 +97,25 @@ struct ProcessReport {
     }
 };
 
+/// A request that a frontend makes for another one. The callee adds Stripe's address and its own secret key.
+struct StripeCall {
+    bool is_post = false;
+    std::string path, body, idempotency_key; ///< the path has the query
+    static constexpr auto fields() {
+        return list(&StripeCall::is_post, field(&StripeCall::path, {.binary = true}),
+                    field(&StripeCall::body, {.binary = true}),
+                    field(&StripeCall::idempotency_key, {.binary = true}));
+    }
+};
+
+struct StripeAnswer {
+    std::uint64_t status = 0; ///< of HTTP
+    std::string body;
+    static constexpr auto fields() {
+        return list(&StripeAnswer::status, field(&StripeAnswer::body, {.binary = true}));
+    }
+};
+
 /// Encoded commands, or their answers in the same order.
 using Encoded = std::vector<std::string>;
 
@@ -167,6 +186,8 @@ inline constexpr Method<shop::ShopId, shop::ShopId> offer_shop_id{0x3021, Callee
 inline constexpr Method<NoRequest, std::uint64_t> supported_level{0x3030, Callee::process};
 /// Releases before 0.3.0 lack it.
 inline constexpr Method<NoRequest, ProcessReport> report{0x3050, Callee::process};
+/// Errc::unreachable: the callee, a frontend, cannot connect either. Releases before 0.5.0 lack it.
+inline constexpr Method<StripeCall, StripeAnswer> call_stripe{0x3060, Callee::process};
 } // namespace method
 
 /// Whether the callee runs an earlier release, which does not have the method. The feature level cannot tell:
