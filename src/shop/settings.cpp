@@ -13,7 +13,7 @@
 #include <bookstore/shop/customer.hpp>
 #include <bookstore/shop/images.hpp>
 
-#include "shop/places.hpp"
+#include "shop/money/places.hpp"
 
 namespace bookstore::shop {
 namespace {

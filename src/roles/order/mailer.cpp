@@ -17,7 +17,7 @@
 #include <bookstore/shop/customers.hpp>
 #include <bookstore/shop/outbox.hpp>
 
-#include "roles/order/journal_follower.hpp"
+#include "roles/order/journal_consumer.hpp"
 #include "roles/order/order_reader.hpp"
 
 namespace bookstore::roles::order {

@@ -4,7 +4,7 @@
 
 #include <bookstore/outside/notifications.hpp>
 
-#include "roles/order/journal_follower.hpp"
+#include "roles/order/journal_consumer.hpp"
 
 namespace bookstore::roles::order {
 namespace {

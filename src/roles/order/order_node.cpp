@@ -18,7 +18,7 @@
 #include "roles/group/backup_source.hpp"
 #include "roles/group/group_member.hpp"
 #include "roles/group/roster_keeper.hpp"
-#include "roles/order/follower.hpp"
+#include "roles/order/journal_copier.hpp"
 #include "roles/order/order_reader.hpp"
 #include "roles/order/order_service.hpp"
 #include "roles/order/services.hpp"

@@ -10,7 +10,7 @@
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/shop/outbox.hpp>
 
-#include "roles/order/journal_follower.hpp"
+#include "roles/order/journal_consumer.hpp"
 #include "roles/order/sweep.hpp"
 
 namespace bookstore::roles::order {

@@ -5,7 +5,7 @@
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/order_state.hpp>
 
-#include "shop/catalog.hpp"
+#include "shop/catalog/catalog.hpp"
 #include "unit/shop/fixtures.hpp"
 
 namespace bookstore::shop::journal_test {

@@ -1,4 +1,4 @@
-#include "shop/key_queue.hpp"
+#include "shop/catalog/tables/key_queue.hpp"
 
 #include <algorithm>
 #include <map>

@@ -8,7 +8,7 @@
 #include <bookstore/outside/stand_in.hpp>
 #include <bookstore/protocol/checkout_protocol.hpp>
 
-#include "roles/order/journal_follower.hpp"
+#include "roles/order/journal_consumer.hpp"
 #include "support/catch_result.hpp"
 
 namespace bookstore::roles::notifier_test {

@@ -5,7 +5,7 @@
 #include <bookstore/outside/stand_in.hpp>
 
 #include "roles/frontend/orders/cashier.hpp"
-#include "roles/order/journal_follower.hpp"
+#include "roles/order/journal_consumer.hpp"
 #include "roles/order/sweep.hpp"
 
 namespace bookstore::roles::payments::payments_test {

@@ -1,0 +1,374 @@
+#pragma once
+
+/// \file
+/// The contents of a CatalogState, for the rules that change them.
+
+#include <boost/mp11/algorithm.hpp>
+
+#include <bookstore/shop/quoted_key.hpp>
+
+#include "shop/catalog/tables/holdings.hpp"
+#include "shop/catalog/tables/inventory.hpp"
+#include "shop/catalog/tables/journal.hpp"
+#include "shop/catalog/tables/remembered_outcomes.hpp"
+#include "shop/catalog/tables/sales.hpp"
+
+namespace bookstore::shop {
+
+/// A book before its title, its topic or anything else but its numbers changed.
+struct FormerBook {
+    /// With more such changes in the retention time, a repeated change may show a later title.
+    static constexpr std::size_t count_max = 10'000;
+
+    std::uint64_t version = 0;
+    Book book;
+    std::uint64_t description_hash = 0;
+    static constexpr auto fields() {
+        return list(field("version", &FormerBook::version), field("book", &FormerBook::book),
+                    field("description_hash", &FormerBook::description_hash, {.since = details_level}));
+    }
+};
+
+/// A book that is unlisted because its import was undone. A later import treats it as new.
+struct WithdrawnBook {
+    /// Stands for 0 from release_0_4_level on. The store takes a 0 in an added column for a missing value, so
+    /// such a row does not match its digest.
+    static constexpr std::int64_t none = -2;
+
+    ItemId id{};
+    EntryNumber import{};
+    std::int64_t staying = -1; ///< ImportMark::staying; -1: unknown
+    std::int64_t staying_copies() const { return staying == none ? 0 : staying; }
+    static constexpr auto fields() {
+        return list(field("id", &WithdrawnBook::id), field("import", &WithdrawnBook::import),
+                    field("staying", &WithdrawnBook::staying, {.min = none, .since = release_0_3_level}));
+    }
+};
+
+/// The changes to a book that stayed when their imports were undone. Undoing a later import completes that.
+struct KeptChanges {
+    static constexpr std::size_t count_max = 10; ///< then the oldest is forgotten
+
+    struct Change {
+        EntryNumber entry{}, undone_after{};
+        record::Patch<Book> imported, former;    ///< without the description
+        std::optional<std::int64_t> copies = {}; ///< the change of the stock, while a later count keeps it
+        EntryNumber former_count{};              ///< ImportMark::former_count
+        static constexpr auto fields() {
+            return list(field("entry", &Change::entry), field("undone_after", &Change::undone_after),
+                        field("imported", &Change::imported), field("former", &Change::former),
+                        field("copies", &Change::copies, rules_0_3),
+                        field("former_count", &Change::former_count, rules_0_3));
+        }
+    };
+    ItemId id{};
+    std::vector<Change> changes = {}; ///< the newest first
+    static constexpr auto fields() {
+        return list(field("id", &KeptChanges::id), field("changes", &KeptChanges::changes));
+    }
+};
+
+/// The last invoice number of a year. Dates have four digits for the year, which limits these rows.
+struct InvoiceCount {
+    static constexpr std::int64_t test_offset =
+        10'000; ///< added to the year for orders of Stripe's test mode
+
+    std::int64_t year = 0, count = 0;
+    static constexpr auto fields() {
+        return list(field("year", &InvoiceCount::year, {.min = 0, .max = 2 * test_offset - 1}),
+                    field("count", &InvoiceCount::count, {.min = 1, .max = change_number_max}));
+    }
+};
+
+/// The sum of a book's Shortfall, while that is above 0.
+struct ShortBook {
+    ItemId id{};
+    std::int64_t copies = 0;
+    bool mistaken = false;
+    static constexpr auto fields() {
+        return list(field("id", &ShortBook::id), field("copies", &ShortBook::copies, {.min = 1}),
+                    field("mistaken", &ShortBook::mistaken));
+    }
+};
+
+/// The waiting orders that one client has placed on one day, without paying for them at once.
+struct WaitingCount {
+    static constexpr std::int64_t orders_max = 10;
+
+    std::int64_t id = 0, orders = 0;
+    static constexpr auto fields() {
+        return list(field("id", &WaitingCount::id), field("orders", &WaitingCount::orders));
+    }
+    static std::int64_t id_of(base::WallTime at, std::uint32_t client) {
+        return static_cast<std::int64_t>(static_cast<std::uint64_t>(at) / 86'400'000 << 32 | client);
+    }
+};
+
+struct Catalog {
+    explicit Catalog(InventoryObserver* observer) : inventory(tables, shop, observer) {}
+
+    bool is_open() const { return shop.open != ShopRow::Open::no; }
+    bool is_waiting() const { return shop.open == ShopRow::Open::waiting; }
+    bool may_be_outdated() const { return is_waiting() && (shop.journal || shop.orders != OrderNumber{}); }
+
+    /// Both groups have release_0_3_level, whose rules apply to the next entry.
+    bool has_release_0_3() const { return holdings.packs_orders(); }
+    bool has_release_0_4() const { return shop.release_0_4; }
+
+    ShortBook shortfall(ItemId item) const {
+        const ShortBook* row = shortfalls.find(item);
+        return row == nullptr ? ShortBook{item} : *row;
+    }
+
+    CountedBook counted(ItemId item) const {
+        const CountedBook* row = counted_books.find(item);
+        return row == nullptr ? CountedBook{item} : *row;
+    }
+    void note(ItemId item, EntryNumber CountedBook::* member, EntryNumber entry) {
+        CountedBook row = counted(item);
+        row.*member = entry;
+        counted_books.put(row);
+    }
+
+    /// Limits of remembered outcomes: see CatalogState::memory_max().
+    std::uint64_t refusals_bytes_max() const { return shop.memory_max() / 16; }
+    std::uint64_t changes_bytes_max() const { return shop.memory_max() / 8; }
+
+    /// `sales` has a reservation's key in this form. No key has a blank, so it is not that of a purchase.
+    static std::string as_reserved(std::string_view key) { return "reservation " + unquoted_key(key); }
+    OrderNumber order_of_reservation(std::string_view key) const {
+        return sales.find(as_reserved(key)).value_or(OrderNumber{});
+    }
+    bool is_key_of_reservation(std::string_view key) const {
+        return holdings.reservation(key) != nullptr || order_of_reservation(key) != OrderNumber{};
+    }
+
+    const Settings* settings() const {
+        return settings_versions.empty() ? nullptr : &settings_versions.back().value;
+    }
+    EntryNumber settings_version() const {
+        return settings() == nullptr ? EntryNumber{} : settings()->version;
+    }
+    Staff staff() const { return staff_versions.empty() ? Staff() : staff_versions.back().value; }
+
+    record::Tables tables;
+    ShopRow shop;
+    record::Numbers<ShopRow> shop_rows{tables, {shop_table, "shop"}, shop};
+    Inventory inventory;
+    Sales sales{tables, shop};
+    RememberedOutcomes outcomes{tables, shop};
+    Journal journal{tables, shop};
+    record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", journal_level}};
+    Holdings holdings{tables, shop};
+    record::Table<Versioned<Settings>> settings_versions{tables,
+                                                         {settings_table, "settings", release_0_2_level}};
+    record::Table<Versioned<Staff>> staff_versions{tables, {staff_table, "staff", release_0_2_level}};
+    record::Table<ImportRecord> imports{tables, {imports_table, "imports", release_0_2_level}};
+    record::Table<WithdrawnBook> withdrawn_books{
+        tables, {withdrawn_books_table, "withdrawn_books", release_0_2_level}};
+    record::Table<Versioned<PageEntry>> pages{tables, {pages_table, "pages", release_0_2_level}};
+    record::Table<InvoiceCount> invoice_counts{tables,
+                                               {invoice_counts_table, "invoice_counts", release_0_3_level}};
+    record::Table<Versioned<Tariff>> file_tariff{tables,
+                                                 {plain_tariff_table, "plain_tariff", release_0_3_level}};
+    record::Table<CountedBook> counted_books{tables,
+                                             {counted_books_table, "counted_books", release_0_3_level}};
+    record::Table<KeptChanges> kept_changes{tables, {kept_changes_table, "kept_changes", release_0_3_level}};
+    record::Table<ShortBook> shortfalls{tables, {shortfalls_table, "shortfalls", release_0_4_level}};
+    record::Table<WaitingCount> waiting_counts{tables,
+                                               {waiting_counts_table, "waiting_counts", release_0_4_level}};
+    std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
+    ServeQueues touched;      ///< the awaited books that the present command has changed
+};
+
+CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
+
+inline Updated updated(const StoredBook& book) {
+    return {book.shown(), book.description_hash};
+}
+
+/// The hash of what a client asks for. Hashes of Update and AddBook are stored without their kind.
+template <typename Command>
+std::uint64_t request_hash(const Command& command) {
+    base::Row values;
+    record::flatten<ChangeTerms>(command, values);
+    constexpr bool has_kind = !std::is_same_v<Command, Update> && !std::is_same_v<Command, AddBook>;
+    return base::row_hash(has_kind ? boost::mp11::mp_find<CatalogCommand, Command>::value : 0, values);
+}
+
+/// The feature level may rise between a request and its repetition.
+inline std::uint64_t request_hash(ImportBooks import) {
+    import.planned = false;
+    for (auto& row : import.books) {
+        fit_before_release_0_3(row);
+        fit_before_release_0_2(row, import.update);
+    }
+    return request_hash<ImportBooks>(import);
+}
+
+// ---- catalog_rules.cpp ----
+
+/// The lines with their titles and prices, or the refusal.
+using PricedLines = std::variant<std::vector<SoldLine>, CatalogOutcome>;
+PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines, const Waits& waits);
+/// The same for a key that is no reservation's. Refusals are remembered, and repeated, as those of purchases.
+PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, std::optional<std::int64_t> total,
+                              const Waits& waits);
+/// Whether a purchase, a refusal or a change has this key, with or without quotes.
+bool is_remembered(const Catalog& catalog, const std::string& key);
+
+// ---- checkout_rules.cpp ----
+
+/// The books of `lines` exist. Fills `facts`. Without them, as below release_0_2_level, the case of a class
+/// counts.
+Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff,
+                std::vector<LineFacts>* facts);
+/// The rates of a purchase or a reservation without a checkout; nothing: it records none.
+std::optional<Tariff> plain_tariff(const Catalog& catalog);
+/// The part of `expected` that is for the books at their present prices.
+std::int64_t expected_for_books(const Catalog& catalog, const std::vector<Line>& lines, std::int64_t expected,
+                                const Tariff& tariff, const std::vector<AgreedCost>& costs = {});
+/// Sets TotalChanged::total where the lines and the shipping do not tell it.
+CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff,
+                          const std::vector<AgreedCost>& costs = {});
+/// The rates of `lines`, whose books exist.
+Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff);
+bool decides_checkouts(const Catalog& catalog);
+/// Adds the delta to `entry`. A stock cannot grow beyond amount_max.
+void put_back(const Catalog& catalog, Entry& entry, ItemId item, std::int64_t copies);
+bool needs_only_customer(const Catalog& catalog, const Reserve& command);
+CatalogOutcome decide(Catalog& catalog, const Reserve& command);
+CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command);
+CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment);
+CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
+
+// ---- order_rules.cpp ----
+
+CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry);
+/// Issues the invoice that the checkout of a published entry asks for, if the entry has placed its order.
+void invoice_new_order(Catalog& catalog, const Entry& placed);
+/// Gives a waiting order the free copies of `book`. Without any, it tells the order of Book::arrives.
+/// During a shortfall, it takes the order's copies instead.
+void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, base::WallTime at);
+
+// ---- order_undo.cpp ----
+
+/// Notes in `step` what its first entry does to the order's copies.
+void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, const OrderView& before,
+                 const OrderView& after);
+std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order);
+/// Whether copies were booked since a shipment, or a step without restocking. They may be the step's own,
+/// replace those, or be further ones.
+bool needs_count(const Catalog& catalog, const OrderView& order, const StaffStep& step);
+/// Enters the undoing of `step` into `entry`, but for its money. False: the shelf lacks the copies.
+bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& order, const StaffStep& step);
+
+// ---- queue_rules.cpp ----
+
+/// Whether a line may wait for `copies` of the book.
+bool may_wait(const StoredBook& book, std::int64_t copies, bool special);
+/// Enters the copies that the stock lacks into the `facts` of `lines`. False: there are none.
+bool note_waiting(const Catalog& catalog, const std::vector<SoldLine>& lines, std::vector<LineFacts>& facts);
+/// Sets Entry::queue of an entry that makes, orders or releases a checkout with these lines. `sign` is that
+/// of the change to Book::orderable.
+void queue_checkout(const Catalog& catalog, Entry& entry, const std::vector<SoldLine>& lines,
+                    std::int64_t sign);
+/// The same for an entry that changes a waiting order. Starts the time to pay when the order is complete.
+void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order);
+/// The same for a line that waits for `copies` more.
+QueueDelta& queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
+                        std::int64_t copies);
+/// The deadline of an order that `entry` makes complete, if it has one.
+std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const Entry& entry,
+                                                  const OrderView& order);
+/// The copies of open orders that stand on the shelf. A stock can fall so far below 0.
+std::int64_t copies_in_orders(const Catalog& catalog, ItemId item);
+/// The reserved copies, without the part of a shortfall that the open orders cannot cover.
+std::int64_t reserved_on_shelf(const Catalog& catalog, const StoredBook& book);
+/// The copies of open orders after `order`, counted until they reach `enough`.
+std::int64_t copies_of_newer(const Catalog& catalog, ItemId item, OrderNumber order, std::int64_t enough);
+/// Adds the delta to `entry`. The part of `stock` below 0 is a Shortfall.
+void set_stock(Entry& entry, const StoredBook& book, std::int64_t stock, bool mistaken);
+/// Appends the copies that open orders get or lose if the book has this `stock`, which may be below 0.
+void list_moves(const Catalog& catalog, ItemId item, std::int64_t stock, std::vector<PutAside>& put_aside,
+                std::vector<PutAside>& taken);
+bool needs_serving(const Catalog& catalog, ItemId item);
+/// Ends a command: makes a first step in the queues of its books, and brings its outcome up to date.
+void serve_touched(Catalog& catalog, CatalogOutcome& outcome);
+CatalogOutcome decide(Catalog& catalog, const ServeQueues& command);
+
+// ---- invoices.cpp ----
+
+inline constexpr std::string_view test_series = "TEST-";
+std::string next_invoice_number(Catalog& catalog, base::WallTime local_time, bool is_test);
+
+// ---- checkout_entries.cpp ----
+
+/// For a numbered entry about a reservation, an order or a payment: moves its copies and changes its rows.
+void enact_holdings(Catalog& catalog, const Entry& entry);
+void undo_holdings(Catalog& catalog, const Entry& entry);
+
+// ---- book_rules.cpp ----
+
+// A command with ChangeTerms has a function change(). It is called once for each key, with an entry that has
+// the terms.
+
+CatalogOutcome change(Catalog& catalog, const Update& update, Entry entry);
+CatalogOutcome change(Catalog& catalog, const EditBook& edit, Entry entry);
+CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry);
+CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry);
+/// The outcome of the change that has just published `entry`.
+CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry);
+
+// ---- import_rules.cpp, import_undo.cpp ----
+
+CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry);
+/// See CatalogState::preview.
+CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import);
+CatalogOutcome change(Catalog& catalog, const UndoImport& undo, const Entry& entry);
+/// Changes the tables about imports. An entry of an import has its number.
+void enact_import(Catalog& catalog, const Entry& entry);
+void take_back_import(Catalog& catalog, const Entry& entry);
+
+// ---- settings_rules.cpp ----
+
+CatalogOutcome change(Catalog& catalog, const SaveSettings& command, Entry entry);
+CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry);
+CatalogOutcome outcome_of_settings(const Entry& entry);
+void enact_settings(Catalog& catalog, const Entry& entry);
+void undo_settings(Catalog& catalog, const Entry& entry);
+/// Copies settings and staff into `entry`, for an order group that has missed their entries.
+void restate_settings(const Catalog& catalog, Entry& entry);
+std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const NewCheckout& checkout);
+
+// ---- page_rules.cpp ----
+
+const OwnerPage* find_owner_page(const Catalog& catalog, std::string_view name);
+std::vector<const OwnerPage*> owner_pages(const Catalog& catalog); ///< by name
+CatalogOutcome change(Catalog& catalog, const ChangePage& command, Entry entry);
+void enact_page(Catalog& catalog, EntryNumber entry, const PageEntry& page);
+/// Appends an entry for each page, for an order group that has missed theirs. One entry cannot hold them all.
+void restate_pages(Catalog& catalog, base::WallTime at);
+
+// ---- journal_rules.cpp ----
+
+/// A decision fits the stock. An entry from another history may not, and is then applied as far as it does.
+void move_stock(Catalog& catalog, ItemId item, std::int64_t delta, bool sale);
+
+/// An entry of the type order.placed, without deltas.
+Entry entry_of(Order order);
+
+/// Makes the change that `entry` describes, and appends it to the journal if there is one. Every decision
+/// ends here, so a catalog that takes the entry over reaches the same state. Sets the numbers of the entry
+/// and of its book. `reserves`: the entry makes a reservation, which gets its number.
+void publish(Catalog& catalog, Entry& entry, bool reserves = false);
+/// The number that publish() would give `entry` now.
+EntryNumber coming_number(const Catalog& catalog, const Entry& entry);
+
+CatalogOutcome decide(Catalog& catalog, const StartJournal& start);
+CatalogOutcome decide(Catalog& catalog, const OpenStock& open);
+CatalogOutcome decide(Catalog& catalog, const ConfirmJournal& confirm);
+CatalogOutcome decide(Catalog& catalog, const TakeOver& take);
+CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume);
+
+} // namespace bookstore::shop

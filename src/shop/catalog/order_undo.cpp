@@ -1,0 +1,164 @@
+// The staff's steps that an order remembers, and their undoing (docs/design/checkout.md).
+
+#include "shop/catalog/book_edits.hpp"
+#include "shop/money/arithmetic.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+/// See StaffStep::basis. Orders store these sums, so their list must stay as it is.
+std::vector<std::int64_t> basis_of(const OrderView& order, const StaffStep& step) {
+    if (step.kind == step_kind::shipment) return {}; // it moves no money, and a later return is a later step
+    std::int64_t other_refunds = order.refunded.value_or(0);
+    for (const Refund& own : refunds_of(order, step))
+        other_refunds -= own.amount;
+    return {order.is_cancelled() ? 0 : copies_left(order), order.received(), other_refunds,
+            order.charged_back(), sum_of(ordered_prices(order))};
+}
+
+/// A payment that is taken back depends on no step, unless the charges before the step have followed from it.
+bool is_superseded(const OrderView& order, const StaffStep& step) {
+    constexpr std::size_t received = 1, other_refunds = 2;
+    std::vector<std::int64_t> now = basis_of(order, step);
+    if (step.purposes && sum_of(step.purposes->kept) == 0 && now.size() > other_refunds &&
+        now.size() == step.basis.size() && now[other_refunds] == 0 &&
+        (step.kind == step_kind::write_off ||
+         std::ranges::none_of(order.adjustments, &Adjustment::write_off)))
+        now[received] = std::max(now[received], step.basis[received]);
+    return now != step.basis;
+}
+
+bool has_asked_stripe(const StaffStep& step) {
+    return std::ranges::count(step.methods, money_method::stripe) > 0;
+}
+
+std::string_view first_entry_type(std::string_view kind) {
+    if (kind == step_kind::shipment) return entry_type::order_shipped;
+    if (kind == step_kind::cancellation) return entry_type::order_cancelled;
+    return kind == step_kind::take_back || kind == step_kind::refund ? entry_type::order_returned
+                                                                     : entry_type::order_adjusted;
+}
+
+std::int64_t copies_put_aside(const OrderView& order, const OrderLine& line) {
+    return order.is_open() ? line.on_shelf() : 0;
+}
+
+/// The copies that older orders wait for.
+std::int64_t copies_ahead(const Catalog& catalog, ItemId item, OrderNumber order) {
+    std::int64_t sum = 0;
+    for (const auto& [older, copies] : catalog.holdings.queue(item).orders) {
+        if (older >= order) break;
+        sum += copies;
+    }
+    return sum;
+}
+
+/// False: the shelf lacks the copies that the step has added to it, or the line would wait in vain.
+bool restore_line(const Catalog& catalog, Entry& entry, const OrderView& order, const OrderLine& line,
+                  const StaffStep& step) {
+    const StoredBook* book = catalog.inventory.find(line.item);
+    const auto moved = std::ranges::find(step.lines, line.item, &StepLine::item);
+    if (book == nullptr || moved == step.lines.end() || MUTANT("undo-keeps-stock")) return true;
+    // A later count has corrected the shelf already.
+    const std::int64_t found = catalog.counted(line.item).entry > step.entry ? 0 : -moved->shelf;
+    const std::int64_t held = copies_put_aside(order, line);
+    const std::int64_t wanted = order.is_open() || entry.reopens() ? line.left() + moved->returned : 0;
+    // The order's place in the queue gives it the free copies, and then those of newer orders.
+    const std::int64_t ahead =
+        std::max<std::int64_t>(copies_ahead(catalog, line.item, order.number) - moved->ahead, 0);
+    const std::int64_t free = book->stock + found - catalog.shortfall(line.item).copies - ahead;
+    const std::int64_t lacking = std::max<std::int64_t>(wanted - held - line.waiting, 0);
+    const std::int64_t newer = copies_of_newer(catalog, line.item, order.number, lacking - free);
+    const std::int64_t copies = held + std::clamp<std::int64_t>(free + newer, 0, lacking);
+    const std::int64_t stock = book->stock + found - (copies - held);
+    if (stock != book->stock) set_stock(entry, *book, stock, true);
+    const std::int64_t waiting = wanted - copies - line.waiting;
+    if (waiting > 0 && book->book().arrives == arrives_never) return false;
+    if (waiting != 0 || moved->orderable != 0) {
+        QueueDelta& change = queue_again(entry, order, line, *book, waiting);
+        change.orderable = -std::min(moved->orderable, book->orderable);
+        // Others have ordered the rest, so the line must not give it back a second time.
+        const std::int64_t claim = line.awaited.value_or(0) - line.unsupplied;
+        if (moved->orderable > book->orderable)
+            change.unclaimed = claim + moved->unsupplied - book->orderable -
+                               std::clamp<std::int64_t>(claim, 0, line.waiting);
+    }
+    return stock >= -copies_in_orders(catalog, line.item);
+}
+
+} // namespace
+
+std::vector<Refund> refunds_of(const OrderView& order, const StaffStep& step) {
+    std::vector<Refund> refunds;
+    for (std::size_t i = 0; i < step.methods.size(); ++i)
+        if (const auto own =
+                std::ranges::find(order.refunds, std::to_string(number(step.entry) + i), &Refund::id);
+            own != order.refunds.end())
+            refunds.emplace_back(*own).method = step.methods[i];
+    return refunds;
+}
+
+void follow_steps(OrderView& order, const Entry& entry, bool forwards) {
+    if (!entry.step) return;
+    StaffStep step = *entry.step;
+    if (!entry.undone) {
+        step.entry = entry.number;
+        step.basis = basis_of(order, step);
+    }
+    std::erase_if(order.steps, [&](const StaffStep& one) { return one.entry >= step.entry; });
+    if (forwards != entry.undone.has_value()) order.steps.push_back(std::move(step));
+    if (order.steps.size() > StaffStep::count_max) order.steps.erase(order.steps.begin());
+}
+
+const StaffStep* last_step(const OrderView& order) {
+    for (const StaffStep& step : order.steps | std::views::reverse)
+        if (step.kind != step_kind::refund || has_asked_stripe(step) || !refunds_of(order, step).empty())
+            return &step;
+    return nullptr;
+}
+
+void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, const OrderView& before,
+                 const OrderView& after) {
+    for (std::size_t i = 0; i < before.lines.size(); ++i) {
+        const OrderLine &former = before.lines[i], &line = after.lines[i];
+        StepLine moved{line.item, former.left() - line.left(), line.unsupplied - former.unsupplied,
+                       copies_put_aside(after, line) - copies_put_aside(before, former)};
+        for (const StockDelta& change : entry.stock)
+            moved.shelf += change.item == line.item ? change.delta : 0;
+        for (const QueueDelta& change : entry.queue_deltas())
+            moved.orderable += change.item == line.item ? change.orderable : 0;
+        if (moved.shelf < 0) moved.ahead = copies_ahead(catalog, line.item, before.number);
+        if (moved.returned > 0 || before.status != after.status) step.lines.push_back(moved);
+    }
+}
+
+std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order) {
+    using enum Refused::Reason;
+    const StaffStep* step = last_step(order);
+    if (step == nullptr) return no_step;
+    if (has_asked_stripe(*step)) return step_at_stripe;
+    if (is_superseded(order, *step)) return step_superseded;
+    if (order.issued().size() >= Invoice::count_max) return too_many_records;
+    return std::nullopt;
+}
+
+bool needs_count(const Catalog& catalog, const OrderView& order, const StaffStep& step) {
+    return std::ranges::any_of(step.lines, [&](const StepLine& moved) {
+        const CountedBook last = catalog.counted(moved.item);
+        const bool is_lost = moved.shelf < (order.status == order_status::completed ? moved.returned : 0);
+        return is_lost && last.restocked > step.entry && last.entry < step.entry;
+    });
+}
+
+bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& order, const StaffStep& step) {
+    Undone& undone = entry.undone.emplace(
+        Undone{step.kind, std::string(first_entry_type(step.kind)), step.entry, step.lines});
+    if (undone.reopens()) undone.tracking = order.tracking;
+    if (undone.type == entry_type::order_adjusted && !order.adjustments.empty())
+        undone.adjustment = order.adjustments.back();
+    entry.step = step;
+    return std::ranges::all_of(
+        order.lines, [&](const OrderLine& line) { return restore_line(catalog, entry, order, line, step); });
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,111 @@
+#pragma once
+
+/// \file
+/// The arithmetic of accounts that their rules, their state and the ledger share.
+
+#include <bookstore/shop/ledger.hpp>
+
+namespace bookstore::shop {
+
+/// An amount for each line, and then one for the shipping.
+using Charges = std::vector<std::int64_t>;
+
+std::int64_t sum_of(const Charges& amounts);
+Charges plus(Charges amounts, const Charges& more, std::int64_t sign = 1);
+
+/// The smaller of each two amounts.
+inline Charges lesser(Charges amounts, const Charges& limits) {
+    std::ranges::transform(amounts, limits, amounts.begin(), std::ranges::min);
+    return amounts;
+}
+/// Divides `amount` in proportion to `limits`, as far as they reach.
+inline Charges part_of(std::int64_t amount, const Charges& limits) {
+    return apportion(std::max<std::int64_t>(std::min(amount, sum_of(limits)), 0), limits);
+}
+
+// ---- level11_charges.cpp ----
+
+/// The charges that follow from the order's totals, in whatever order its entries came.
+Charges charges_by_totals(const OrderView& order);
+/// Whether an order from below release_0_3_level can follow its totals from now on, and keep its sums.
+bool agrees_with_totals(const OrderView& order);
+/// The amount by which refunds have lowered those charges.
+std::int64_t reduction_by_totals(const OrderView& order);
+/// The charges for returned copies, before any refund.
+Charges returned_by_totals(const OrderView& order);
+/// The charges without those for returned copies.
+Charges rest_by_totals(const OrderView& order);
+
+// ---- charges.cpp ----
+
+std::int64_t granted_refunds(const OrderView& order);
+bool was_paid_in_full(const OrderView& order);
+/// The prices without the copies that have left before the payment, or while the order waited.
+Charges billed_prices(const OrderView& order);
+/// Refunded money without a purpose lowers the shipping if copies came back, and then all charges.
+Charges after_goodwill(const OrderView& order, Charges charges, std::int64_t goodwill);
+/// OrderView::purposes, or those that explain the charges of an order with only OrderView::by_totals.
+Purposes purposes_of(const OrderView& order);
+/// `entry` leads from `before` to `after`. A return has an entry for each method of its refund, so `returned`
+/// carries the unrefunded price of its copies from one call to the next.
+Purposes purposes_after(const OrderView& before, const OrderView& after, const Entry& entry,
+                        Charges& returned);
+Charges charges_by_purposes(const OrderView& order, const Purposes& stored);
+/// The part of a return's refund that pays for its copies, and so repeats no failed refund.
+std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
+                               const Charges& returned);
+/// OrderView::unsent for `after`, which follows `before`.
+std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies);
+/// Sets the members of a new payment that later charges depend on.
+void note_state_before(Payment& payment, const OrderView& order);
+/// Adjustment::lowers; empty if all adjustments together would exceed the price.
+Charges lowered_by(const Adjustment& adjustment, const OrderView& order);
+/// A refund may not record it.
+std::string method_of(const OrderView& order, const Refund& refund);
+/// Divides a refund among the methods by which the money came, beginning with the last payment.
+std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund);
+
+// ---- invoices.cpp ----
+
+/// The figures of the change between two states of an order that have the same rates, as below
+/// release_0_3_level.
+Invoice invoice_between(const OrderView& before, const OrderView& after);
+/// The figures that the order's papers lack to show its charges.
+Invoice missing_figures(const OrderView& order);
+/// Adds the day of supply and the state of the payment.
+void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base::WallTime> shipped_at);
+
+// ---- ledger.cpp ----
+
+/// The largest debt that corrected addresses can explain.
+std::int64_t further_tax(const OrderView& order);
+/// Whether the order waits, although a dispute or a refund in Stripe's dashboard has taken all its money.
+bool waits_without_money(const OrderView& order);
+
+// ---- order_undo.cpp ----
+
+/// The refunds that `step` has made, and that are not taken back.
+std::vector<Refund> refunds_of(const OrderView& order, const StaffStep& step);
+/// For an entry that begins or undoes a step: changes OrderView::steps. Call it after all other changes.
+void follow_steps(OrderView& order, const Entry& entry, bool forwards);
+
+// ---- order_view.cpp ----
+
+/// Records the charges and the payment of a checkout that has no account.
+void open_account(OrderView& order);
+/// The opposite of advance(), for an entry that was never committed. A later `pay_by` stays, and so does
+/// the dispute of an order without an account.
+void retreat(OrderView& order, const Entry& entry);
+
+inline std::int64_t copies_left(const OrderView& order) {
+    std::int64_t copies = 0;
+    for (const OrderLine& line : order.lines)
+        copies += line.left();
+    return copies;
+}
+
+inline bool has_copies(const OrderView& order) {
+    return std::ranges::any_of(order.lines, [](const OrderLine& line) { return line.left() > 0; });
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,284 @@
+#include <bookstore/shop/ledger.hpp>
+
+#include <map>
+#include <numeric>
+
+#include "shop/money/arithmetic.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+std::int64_t kept_copies(const OrderView& order, const OrderLine& line, Basis basis = Basis::charged) {
+    const bool needs_payment = basis == Basis::paid || (basis == Basis::supplied && order.is_open());
+    return order.is_cancelled() || (needs_payment && order.is_unpaid()) ? 0 : line.left();
+}
+
+/// An order without an account does not record what a refund was for. Its refunds go to the returned copies,
+/// up to their price, and beyond that to the rest.
+Charges prices_after(const OrderView& order, std::int64_t refunded) {
+    const Charges ordered = ordered_prices(order);
+    Charges kept = prices_of_rest(order);
+    if (order.is_cancelled()) std::fill(kept.begin(), kept.end() - 1, 0);
+    const Charges returned = plus(ordered, kept, -1);
+    const std::int64_t for_returns = std::min(refunded, sum_of(returned));
+    return plus(plus(ordered, apportion(for_returns, returned), -1), apportion(refunded - for_returns, kept),
+                -1);
+}
+
+/// Leaves out money beyond the charges, except that of failed refunds.
+Charges amounts_on(const OrderView& order, Basis basis) {
+    if (basis == Basis::charged || (basis == Basis::supplied && order.status == order_status::completed))
+        return charges_of(order);
+    const std::int64_t money = order.refundable(), charged = sum_of(order.charges);
+    if (!order.has_account()) return prices_after(order, sum_of(ordered_prices(order)) - money);
+    // A dispute may take money that was refunded already. Its tax has come back then.
+    if (money < 0 && order.by_totals) return Charges(order.charges.size());
+    if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : order.charges);
+    std::int64_t failed = 0;
+    for (const Refund& refund : order.refunds)
+        if (refund.failed) failed = std::min(failed + refund.amount, sum_of(ordered_prices(order)) - charged);
+    return plus(order.charges,
+                apportion(std::min(money - charged, failed), plus(ordered_prices(order), order.charges, -1)));
+}
+
+bool records_rates(const OrderView& order) {
+    return !order.lines.empty() && !order.lines.front().tax_rate.empty();
+}
+
+std::vector<Share> by_recorded_rate(const OrderView& order, const std::vector<TaxPart>& parts,
+                                    const Charges& amounts, Basis basis) {
+    std::vector<Share> shares(parts.size());
+    Charges shipping(parts.size());
+    const Charges ordered = ordered_prices(order);
+    for (std::size_t r = 0; r < parts.size(); ++r) {
+        shipping[r] = parts[r].gross;
+        for (std::size_t i = 0; i < order.lines.size(); ++i) {
+            const OrderLine& line = order.lines[i];
+            if (line.tax_rate != parts[r].rate) continue;
+            shares[r].copies += kept_copies(order, line, basis);
+            shares[r].gross += amounts[i];
+            shipping[r] = std::max<std::int64_t>(shipping[r] - ordered[i], 0);
+        }
+    }
+    shipping = apportion(amounts.back(), shipping);
+    for (std::size_t r = 0; r < parts.size(); ++r) {
+        shares[r].shipping = shipping[r];
+        shares[r].gross += shipping[r];
+        shares[r].tax = tax_at(parts[r].rate, shares[r].gross);
+    }
+    return shares;
+}
+
+/// Without the rates of the lines, all is divided in proportion.
+std::vector<Share> by_estimated_rate(const OrderView& order, const std::vector<TaxPart>& parts,
+                                     const Charges& amounts, Basis basis) {
+    Charges weights(parts.size());
+    std::ranges::transform(parts, weights.begin(), &TaxPart::gross);
+    std::int64_t kept = 0;
+    for (const OrderLine& line : order.lines)
+        kept += kept_copies(order, line, basis);
+    const Charges copies = apportion(kept, weights), shipping = apportion(amounts.back(), weights);
+    const std::vector<TaxPart> gone = tax_in(order.total - sum_of(amounts), parts);
+    std::vector<Share> shares(parts.size());
+    for (std::size_t r = 0; r < parts.size(); ++r)
+        shares[r] = {
+            {}, "", copies[r], parts[r].gross - gone[r].gross, parts[r].amount - gone[r].amount, shipping[r]};
+    return shares;
+}
+
+bool is_from_dashboard(const Refund& refund) {
+    return !refund.failed && !refund.lost && refund.id.find_first_not_of("0123456789") != std::string::npos;
+}
+
+using Accounts = std::map<std::string, std::int64_t>;
+
+std::string subaccount(const OrderView& order, const std::string& rate) {
+    const std::string country = order.tax_place().value_or("");
+    if (rate.empty()) return country.empty() ? "" : ":" + country;
+    return ":" +
+           (!order.country && order.is_checkout() ? "unknown"
+            : country.empty()                     ? "home"
+                                                  : country) +
+           ":" + rate;
+}
+
+/// Adds the order's position, whose amounts add up to 0.
+void add_position(Accounts& accounts, const OrderView& order, const std::string& method, std::int64_t sign) {
+    const std::int64_t balance = balance_of(order), money = order.refundable();
+    accounts["assets:" + method] += sign * money;
+    if (order.prepays) {
+        // A dispute may take more than the shop had left.
+        const std::int64_t loss = std::clamp<std::int64_t>(-money, 0, order.charged_back());
+        accounts["liabilities:prepayments"] -= sign * (money + loss);
+        accounts["expenses:disputes"] += sign * loss;
+        return;
+    }
+    std::int64_t charged = 0;
+    for (const Share& share : by_rate(order, Basis::charged)) {
+        const std::string where = subaccount(order, share.rate);
+        const std::int64_t shipping = share.shipping - share.shipping_tax;
+        accounts["income:sales" + where] -= sign * (share.gross - share.tax - shipping);
+        accounts["income:shipping" + where] -= sign * shipping;
+        accounts["liabilities:tax" + where] -= sign * share.tax;
+        charged += share.gross;
+    }
+    accounts["assets:receivable"] += sign * balance;
+    accounts["expenses:disputes"] += sign * (charged - money - balance);
+}
+
+Accounts stray_accounts(const Entry& entry, bool first) {
+    const std::int64_t amount = entry.total.value_or(0);
+    if (entry.type == entry_type::payment_adjusted)
+        return {{"assets:stripe", amount},
+                {entry.reason == stray_status::settled ? "income:sales" : "liabilities:unmatched", -amount}};
+    const std::int64_t arrives = first || entry.type == entry_type::refund_failed ? amount : 0;
+    const std::int64_t leaves = entry.type == entry_type::payment_refunded ? amount : 0;
+    const std::int64_t earned = entry.type == entry_type::payment_settled ? amount : 0;
+    return {{"assets:stripe", arrives - leaves},
+            {"income:sales", -earned},
+            {"liabilities:unmatched", leaves + earned - arrives}};
+}
+
+} // namespace
+
+std::int64_t sum_of(const Charges& amounts) {
+    return std::reduce(amounts.begin(), amounts.end());
+}
+
+Charges plus(Charges amounts, const Charges& more, std::int64_t sign) {
+    for (std::size_t i = 0; i < std::min(amounts.size(), more.size()); ++i)
+        amounts[i] += sign * more[i];
+    return amounts;
+}
+
+Charges charges_of(const OrderView& order) {
+    if (order.has_account()) return order.charges;
+    if (order.is_cancelled()) return Charges(order.lines.size() + 1);
+    if (order.is_unpaid() || order.version == 1) return prices_of_rest(order);
+    return prices_after(order, std::min(order.refunded.value_or(0), order.total));
+}
+
+std::int64_t balance_of(const OrderView& order) {
+    const std::int64_t missing = sum_of(charges_of(order)) - order.refundable();
+    return missing - std::min(std::max<std::int64_t>(missing - order.unexplained, 0), order.charged_back());
+}
+
+std::vector<Share> by_rate(const OrderView& order, Basis basis) {
+    std::vector<TaxPart> parts = order.tax.value_or(std::vector<TaxPart>());
+    if (parts.empty()) parts.push_back({"", 0, order.total});
+    const Charges amounts = amounts_on(order, basis);
+    auto shares = (records_rates(order) ? by_recorded_rate : by_estimated_rate)(order, parts, amounts, basis);
+    for (std::size_t r = 0; r < parts.size(); ++r) {
+        Share& share = shares[r];
+        share.rate = parts[r].rate;
+        share.shipping_tax = share.shipping == share.gross ? share.tax : tax_at(share.rate, share.shipping);
+    }
+    if (const std::int64_t surplus = order.refundable() - sum_of(amounts);
+        basis == Basis::paid && surplus != 0)
+        (shares.back().rate.empty() ? shares.back() : shares.emplace_back()).gross += surplus;
+    return shares;
+}
+
+std::vector<Share> by_line(const OrderView& order, Basis basis) {
+    const Charges amounts = amounts_on(order, basis);
+    Charges taxes(amounts.size()), weights(amounts.size());
+    std::int64_t unassigned = 0;
+    for (const Share& share : by_rate(order, basis)) {
+        if (!records_rates(order)) {
+            unassigned += share.tax;
+            continue;
+        }
+        for (std::size_t i = 0; i < order.lines.size(); ++i)
+            weights[i] = order.lines[i].tax_rate == share.rate ? std::abs(amounts[i]) : 0;
+        taxes = plus(std::move(taxes), apportion(share.tax - share.shipping_tax, weights));
+        taxes.back() += share.shipping_tax;
+    }
+    std::ranges::transform(amounts, weights.begin(),
+                           [](std::int64_t n) { return std::max<std::int64_t>(n, 0); });
+    taxes = plus(std::move(taxes), apportion(unassigned, weights));
+
+    const std::string only_rate = order.tax && order.tax->size() == 1 ? order.tax->front().rate : "";
+    std::vector<Share> shares(amounts.size());
+    for (std::size_t i = 0; i < order.lines.size(); ++i) {
+        const OrderLine& line = order.lines[i];
+        shares[i] = {line.item, line.tax_rate.empty() ? only_rate : line.tax_rate,
+                     kept_copies(order, line, basis), amounts[i], taxes[i]};
+    }
+    shares.back().gross = amounts.back() + (basis == Basis::paid ? order.refundable() - sum_of(amounts) : 0);
+    shares.back().tax = taxes.back();
+    return shares;
+}
+
+std::string method_of(const OrderView& order, const Entry& entry) {
+    if (entry.booking && !entry.booking->method.empty()) return entry.booking->method;
+    if (!entry.payment_id.empty() || !order.payment_id.empty()) return std::string(money_method::stripe);
+    return order.payments.empty() ? std::string(money_method::bank) : order.payments.back().method;
+}
+
+std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first) {
+    Accounts accounts;
+    if (entry.subject() == Subject::payment) {
+        accounts = stray_accounts(entry, first);
+    } else if (entry.order != OrderNumber{}) {
+        OrderView after = order;
+        advance(after, entry);
+        const std::string method = method_of(order, entry);
+        if (entry.type != entry_type::order_placed) add_position(accounts, order, method, -1);
+        add_position(accounts, after, method, 1);
+    }
+    std::vector<Posting> found;
+    for (const auto& [account, amount] : accounts)
+        if (amount != 0) found.push_back({account, amount});
+    return found;
+}
+
+bool is_closed_dispute(std::string_view status) {
+    constexpr std::array<std::string_view, 4> closed{"won", "lost", "warning_closed", "prevented"};
+    return std::ranges::count(closed, status) > 0;
+}
+
+std::int64_t further_tax(const OrderView& order) {
+    if (order.added_tax.empty()) return 0;
+    // The payment, or a refund since, may have followed a wrong address without any tax.
+    if (order.purposes && order.purposes->corrected_after_payment) return sum_of(order.added_tax);
+    return std::max<std::int64_t>(sum_of(ordered_prices(order)) - order.total, 0);
+}
+
+bool waits_without_money(const OrderView& order) {
+    return order.waits() && refund_max(order) == 0 &&
+           (order.charged_back() > 0 || std::ranges::any_of(order.refunds, is_from_dashboard));
+}
+
+std::vector<std::string> flags_of(const OrderView& order) {
+    if (!order.is_checkout()) return {};
+    const auto matters = [&](const std::string& status) {
+        return !status.empty() && (!is_closed_dispute(status) || (status == "lost" && order.is_open()));
+    };
+    const auto waits = [](const Refund& refund) { return refund.pending && !refund.failed; };
+    const bool owes = balance_of(order) < 0, failed = std::ranges::any_of(order.refunds, &Refund::failed);
+    // Below release_0_2_level, a failed refund raised the charges again.
+    const bool failed_earlier =
+        failed && !order.country && order.refunds.back().failed && order.refundable() > 0;
+
+    std::vector<std::string> flags;
+    if (matters(order.dispute) || std::ranges::any_of(order.disputes, matters, &Dispute::status))
+        flags.emplace_back("disputed");
+    if ((failed && owes) || failed_earlier) flags.emplace_back("refund_failed");
+    if (std::ranges::any_of(order.refunds, waits)) flags.emplace_back("refund_waiting");
+    if (order.unexplained > 0) flags.emplace_back("refund_unexplained");
+    if (order.is_open() && std::ranges::any_of(order.refunds, is_from_dashboard))
+        flags.emplace_back("refunded_open");
+    const bool is_repaid = order.by_totals ? sum_of(order.charges) <= order.charged_back() &&
+                                                 (order.total > 0 || !has_copies(order))
+                                           : order.returns_since_withdrawal > 0 || !has_copies(order);
+    if (order.withdrawn_at && !order.is_cancelled() && !is_repaid) flags.emplace_back("withdrawn");
+    const bool is_due = order.by_totals && !order.lapsed &&
+                        (order.is_cancelled() || std::ranges::any_of(order.lines, &OrderLine::unsupplied));
+    if (owes && !failed) flags.emplace_back(is_due ? "refund_due" : "overpaid");
+    if (!order.is_unpaid() && further_tax(order) > 0 && balance_of(order) > order.unexplained)
+        flags.emplace_back("underpaid");
+    if (order.unrated && !order.is_cancelled()) flags.emplace_back("no_tax_rate");
+    return flags;
+}
+
+} // namespace bookstore::shop

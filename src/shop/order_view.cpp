@@ -1,0 +1,428 @@
+// The state of an order as its entries make it, and the refusals that concern it.
+
+#include <algorithm>
+
+#include <bookstore/shop/commands.hpp>
+
+#include "shop/money/arithmetic.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+void add_facts(std::vector<OrderLine>& lines, const SaleFacts& sale) {
+    for (std::size_t i = 0; i < std::min(lines.size(), sale.lines.size()); ++i) {
+        lines[i].variant = sale.lines[i].variant;
+        lines[i].isbn = sale.lines[i].isbn;
+        lines[i].tax_rate = sale.lines[i].tax_rate;
+        lines[i].waiting = sale.lines[i].waiting;
+        lines[i].arrives = sale.lines[i].arrives;
+        lines[i].special = sale.lines[i].special;
+    }
+}
+
+void set_taxation(OrderView& order, const Taxation& taxation) {
+    order.country = taxation.country.empty() ? std::nullopt : std::optional(taxation.country);
+    order.tax = taxation.tax;
+    for (std::size_t i = 0; i < std::min(order.lines.size(), taxation.rates.size()); ++i)
+        order.lines[i].tax_rate = taxation.rates[i];
+    order.tax_area = taxation.area;
+    order.added_tax = taxation.added_tax;
+    order.unrated = taxation.unrated;
+}
+
+void place(OrderView& order, const Entry& entry) {
+    if (entry.taxed) set_taxation(order, *entry.taxed);
+    if (!entry.checkout) return;
+    order.status = order_status::open;
+    order.payment = entry.payment_id.empty() ? payment_status::unpaid : payment_status::paid;
+    order.method = entry.checkout->method;
+    order.delivery = entry.checkout->delivery;
+    order.shipping = entry.checkout->shipping;
+    order.tax = entry.checkout->tax;
+    order.customer = entry.checkout->customer;
+    order.settings = entry.checkout->settings;
+    order.pay_by = entry.expires_at;
+    order.payment_id = entry.payment_id;
+    order.refunded = 0;
+    for (OrderLine& line : order.lines)
+        line.returned = 0;
+    order.currency = entry.checkout->currency;
+    if (const auto& sale = entry.checkout->sale) {
+        add_facts(order.lines, *sale);
+        order.country = sale->country;
+        order.test = sale->test;
+        order.by_totals = sale->by_totals;
+        order.tax_area = sale->tax_area;
+        order.added_tax = sale->added_tax;
+        order.pay_seconds = sale->pay_seconds;
+        order.prepays = order.may_prepay = sale->prepays;
+        order.took_no_stock = std::ranges::none_of(order.lines, &OrderLine::on_shelf);
+        open_account(order);
+    }
+    order.derive();
+}
+
+/// `sign` is 1, or -1 to take the entry back.
+void count_returns(OrderView& order, const Entry& entry, std::int64_t sign) {
+    for (OrderLine& line : order.lines) {
+        const auto back = std::ranges::find(entry.returned, line.item, &Line::item);
+        line.returned =
+            line.returned.value_or(0) + (back == entry.returned.end() ? 0 : sign * back->quantity);
+    }
+}
+
+void count_refund(OrderView& order, const Entry& entry, bool forwards) {
+    if (entry.refund == 0 && entry.type != entry_type::order_returned) return;
+    const std::string id = entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
+    const auto known = std::ranges::find(order.refunds, id, &Refund::id);
+    if (entry.type == entry_type::refund_undone) forwards = !forwards;
+    if (entry.type == entry_type::refund_failed) {
+        if (known != order.refunds.end()) known->failed = forwards;
+    } else if (entry.type == entry_type::refund_covered) {
+        Refund& refund = known != order.refunds.end() ? *known : order.refunds.emplace_back(Refund{id});
+        refund.amount += forwards ? -entry.refund : entry.refund;
+        std::erase_if(order.refunds, [](const Refund& one) { return one.amount <= 0; });
+    } else if (known != order.refunds.end()) {
+        if (!forwards) order.refunds.erase(known);
+    } else if (forwards && entry.refund > 0) {
+        order.refunds.push_back(
+            {.id = id, .amount = entry.refund, .lost = entry.booking && entry.booking->unexplained > 0});
+        if (order.by_totals) order.refunds.back().method = method_of(order, entry);
+        order.refunds.back().gives_back = entry.booking && entry.booking->gives_back;
+    }
+    std::uint64_t sum = 0; // wraps around only for a damaged entry
+    for (const Refund& refund : order.refunds)
+        sum += refund.failed ? 0 : static_cast<std::uint64_t>(refund.amount);
+    order.refunded = static_cast<std::int64_t>(sum);
+}
+
+template <typename T>
+void push_or_pop(std::vector<T>& list, bool push, T value) {
+    if (push)
+        list.push_back(std::move(value));
+    else if (!list.empty())
+        list.pop_back();
+}
+
+/// An empty `status` removes the dispute. One without an id is the same as the first that gets one.
+void set_dispute(OrderView& order, Dispute dispute, const std::string& status) {
+    std::erase_if(order.disputes, [&](const Dispute& one) { return one.id == dispute.id || one.id.empty(); });
+    dispute.status = status;
+    if (!status.empty()) order.disputes.push_back(std::move(dispute));
+    order.dispute = order.disputes.empty() ? "" : order.disputes.back().status;
+}
+
+/// `removes`: the copies that stop waiting leave the order.
+void count_waiting(OrderView& order, const QueueChange& queue, bool removes, std::int64_t sign) {
+    for (const QueueDelta& change : queue.lines) {
+        const auto line = std::ranges::find(order.lines, change.item, &SoldLine::item);
+        if (line == order.lines.end()) continue;
+        line->waiting += sign * change.waiting;
+        line->arrives = sign > 0 ? change.arrives : change.former;
+        if (change.awaited) line->awaited = sign > 0 ? change.awaited : std::nullopt;
+        if (auto& awaited = line->awaited) *awaited -= sign * change.unclaimed;
+        if (removes) line->unsupplied -= sign * change.waiting;
+    }
+    if (queue.pay_by && order.pay_seconds == 0)
+        order.pay_seconds = std::max<std::int64_t>(
+            (static_cast<std::int64_t>(*queue.pay_by) - static_cast<std::int64_t>(order.at)) / 1'000, 1);
+    if (queue.pay_by) order.pay_by = queue.pay_by;
+    if (queue.ready_at) order.ready_at = queue.ready_at;
+    if (!order.waits()) return;
+    order.pay_by = order.ready_at = std::nullopt;
+    order.may_prepay = order.prepays;
+}
+
+void undo_step(OrderView& order, const Undone& undone, bool forwards) {
+    const std::int64_t sign = forwards ? 1 : -1;
+    for (const StepLine& moved : undone.lines) {
+        const auto line = std::ranges::find(order.lines, moved.item, &SoldLine::item);
+        if (line == order.lines.end()) continue;
+        line->returned = line->returned.value_or(0) - sign * moved.returned;
+        line->unsupplied -= sign * moved.unsupplied;
+    }
+    if (undone.adjustment) push_or_pop(order.adjustments, !forwards, *undone.adjustment);
+    if (undone.type == entry_type::order_returned && order.withdrawn_at)
+        order.returns_since_withdrawal = std::max<std::int64_t>(order.returns_since_withdrawal - sign, 0);
+    if (!undone.reopens()) return;
+    order.status = undone.step == step_kind::shipment ? order_status::completed : order_status::cancelled;
+    if (forwards) order.status = order_status::open;
+    order.tracking = forwards ? "" : undone.tracking;
+    order.lapsed = false;
+}
+
+/// The changes that only an account has.
+void book(OrderView& order, const Entry& entry, const Booking& booking, bool forwards) {
+    using namespace entry_type;
+    const std::int64_t sign = forwards ? 1 : -1;
+    const std::string& type = entry.type;
+    const auto at = forwards ? std::optional(entry.at) : std::nullopt;
+    order.charges = plus(std::move(order.charges), booking.charges, sign);
+    order.unexplained += sign * booking.unexplained;
+    order.unsent += sign * booking.unsent;
+    if (entry.adjustment) push_or_pop(order.adjustments, forwards, *entry.adjustment);
+    if (entry.expires_at) order.pay_by = entry.expires_at;
+    if (booking.purposes) order.purposes = forwards ? booking.purposes : booking.former_purposes;
+    if (booking.prepays) order.prepays = forwards == *booking.prepays;
+    if (entry.queue) count_waiting(order, *entry.queue, type == order_returned, sign);
+    if (type == order_paid || type == order_unpaid)
+        push_or_pop(order.payments, forwards == (type == order_paid),
+                    booking.payment.value_or(Payment{entry.total, booking.method}));
+    if (type == order_reopened) {
+        order.status = forwards ? order_status::open : order_status::cancelled;
+        order.lapsed = !forwards;
+        order.payment = payment_status::unpaid;
+    }
+    if (type == customer_changed) order.corrections += sign;
+    if (type == order_ready) order.ready_at = at;
+    if (type == order_withdrawn) order.withdrawn_at = at;
+    if (type == order_returned && order.withdrawn_at) order.returns_since_withdrawal += sign;
+    if (type == tracking_changed) order.tracking = forwards ? entry.tracking : booking.former;
+    if (type == refund_pending || type == refund_succeeded)
+        for (Refund& refund : order.refunds)
+            if (refund.id == entry.refund_id) refund.pending = forwards == (type == refund_pending);
+    if (entry.disputed) set_dispute(order, *entry.disputed, forwards ? entry.dispute : booking.former);
+    if (entry.tax_change) set_taxation(order, forwards ? entry.tax_change->to : entry.tax_change->from);
+    if (entry.invoice)
+        push_or_pop(order.invoices ? *order.invoices : order.invoices.emplace(), forwards, *entry.invoice);
+}
+
+} // namespace
+
+std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, const CheckoutTerms& terms) {
+    std::vector<OrderLine> all(lines.size());
+    std::ranges::transform(lines, all.begin(), [](const SoldLine& line) { return OrderLine{line}; });
+    if (terms.sale) add_facts(all, *terms.sale);
+    return all;
+}
+
+record::Problem OrderView::problem() const {
+    if (!has_account()) return std::nullopt;
+    if (charges.size() != lines.size() + 1) return "charges are not those of the lines";
+    const auto fits = [&](const std::optional<Purposes>& one) {
+        return !one || (one->discounts.size() == charges.size() && one->kept.size() == charges.size());
+    };
+    if (!fits(purposes) || !std::ranges::all_of(steps, fits, &StaffStep::purposes))
+        return "purposes are not those of the lines";
+    const Charges prices = ordered_prices(*this);
+    for (std::size_t i = 0; i < charges.size(); ++i)
+        if (charges[i] < 0 || charges[i] > prices[i]) return "a charge is negative, or above its price";
+    return std::nullopt;
+}
+
+const Invoice* OrderView::invoice() const {
+    const Invoice* last = nullptr;
+    for (const Invoice& one : issued())
+        if (!one.is_credit_note()) last = &one;
+    return last;
+}
+
+std::int64_t OrderView::received() const {
+    if (!has_account() && payments.empty()) return is_unpaid() ? 0 : total;
+    std::int64_t sum = 0;
+    for (const Payment& one : payments)
+        sum += one.amount.value_or(0);
+    return sum;
+}
+
+std::int64_t OrderView::charged_back() const {
+    std::int64_t sum = 0;
+    for (const Dispute& one : disputes)
+        sum += one.status == "lost" ? one.amount : 0;
+    return sum;
+}
+
+void OrderView::strip_derived() {
+    if (has_account()) return;
+    currency.clear();
+    balance.reset();
+    invoices.reset();
+    test.reset();
+    lapsed = false;
+}
+
+void OrderView::derive() {
+    if (!is_checkout()) return;
+    balance = balance_of(*this);
+    test = test.value_or(false);
+    if (!invoices) invoices.emplace();
+    // An order must not lapse for tax that a corrected address has added.
+    if (has_account() && !is_cancelled())
+        payment = payment_id.empty() && balance > (received() > 0 ? further_tax(*this) : 0)
+                      ? payment_status::unpaid
+                      : payment_status::paid;
+}
+
+void open_account(OrderView& order) {
+    if (order.received() > 0)
+        order.payments = {
+            {order.total, std::string(order.payment_id.empty() ? money_method::bank : money_method::stripe)}};
+    if (order.dispute == "lost")
+        order.disputes = {{"", order.dispute, std::max<std::int64_t>(order.refundable(), 0)}};
+    order.charges = charges_of(order);
+}
+
+OrderView OrderView::of(const Order& order) {
+    OrderView view{order.number, order.key, order.at, {}, order.total, std::string(order_status::completed)};
+    view.lines.reserve(order.lines.size());
+    for (const SoldLine& line : order.lines)
+        view.lines.push_back({line});
+    if (order.shipping != 0) view.shipping = order.shipping;
+    return view;
+}
+
+void advance(OrderView& order, const Entry& entry) {
+    if (entry.type == entry_type::order_placed) return place(order, entry);
+    if (entry.booking && !order.has_account()) open_account(order);
+    if (entry.booking && entry.booking->by_totals) order.by_totals = true;
+    ++order.version;
+    if (entry.type == entry_type::order_paid && !order.is_cancelled()) order.payment = payment_status::paid;
+    if (entry.type == entry_type::order_cancelled) {
+        order.status = order_status::cancelled;
+        order.lapsed = order.is_unpaid() && entry.reason == "unpaid";
+    }
+    if (entry.type == entry_type::order_returned) count_returns(order, entry, 1);
+    if (entry.type == entry_type::order_disputed) order.dispute = entry.dispute;
+    if (entry.type == entry_type::order_shipped) {
+        order.status = order_status::completed;
+        order.tracking = entry.tracking;
+    }
+    count_refund(order, entry, true);
+    if (entry.undone) undo_step(order, *entry.undone, true);
+    if (entry.booking) book(order, entry, *entry.booking, true);
+    follow_steps(order, entry, true);
+    order.derive();
+}
+
+void retreat(OrderView& order, const Entry& entry) {
+    --order.version;
+    if (entry.type == entry_type::order_paid && !order.is_cancelled()) order.payment = payment_status::unpaid;
+    if (entry.type == entry_type::order_returned) count_returns(order, entry, -1);
+    if (entry.type == entry_type::order_shipped || entry.type == entry_type::order_cancelled) {
+        order.status = order_status::open;
+        order.tracking.clear();
+        order.lapsed = false;
+    }
+    count_refund(order, entry, false);
+    if (entry.undone) undo_step(order, *entry.undone, false);
+    if (entry.booking) book(order, entry, *entry.booking, false);
+    follow_steps(order, entry, false);
+    order.derive();
+    if (entry.booking && entry.booking->by_totals) order.by_totals = false;
+    if (!entry.booking || !entry.booking->opens) return;
+    order.charges.clear();
+    order.payments.clear();
+    order.disputes.clear();
+}
+
+ChangeReservation ChangeReservation::of(Action action, const Reservation& reservation, Author author) {
+    ChangeReservation command{action, reservation.id};
+    if (action != Action::open_session)
+        for (const SoldLine& line : reservation.lines)
+            command.items.push_back(line.item);
+    command.session = reservation.session;
+    command.author = std::move(author);
+    return command;
+}
+
+Refusal Refused::refusal() const {
+    switch (reason) {
+    case Reason::unknown:
+        break;
+    case Reason::not_open:
+        return {409, "order-state", "The order is completed or cancelled already; nothing was changed."};
+    case Reason::not_completed:
+        return {409, "order-state", "Only a completed order can be returned. An open one can be cancelled."};
+    case Reason::not_unpaid:
+        return {409, "order-state", "The order is paid or cancelled already; nothing was changed."};
+    case Reason::not_in_order:
+        return {400, "not-in-order", "A line names an item that is not in the order; nothing was changed."};
+    case Reason::too_many_copies:
+        return {409, "too-many-copies", "The order does not have that many copies left to return."};
+    case Reason::too_much_money:
+        return {409, "too-much-money", "The refund is more than was paid and not refunded yet."};
+    case Reason::too_many_refunds:
+        return {409, "too-many-refunds", "The order has reached its limit of refunds; nothing was changed."};
+    case Reason::other_version:
+        return {412, "version-mismatch",
+                "The order has a version that If-Match or If-None-Match rules out; nothing was changed. Read "
+                "it again."};
+    case Reason::client_limit:
+        return {429, "too-many",
+                "You have too many checkouts or orders that are not paid. Pay those first; free orders count "
+                "until you have the books."};
+    case Reason::shop_limit:
+        return {429, "too-many", "The shop has too many checkouts or orders that are not paid. Try later."};
+    case Reason::address_limit:
+        return {429, "too-many", "This e-mail address has had too many checkouts today. Try tomorrow."};
+    case Reason::no_checkout:
+        return {409, "order-state", "This order is a plain purchase, which can only be returned."};
+    case Reason::cancelled:
+        return {409, "order-state", "The order is cancelled; nothing was changed."};
+    case Reason::no_payment:
+        return {409, "order-state", "The staff has entered no payment for this order."};
+    case Reason::payment_refunded:
+        return {409, "order-state",
+                "Money of this payment was refunded, so the payment cannot be taken back."};
+    case Reason::not_shipped:
+        return {409, "order-state", "The order is not shipped, so it has no tracking number."};
+    case Reason::no_collection:
+        return {409, "order-state", "The order is to be shipped, not collected."};
+    case Reason::ready_already:
+        return {409, "order-state", "The customer was told already that the order is ready."};
+    case Reason::last_copies:
+        return {409, "order-state", "No copy would be left in the order. Cancel it instead."};
+    case Reason::too_many_records:
+        return {
+            409, "order-state",
+            "The order would exceed its limit of money, payments, disputes, adjustments or credit notes."};
+    case Reason::above_price:
+        return {409, "too-much-money",
+                "The adjustments of a line or of the shipping would exceed its price."};
+    case Reason::nothing_owed:
+        return {409, "order-state", "The customer owes nothing that could be written off."};
+    case Reason::no_refund:
+        return {404, "unknown-refund", "The order has no refund with this id."};
+    case Reason::refund_at_stripe:
+        return {409, "order-state",
+                "Stripe has this refund, or it is from before release 0.3.0, so it cannot be taken back."};
+    case Reason::waiting:
+        return {409, "order-state",
+                "The order waits for books. Book their delivery, or take them out of the order."};
+    case Reason::waiting_limit:
+        return {429, "too-many",
+                "You have placed too many orders today for books that have not arrived. Pay online, or try "
+                "tomorrow."};
+    case Reason::no_step:
+        return {409, "order-state",
+                "The order has no shipment, cancellation, return, adjustment or write-off by the staff that "
+                "could be undone."};
+    case Reason::step_superseded:
+        return {409, "order-state",
+                "A later change depends on this step, so it cannot be undone. The order's payments, "
+                "refunds and tax must first be as they were just after the step."};
+    case Reason::step_at_stripe:
+        return {409, "order-state",
+                "Stripe was asked to refund money for this step, so it cannot be undone."};
+    case Reason::copies_gone:
+        return {
+            409, "order-state",
+            "The step cannot be undone: its copies are reserved, have left the shop, or will never arrive."};
+    case Reason::count_first:
+        return {
+            409, "count-first",
+            "The step has not restocked its copies, and copies were booked since, or their delivery was "
+            "taken back. Count these books, with any copies that lie aside for this order, and undo again."};
+    case Reason::customer_erased:
+        return {409, "order-state", "The customer is erased, so the step cannot be undone."};
+    case Reason::method_off:
+        return {400, "method-off",
+                "The setting staff_payments does not have this method; nothing was changed."};
+    case Reason::cost_above_price:
+        return {400, "cost-above-price",
+                "The cost of a line must not be above the book's price; nothing was ordered."};
+    }
+    return {404, "", "There is no such reservation or payment, or the shop has forgotten it."};
+}
+
+} // namespace bookstore::shop
