@@ -30,7 +30,7 @@ shop::Delivery delivery_of(const shop::Settings& settings, const shop::OrderView
     return named == settings.deliveries.end() ? shop::Delivery() : *named;
 }
 
-/// Orders from below shop::release_0_2_level do not record it.
+/// Orders from below level 10 do not record it.
 bool is_collected(const Shop& settings, const roles::ShownOrder& order) {
     if (order.country) return order.country->empty();
     const shop::Delivery delivery = delivery_of(settings, order);
@@ -102,7 +102,7 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     values["is"] = Values{{order.status, true}, {"collected", collected}, {"waiting", order.waits()}};
     values["pays_on_collection"] = collected && order.is_open();
     if (order.pay_by && order.is_open()) {
-        // Orders from below shop::release_0_2_level fall due in the course of a day.
+        // Orders from below level 10 fall due in the course of a day.
         const std::string local = base::to_iso8601(base::local_time(*order.pay_by, settings.time_zone));
         values["whole_day"] = local.find("T23:59") != std::string::npos;
         values["deadline"] = json_of(*order.pay_by);

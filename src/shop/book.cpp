@@ -98,7 +98,7 @@ record::Problem problem_with_isbn(const std::string& isbn) {
 }
 
 std::uint64_t level_of_cover(std::string_view cover) {
-    return is_image_url(cover) ? release_0_2_level : 1;
+    return is_image_url(cover) ? 10 : 1;
 }
 
 std::optional<std::pair<std::uint64_t, std::uint64_t>> days_until_arrival(std::string_view arrives) {

@@ -2,6 +2,10 @@
 
 /// \file
 /// The version of the messages between processes, of the commands in the log, and of the stored tables.
+///
+/// Code names a level by its number, and only this file says what the number brings. A type has
+/// `feature_level = 11`, a field `optional_since(11)` or `.since = 11`, a route `.level = 11`, and a rule of
+/// the catalog asks for `rules_level() >= 11`. docs/design/records.md has the recipes.
 
 #include <cstdint>
 
@@ -17,13 +21,14 @@ namespace bookstore::base {
 ///   7: details of books, corrections, stock changes and imports
 ///   8: reservations, checkouts, changes to orders, personal data and followers
 ///   9: rosters: the numbers of replicas change while the shop runs
-///  10: the id of the shop, pauses after a jump in time, the outbox, accounts and invoices, saved settings,
-///      staff, the history and undoing of imports, images, the owner's pages, pages of authors, the sitemap,
-///      and more details and new ids of customers
-///  11: a counter of invoices for each year, packed orders, checkouts with one entry in each log,
-///      adjustments, tax on top, SKUs and conditions, purposes of files, and orders that wait for books
-///  12: orders that wait again, corrected deliveries, refunds and adjustments that keep their purpose,
-///      prepayments, undoing of steps, customers of refused checkouts, and the setting `withdrawal`
+///  10 (release 0.2.0): the id of the shop, pauses after a jump in time, the outbox, accounts and invoices,
+///      saved settings, staff, the history and undoing of imports, images, the owner's pages, pages of
+///      authors, the sitemap, and more details and new ids of customers
+///  11 (release 0.3.0): a counter of invoices for each year, packed orders, checkouts with one entry in each
+///      log, adjustments, tax on top, SKUs and conditions, purposes of files, and orders that wait for books
+///  12 (release 0.4.0): orders that wait again, corrected deliveries, refunds and adjustments that keep their
+///      purpose, prepayments, undoing of steps, customers of refused checkouts, and the setting `withdrawal`
+/// Levels 11 and 12 also change rules for older commands. Those rules begin with shop::SwitchRules.
 inline constexpr std::uint64_t feature_level = 12;
 
 } // namespace bookstore::base

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The messages between roles for checkouts and orders. They need shop::checkout_level.
+/// The messages between roles for checkouts and orders. They need level 8.
 
 #include <numeric>
 
@@ -24,11 +24,11 @@ struct FindReservations {
 };
 struct FoundReservations {
     std::vector<shop::Reservation> reservations;
-    bool forgets_ordered = false; ///< a missing one may have become an order: see shop::PackOrders
+    bool forgets_ordered = false; ///< a missing one may have become an order: see shop::SwitchRules
     shop::OrderNumber order{};    ///< that the missing one with the key has become
     static constexpr auto fields() {
         using F = FoundReservations;
-        constexpr record::Rules added{.since = shop::release_0_3_level};
+        constexpr record::Rules added{.since = 11};
         return list(&F::reservations, field(&F::forgets_ordered, added), field(&F::order, added));
     }
 };
@@ -47,8 +47,8 @@ struct QuoteRequest {
     shop::Waits waits = {};
     static constexpr auto fields() {
         return list(&QuoteRequest::lines, &QuoteRequest::tariff,
-                    field(&QuoteRequest::settings, {.since = shop::release_0_2_level}),
-                    field(&QuoteRequest::waits, shop::rules_0_3));
+                    field(&QuoteRequest::settings, {.since = 10}),
+                    field(&QuoteRequest::waits, record::optional_since(11)));
     }
 };
 
@@ -91,9 +91,9 @@ struct ReadOrder {
     static constexpr auto fields() {
         using R = ReadOrder;
         return list(&R::number, &R::payment_id, &R::until, &R::with_customer,
-                    field(&R::with_mails, {.since = shop::release_0_2_level}),
-                    field(&R::with_account, {.since = shop::release_0_2_level}),
-                    field(&R::with_shipment, shop::rules_0_3), field(&R::with_erasure, shop::rules_0_4));
+                    field(&R::with_mails, {.since = 10}), field(&R::with_account, {.since = 10}),
+                    field(&R::with_shipment, record::optional_since(11)),
+                    field(&R::with_erasure, record::optional_since(12)));
     }
 };
 struct ReadOrderAnswer {
@@ -107,8 +107,8 @@ struct ReadOrderAnswer {
     static constexpr auto fields() {
         using A = ReadOrderAnswer;
         return list(&A::order, &A::customer, &A::payment_known, &A::seen,
-                    field(&A::unsent_mails, {.since = shop::release_0_2_level}),
-                    field(&A::shipped_at, shop::rules_0_3), field(&A::erased, shop::rules_0_4));
+                    field(&A::unsent_mails, {.since = 10}), field(&A::shipped_at, record::optional_since(11)),
+                    field(&A::erased, record::optional_since(12)));
     }
 };
 
@@ -141,13 +141,12 @@ struct ShownOrder : shop::OrderView {
     static constexpr auto fields() {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
-        constexpr record::Rules added = shop::account_rules;
+        constexpr record::Rules added = record::optional_since(10);
         return record::slice<0, 1>(OrderView::fields()) + list(field("key", &S::key, {.optional = true})) +
                record::slice<2>(record::slice<0, original>(OrderView::fields())) +
                list(field("customer", &S::person, {.optional = true}),
                     field("gross_by_rate", &S::gross_by_rate, {.optional = true}),
-                    field("unsent_mails", &S::unsent_mails,
-                          {.since = shop::release_0_2_level, .optional = true})) +
+                    field("unsent_mails", &S::unsent_mails, {.since = 10, .optional = true})) +
                record::slice<original>(OrderView::fields()) +
                list(field("decimals", &S::decimals, added), field("paid", &S::paid, added),
                     field("refundable", &S::refund_max, added), field("actions", &S::actions, added),
@@ -155,10 +154,10 @@ struct ShownOrder : shop::OrderView {
                     field("tracking_url", &S::tracking_url, added),
                     field("delivery_label", &S::delivery_label, added),
                     field("reduced_total", &S::reduced_total, added),
-                    field("undoes", &S::undoes, shop::rules_0_4),
-                    field("written_off", &S::written_off, shop::rules_0_4),
-                    field("put_aside", &S::put_aside, shop::rules_0_4),
-                    field("taken_from_orders", &S::taken, shop::rules_0_4));
+                    field("undoes", &S::undoes, record::optional_since(12)),
+                    field("written_off", &S::written_off, record::optional_since(12)),
+                    field("put_aside", &S::put_aside, record::optional_since(12)),
+                    field("taken_from_orders", &S::taken, record::optional_since(12)));
     }
 
     /// Adds what follows from the account.
@@ -214,7 +213,7 @@ struct EditCustomer {
     std::optional<shop::Customer> seen = {};
     static constexpr auto fields() {
         return list(&EditCustomer::id, field(&EditCustomer::patch, {.binary = true}),
-                    field(&EditCustomer::seen, {.since = shop::checkout_level}));
+                    field(&EditCustomer::seen, {.since = 8}));
     }
 };
 
@@ -224,7 +223,7 @@ struct EditCustomerAnswer {
     bool outdated = false;                       ///< nothing was changed, because `customer` is not `seen`
     static constexpr auto fields() {
         return list(&EditCustomerAnswer::customer, &EditCustomerAnswer::problem,
-                    field(&EditCustomerAnswer::outdated, {.since = shop::checkout_level}));
+                    field(&EditCustomerAnswer::outdated, {.since = 8}));
     }
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The messages and JSON shapes for images. They need shop::release_0_2_level, and all calls can be repeated.
+/// The messages and JSON shapes for images. They need level 10, and all calls can be repeated.
 
 #include <bookstore/protocol/protocol.hpp>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// Requests to the catalog's leader that list imports or undo one. They need shop::release_0_2_level.
+/// Requests to the catalog's leader that list imports or undo one. They need level 10.
 
 #include <bookstore/protocol/protocol.hpp>
 

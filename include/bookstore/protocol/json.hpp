@@ -100,7 +100,7 @@ struct CheckoutChoices {
     std::string prices = {};                      ///< "without-tax", or empty
     bool tax_by_address = false;                  ///< a quote needs `state` and `postal_code`
     std::vector<shop::Region> regions = {};       ///< of the countries whose addresses need one
-    std::vector<std::string> staff_payments = {}; ///< empty below shop::release_0_3_level
+    std::vector<std::string> staff_payments = {}; ///< empty below level 11
     static constexpr auto fields() {
         using C = CheckoutChoices;
         constexpr record::Rules optional{.optional = true};

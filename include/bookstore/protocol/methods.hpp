@@ -135,7 +135,7 @@ inline constexpr Method<FindReservations, FoundReservations> find_reservations{0
 inline constexpr Method<QuoteRequest, shop::CatalogOutcome> quote{0x1008, Callee::catalog};
 inline constexpr Method<FindStrayPayments, FoundStrayPayments> find_stray_payments{0x1009, Callee::catalog};
 /// Takes checkouts without a customer (shop::Reserve), and commits nothing. An empty answer means that only
-/// the log can decide; any other is CustomerNeeded. Needs shop::release_0_3_level.
+/// the log can decide; any other is CustomerNeeded. Needs level 11.
 inline constexpr Method<Encoded, Encoded> try_checkouts{0x100a, Callee::catalog};
 /// Release 0.1.0 lacks it.
 inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Callee::catalog};
@@ -143,7 +143,7 @@ inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Calle
 inline constexpr Method<FindPerson, FoundPerson> find_person{0x1011, Callee::catalog};
 inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
 inline constexpr Method<FindDescriptions, FoundDescriptions> find_descriptions{0x1031, Callee::catalog};
-/// These two need shop::release_0_2_level.
+/// These two need level 10.
 inline constexpr Method<ReadPages, FoundPages> read_pages{0x1040, Callee::catalog};
 inline constexpr Method<FindUsedImages, UsedImages> find_used_images{0x1041, Callee::catalog};
 
@@ -153,7 +153,7 @@ inline constexpr Method<ReadJournal, ReadJournalAnswer> read_journal{0x2002, Cal
 inline constexpr Method<ReadOrder, ReadOrderAnswer> read_order{0x2003, Callee::orders};
 /// Takes shop::StoreCustomer.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> store_customer{0x2004, Callee::order_leader};
-/// The same for several. These two need shop::release_0_3_level.
+/// The same for several. These two need level 11.
 inline constexpr Method<Encoded, Encoded> store_customers{0x2005, Callee::order_leader};
 inline constexpr Method<RecallReservation, FoundReservations> recall_reservation{0x2006, Callee::orders};
 inline constexpr Method<ListOrders, OrderList> list_orders{0x2010, Callee::orders};
@@ -161,14 +161,14 @@ inline constexpr Method<ReadSales, SalesPage> read_sales{0x2011, Callee::orders}
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_customer{0x2020, Callee::orders};
 /// The same with `seen`. Release 0.1.0 lacks it.
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_seen_customer{0x2021, Callee::orders};
-/// These two need shop::release_0_2_level.
+/// These two need level 10.
 inline constexpr Method<MailsRequest, UnsentMails> unsent_mails{0x2040, Callee::orders};
 inline constexpr Method<shop::NoteStripeAccount, shop::OrderOutcome> note_stripe_account{0x2041,
                                                                                          Callee::orders};
-/// These two need shop::release_0_2_level. The second takes a customer's id.
+/// These two need level 10. The second takes a customer's id.
 inline constexpr Method<ReadLedger, LedgerPage> read_ledger{0x2068, Callee::orders};
 inline constexpr Method<std::uint64_t, std::optional<shop::Billing>> read_billing{0x206f, Callee::orders};
-/// Needs shop::release_0_3_level.
+/// Needs level 11.
 inline constexpr Method<ReadInvoices, InvoicePage> read_invoices{0x2069, Callee::orders};
 /// Takes shop::StoreImage or shop::RemoveImages.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> change_images{0x2080, Callee::order_leader};

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The messages for lists of orders, sales reports and the ledger. They need shop::checkout_level.
+/// The messages for lists of orders, sales reports and the ledger. They need level 8.
 ///
 /// A call reads a bounded number of rows, and ends early when half of its time is over. Its answer says where
 /// the next call continues, which may go to another replica.
@@ -29,8 +29,8 @@ struct ListOrders {
     static constexpr auto fields() {
         using L = ListOrders;
         return list(&L::status, &L::payment, &L::email, &L::flagged, &L::newest, &L::after, &L::limit,
-                    field(&L::with_mails, {.since = shop::release_0_2_level}),
-                    field(&L::needs, shop::account_rules), field(&L::sought, shop::rules_0_3));
+                    field(&L::with_mails, {.since = 10}), field(&L::needs, record::optional_since(10)),
+                    field(&L::sought, record::optional_since(11)));
     }
 };
 
@@ -72,16 +72,16 @@ struct SalesSpans {
 struct ReadSales {
     SalesScope scope;
     std::optional<SalesSpans> rest = {}; ///< nothing in the first call
-    /// day, book, tax, country or method. Empty: the answer has no field of shop::release_0_2_level.
+    /// day, book, tax, country or method. Empty: the answer has no field of level 10.
     std::string by = {};
     shop::ItemId first{};      ///< leaves out lower items
     bool by_supply = false;    ///< shop::Basis::supplied
     bool with_country = false; ///< also where `by` does not ask for it
     static constexpr auto fields() {
-        return list(&ReadSales::scope, &ReadSales::rest, field(&ReadSales::by, shop::account_rules),
-                    field(&ReadSales::first, shop::account_rules),
-                    field(&ReadSales::by_supply, shop::rules_0_3),
-                    field(&ReadSales::with_country, shop::rules_0_3));
+        return list(&ReadSales::scope, &ReadSales::rest, field(&ReadSales::by, record::optional_since(10)),
+                    field(&ReadSales::first, record::optional_since(10)),
+                    field(&ReadSales::by_supply, record::optional_since(11)),
+                    field(&ReadSales::with_country, record::optional_since(11)));
     }
 };
 
@@ -94,7 +94,7 @@ struct SalesPage {
     std::optional<shop::ItemId> next = {}; ///< ReadSales::first; unchanged while the replica builds its sums
     static constexpr auto fields() {
         return list(&SalesPage::parts, &SalesPage::rest, &SalesPage::rows,
-                    field(&SalesPage::next, shop::account_rules));
+                    field(&SalesPage::next, record::optional_since(10)));
     }
 };
 
@@ -128,7 +128,7 @@ struct LedgerTransaction {
                     field("order", &T::order, optional), field("payment_id", &T::payment_id, optional),
                     field("currency", &T::currency), field("decimals", &T::decimals),
                     field("test", &T::test, optional), field("postings", &T::postings),
-                    field("invoices", &T::invoices, shop::rules_0_3));
+                    field("invoices", &T::invoices, record::optional_since(11)));
     }
 };
 

@@ -85,14 +85,14 @@ struct Query {
     /// fence, so an answer at these fences may be shown. Whether it may be cached depends on its own tags.
     std::vector<Tag> tags() const;
     static constexpr auto fields() {
-        constexpr record::Rules added{.since = shop::details_level};
-        constexpr record::Rules lookups{.max = base::limits::lookup_books_max, .since = shop::details_level};
+        constexpr record::Rules added{.since = 7};
+        constexpr record::Rules lookups{.max = base::limits::lookup_books_max, .since = 7};
         return list(&Query::shape, &Query::item, &Query::topic, &Query::words, &Query::after, &Query::limit,
                     &Query::minimum_version, field(&Query::ids, lookups), field(&Query::isbns, lookups),
                     field(&Query::sort, added), field(&Query::cursor, added), field(&Query::in_stock, added),
                     field(&Query::unlisted, added), field(&Query::stock_max, added),
-                    field(&Query::author, {.since = shop::release_0_2_level}),
-                    field(&Query::sku, shop::sku_rules), field(&Query::waiting, shop::rules_0_3));
+                    field(&Query::author, {.since = 10}), field(&Query::sku, shop::sku_rules),
+                    field(&Query::waiting, record::optional_since(11)));
     }
 };
 
@@ -147,7 +147,7 @@ struct Invalidation {
     bool has_all = false;
     static constexpr auto fields() {
         return list(&Invalidation::term, &Invalidation::index, field(&Invalidation::session, {.fixed = true}),
-                    &Invalidation::tags, field(&Invalidation::has_all, {.since = shop::details_level}));
+                    &Invalidation::tags, field(&Invalidation::has_all, {.since = 7}));
     }
 };
 struct InvalidationAnswer {

@@ -5,7 +5,7 @@
 ///     Handling list_payments(const RouteContext& context, http::Request& request, PaymentsAfter wanted);
 ///     ...
 ///     const auto route = routes.of(context);
-///     route(get, "/v1/payments", {administrator, shop::checkout_level}, &list_payments);
+///     route(get, "/v1/payments", {.access = administrator, .level = 8}, &list_payments);
 ///
 /// The handler's arguments after the request are its inputs. The route checks the type of the body (415) and
 /// the feature level (503), and then reads the inputs from left to right (400):

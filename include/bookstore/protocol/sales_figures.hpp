@@ -63,7 +63,7 @@ struct SalesPart {
     bool test = false;
     static constexpr auto fields() {
         using P = SalesPart;
-        constexpr record::Rules added = shop::account_rules;
+        constexpr record::Rules added = record::optional_since(10);
         return list(&P::day, &P::rate, &P::item, &P::title, &P::orders, &P::figures,
                     field(&P::country, added), field(&P::method, added), field(&P::currency, added),
                     field(&P::test, added));

@@ -18,7 +18,7 @@ struct SavedSettings {
     bool has_pages = false; ///< the owner has written some
     static constexpr auto fields() {
         return list(&SavedSettings::settings, &SavedSettings::staff,
-                    field(&SavedSettings::has_pages, {.since = shop::release_0_2_level}));
+                    field(&SavedSettings::has_pages, {.since = 10}));
     }
 };
 

@@ -68,6 +68,16 @@ struct Rules {
     std::uint64_t (*level_of)(std::string_view) = nullptr; ///< level_in(), for a text that is a Word
 };
 
+/// The rules of an optional field that a feature level has added. base/feature_level.hpp lists the levels.
+constexpr Rules optional_since(std::uint64_t level) {
+    return {.since = level, .optional = true};
+}
+
+/// The same for a field that is stored, but not in the API.
+constexpr Rules hidden_since(std::uint64_t level) {
+    return {.since = level, .optional = true, .hidden = true};
+}
+
 template <typename Member>
 struct Field {
     std::string_view name;

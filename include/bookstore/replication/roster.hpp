@@ -15,8 +15,6 @@
 
 namespace bookstore::replication {
 
-/// The first feature level with rosters.
-inline constexpr std::uint64_t roster_level = 9;
 /// Replica N has the slot N. The tie-breaker on frontend N has this slot plus N.
 inline constexpr unsigned first_frontend_slot = 128;
 inline constexpr unsigned slots_max = 256;

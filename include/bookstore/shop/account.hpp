@@ -9,10 +9,6 @@ namespace bookstore::shop {
 
 using record::Word;
 
-inline constexpr record::Rules account_rules{.since = release_0_2_level, .optional = true};
-inline constexpr record::Rules hidden_account_rules{
-    .since = release_0_2_level, .optional = true, .hidden = true};
-
 /// Where money arrives and leaves.
 namespace money_method {
 inline constexpr std::array words{Word("stripe", 10), Word("bank", 10), Word("cash", 10), Word("card", 10)};
@@ -28,19 +24,19 @@ struct Payment {
 
     std::optional<std::int64_t> amount = {}; ///< only a request may lack it, and then means the balance
     std::string method = {};                 ///< a money_method
-    // A payment that the staff has entered from release_0_3_level on has these.
+    // A payment that the staff has entered from level 11 on has these.
     std::string date = {}; ///< as the staff has given it: "2026-12-28"
     base::WallTime at{};   ///< noon of that day, or else the time of its entry
     /// If it was the first to pay the order in full: the supplied copies that had come back before.
     std::optional<std::vector<std::int64_t>> removed = {};
     std::int64_t reduced = 0; ///< the amount by which refunds had lowered the charges
     static constexpr auto fields() {
-        return list(
-            field("amount", &Payment::amount, {.min = 0, .optional = true}),
-            field("method", &Payment::method, money_method::rules), field("date", &Payment::date, rules_0_3),
-            field("at", &Payment::at, {.since = release_0_3_level, .optional = true, .read_only = true}),
-            field("removed", &Payment::removed, hidden_rules_0_3),
-            field("reduced", &Payment::reduced, hidden_rules_0_3));
+        return list(field("amount", &Payment::amount, {.min = 0, .optional = true}),
+                    field("method", &Payment::method, money_method::rules),
+                    field("date", &Payment::date, optional_since(11)),
+                    field("at", &Payment::at, {.since = 11, .optional = true, .read_only = true}),
+                    field("removed", &Payment::removed, hidden_since(11)),
+                    field("reduced", &Payment::reduced, hidden_since(11)));
     }
     bool operator==(const Payment&) const = default;
 };
@@ -78,8 +74,8 @@ struct RefundPart {
     static constexpr auto fields() {
         return list(field("refund", &RefundPart::refund), field("item", &RefundPart::item),
                     field("amount", &RefundPart::amount, {.min = 0}),
-                    field("price", &RefundPart::price, hidden_rules_0_4),
-                    field("deducted", &RefundPart::deducted, hidden_rules_0_4));
+                    field("price", &RefundPart::price, hidden_since(12)),
+                    field("deducted", &RefundPart::deducted, hidden_since(12)));
     }
     bool operator==(const RefundPart&) const = default;
 };
@@ -123,13 +119,13 @@ struct Purposes {
     static constexpr auto fields() {
         return list(field("discounts", &Purposes::discounts), field("kept", &Purposes::kept),
                     field("refunds", &Purposes::refunds),
-                    field("tax_fall", &Purposes::tax_fall, hidden_rules_0_4),
-                    field("kept_for_tax", &Purposes::kept_for_tax, hidden_rules_0_4),
-                    field("waived_tax", &Purposes::waived_tax, rules_0_4),
-                    field("uncorrected", &Purposes::uncorrected, hidden_rules_0_4),
-                    field("forgiven_bill", &Purposes::forgiven_bill, hidden_rules_0_4),
-                    field("corrected_after_payment", &Purposes::corrected_after_payment, rules_0_4),
-                    field("goodwill_for_tax", &Purposes::goodwill_for_tax, hidden_rules_0_4));
+                    field("tax_fall", &Purposes::tax_fall, hidden_since(12)),
+                    field("kept_for_tax", &Purposes::kept_for_tax, hidden_since(12)),
+                    field("waived_tax", &Purposes::waived_tax, optional_since(12)),
+                    field("uncorrected", &Purposes::uncorrected, hidden_since(12)),
+                    field("forgiven_bill", &Purposes::forgiven_bill, hidden_since(12)),
+                    field("corrected_after_payment", &Purposes::corrected_after_payment, optional_since(12)),
+                    field("goodwill_for_tax", &Purposes::goodwill_for_tax, hidden_since(12)));
     }
     bool operator==(const Purposes&) const = default;
 };
@@ -137,7 +133,7 @@ struct Purposes {
 struct Dispute {
     static constexpr std::size_t count_max = 20; ///< of one order
 
-    std::string id; ///< Stripe's; empty for one from below release_0_2_level
+    std::string id; ///< Stripe's; empty for one from below level 10
     std::string status;
     std::int64_t amount = 0;
     static constexpr auto fields() {
@@ -176,7 +172,8 @@ struct InvoiceLine {
     static constexpr auto fields() {
         using L = InvoiceLine;
         return list(field("item", &L::item), field("quantity", &L::quantity), field("amount", &L::amount),
-                    field("tax_rate", &L::tax_rate, {.optional = true}), field("kept", &L::kept, rules_0_3));
+                    field("tax_rate", &L::tax_rate, {.optional = true}),
+                    field("kept", &L::kept, optional_since(11)));
     }
     bool operator==(const InvoiceLine&) const = default;
 };
@@ -188,7 +185,7 @@ struct InvoiceTax {
     static constexpr auto fields() {
         using T = InvoiceTax;
         return list(field("rate", &T::rate), field("net", &T::net), field("amount", &T::amount),
-                    field("gross", &T::gross), field("note", &T::note, rules_0_3));
+                    field("gross", &T::gross), field("note", &T::note, optional_since(11)));
     }
     bool operator==(const InvoiceTax&) const = default;
 };
@@ -207,7 +204,7 @@ struct Invoice {
     std::int64_t total = 0;
     Issuer issuer = {};
     std::uint64_t billing = 0; ///< the id of its address in the order group; 0: it has none
-    bool whole = false;        ///< issued from release_0_3_level on: it shows net prices and these facts
+    bool whole = false;        ///< issued from level 11 on: it shows net prices and these facts
     std::optional<base::WallTime> supplied_at = {}, paid_at = {}, due_at = {};
     std::int64_t due = 0;   ///< the part of an invoice that was not paid yet
     std::string place = {}; ///< OrderView::tax_place() of its figures
@@ -218,10 +215,11 @@ struct Invoice {
                     field("lines", &I::lines, {.max = 3 * lines_rules.max}), field("shipping", &I::shipping),
                     field("tax", &I::tax), field("total", &I::total), field("issuer", &I::issuer),
                     field("billing", &I::billing, {.optional = true, .hidden = true}),
-                    field("whole", &I::whole, hidden_rules_0_3),
-                    field("supplied_at", &I::supplied_at, rules_0_3),
-                    field("paid_at", &I::paid_at, rules_0_3), field("due_at", &I::due_at, rules_0_3),
-                    field("due", &I::due, rules_0_3), field("place", &I::place, hidden_rules_0_3));
+                    field("whole", &I::whole, hidden_since(11)),
+                    field("supplied_at", &I::supplied_at, optional_since(11)),
+                    field("paid_at", &I::paid_at, optional_since(11)),
+                    field("due_at", &I::due_at, optional_since(11)),
+                    field("due", &I::due, optional_since(11)), field("place", &I::place, hidden_since(11)));
     }
     bool operator==(const Invoice&) const = default;
     bool is_credit_note() const { return !corrects.empty(); }
@@ -246,11 +244,12 @@ struct SaleFacts {
                     field("test", &S::test, {.optional = true}),
                     field("invoice", &S::invoice, {.optional = true, .hidden = true}),
                     field("lines", &S::lines, {.max = lines_rules.max}),
-                    field("by_totals", &S::by_totals, rules_0_3), field("tax_area", &S::tax_area, rules_0_3),
-                    field("added_tax", &S::added_tax, rules_0_3),
-                    field("delivery_label", &S::delivery_label, hidden_rules_0_3),
-                    field("pay_seconds", &S::pay_seconds, hidden_rules_0_3),
-                    field("prepays", &S::prepays, rules_0_4));
+                    field("by_totals", &S::by_totals, optional_since(11)),
+                    field("tax_area", &S::tax_area, optional_since(11)),
+                    field("added_tax", &S::added_tax, optional_since(11)),
+                    field("delivery_label", &S::delivery_label, hidden_since(11)),
+                    field("pay_seconds", &S::pay_seconds, hidden_since(11)),
+                    field("prepays", &S::prepays, optional_since(12)));
     }
     bool operator==(const SaleFacts&) const = default;
 };
@@ -261,9 +260,9 @@ struct Booking {
     std::vector<std::int64_t> charges = {};
     std::string method = {};      ///< the money_method of the money that moves
     std::int64_t unexplained = 0; ///< added to OrderView::unexplained
-    bool opens = false;           ///< the order had only entries from below release_0_2_level
+    bool opens = false;           ///< the order had only entries from below level 10
     std::string former = {};      ///< the replaced tracking number or dispute status; a reopened order's JSON
-    bool by_totals = false;       ///< sets OrderView::by_totals of an order from below release_0_3_level
+    bool by_totals = false;       ///< sets OrderView::by_totals of an order from below level 11
     std::int64_t unsent = 0;      ///< added to OrderView::unsent
     std::optional<Payment> payment = {};                         ///< that the staff enters or takes back
     bool gives_back = false;                                     ///< see Refund
@@ -272,15 +271,16 @@ struct Booking {
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
-        return list(field("charges", &B::charges, {.max = lines_rules.max + 1, .optional = true}),
-                    field("method", &B::method, money_method::rules),
-                    field("unexplained", &B::unexplained, optional), field("opens", &B::opens, hidden),
-                    field("former", &B::former, hidden), field("by_totals", &B::by_totals, rules_0_3),
-                    field("unsent", &B::unsent, hidden_rules_0_3), field("payment", &B::payment, rules_0_3),
-                    field("gives_back", &B::gives_back, hidden_rules_0_3),
-                    field("purposes", &B::purposes, rules_0_4),
-                    field("former_purposes", &B::former_purposes, hidden_rules_0_4),
-                    field("prepays", &B::prepays, rules_0_4));
+        return list(
+            field("charges", &B::charges, {.max = lines_rules.max + 1, .optional = true}),
+            field("method", &B::method, money_method::rules), field("unexplained", &B::unexplained, optional),
+            field("opens", &B::opens, hidden), field("former", &B::former, hidden),
+            field("by_totals", &B::by_totals, optional_since(11)),
+            field("unsent", &B::unsent, hidden_since(11)), field("payment", &B::payment, optional_since(11)),
+            field("gives_back", &B::gives_back, hidden_since(11)),
+            field("purposes", &B::purposes, optional_since(12)),
+            field("former_purposes", &B::former_purposes, hidden_since(12)),
+            field("prepays", &B::prepays, optional_since(12)));
     }
     bool operator==(const Booking&) const = default;
 };
@@ -294,9 +294,9 @@ struct Taxation {
     bool unrated = false;                     ///< the settings lack a rate for this place
     static constexpr auto fields() {
         return list(field("country", &Taxation::country), field("rates", &Taxation::rates),
-                    field("tax", &Taxation::tax), field("tax_area", &Taxation::area, rules_0_3),
-                    field("added_tax", &Taxation::added_tax, rules_0_3),
-                    field("unrated", &Taxation::unrated, rules_0_3));
+                    field("tax", &Taxation::tax), field("tax_area", &Taxation::area, optional_since(11)),
+                    field("added_tax", &Taxation::added_tax, optional_since(11)),
+                    field("unrated", &Taxation::unrated, optional_since(11)));
     }
     bool operator==(const Taxation&) const = default;
 };

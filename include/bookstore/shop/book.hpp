@@ -16,7 +16,9 @@
 namespace bookstore::shop {
 
 using record::field;
+using record::hidden_since;
 using record::list;
+using record::optional_since;
 
 /// From 1 to item_number_max, assigned in rising order.
 enum class ItemId : std::uint64_t {};
@@ -40,23 +42,10 @@ inline constexpr record::Rules title_rules{.min = 1, .max = base::limits::title_
 inline constexpr record::Rules author_rules{.min = 1, .max = 200};
 inline constexpr record::Rules topic_rules{.min = 1, .max = base::limits::topic_bytes_max};
 
-/// The feature level of the members after `version`, and of the commands that correct and import books.
-inline constexpr std::uint64_t details_level = 7;
-
-/// The feature level of reservations, checkouts and changes to orders. Both groups need it.
-inline constexpr std::uint64_t checkout_level = 8;
-
 std::uint64_t level_of_cover(std::string_view cover);
 
-/// The feature levels of all commands, fields and tables that these releases add. feature_level.hpp lists
-/// them.
-inline constexpr std::uint64_t release_0_2_level = 10;
-inline constexpr std::uint64_t release_0_3_level = 11;
-inline constexpr std::uint64_t release_0_4_level = 12;
-
-inline constexpr record::Rules sku_rules{.max = 64, .since = release_0_3_level, .optional = true};
-inline constexpr record::Rules orderable_rules{
-    .min = 0, .max = amount_max, .since = release_0_3_level, .optional = true};
+inline constexpr record::Rules sku_rules{.max = 64, .since = 11, .optional = true};
+inline constexpr record::Rules orderable_rules{.min = 0, .max = amount_max, .since = 11, .optional = true};
 
 /// No further book gets an ISBN that so many listed books have, or so many in all.
 inline constexpr std::size_t variants_max = 10, isbn_books_max = 100;
@@ -101,29 +90,27 @@ struct Book {
 
     static constexpr auto fields() {
         constexpr auto detail = [](std::int64_t max, bool lines = false) {
-            return record::Rules{.max = max, .since = details_level, .optional = true, .lines = lines};
+            return record::Rules{.max = max, .since = 7, .optional = true, .lines = lines};
         };
-        return list(
-            field("id", &Book::id, {.min = 1, .optional = true}), field("title", &Book::title, title_rules),
-            field("topic", &Book::topic, topic_rules), field("cost", &Book::cost, amount_rules),
-            field("stock", &Book::stock, amount_rules),
-            field("version", &Book::change_number, {.read_only = true}),
-            field("listed", &Book::listed, detail(1)),
-            field("description", &Book::description, detail(20'000, true)),
-            field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
-            field("variant", &Book::variant, detail(100)), field("publisher", &Book::publisher, detail(200)),
-            field("published", &Book::published, detail(10)),
-            field("cover", &Book::cover,
-                  {.max = 500, .since = details_level, .optional = true, .level_of = level_of_cover}),
-            field("tax_class", &Book::tax_class, detail(50)),
-            field("reserved", &Book::reserved,
-                  {.since = checkout_level, .optional = true, .read_only = true}),
-            field("sku", &Book::sku, sku_rules),
-            field("condition", &Book::condition, {.max = 100, .since = release_0_3_level, .optional = true}),
-            field("orderable", &Book::orderable, orderable_rules),
-            field("arrives", &Book::arrives, {.max = 100, .since = release_0_3_level, .optional = true}),
-            field("waiting", &Book::waiting,
-                  {.since = release_0_3_level, .optional = true, .read_only = true}));
+        return list(field("id", &Book::id, {.min = 1, .optional = true}),
+                    field("title", &Book::title, title_rules), field("topic", &Book::topic, topic_rules),
+                    field("cost", &Book::cost, amount_rules), field("stock", &Book::stock, amount_rules),
+                    field("version", &Book::change_number, {.read_only = true}),
+                    field("listed", &Book::listed, detail(1)),
+                    field("description", &Book::description, detail(20'000, true)),
+                    field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
+                    field("variant", &Book::variant, detail(100)),
+                    field("publisher", &Book::publisher, detail(200)),
+                    field("published", &Book::published, detail(10)),
+                    field("cover", &Book::cover,
+                          {.max = 500, .since = 7, .optional = true, .level_of = level_of_cover}),
+                    field("tax_class", &Book::tax_class, detail(50)),
+                    field("reserved", &Book::reserved, {.since = 8, .optional = true, .read_only = true}),
+                    field("sku", &Book::sku, sku_rules),
+                    field("condition", &Book::condition, {.max = 100, .since = 11, .optional = true}),
+                    field("orderable", &Book::orderable, orderable_rules),
+                    field("arrives", &Book::arrives, {.max = 100, .since = 11, .optional = true}),
+                    field("waiting", &Book::waiting, {.since = 11, .optional = true, .read_only = true}));
     }
     auto operator<=>(const Book&) const = default;
 
@@ -190,21 +177,21 @@ struct StoredBook {
 
     static constexpr auto fields() {
         using B = StoredBook;
-        constexpr record::Rules added{.since = details_level};
-        return list(
-            field("id", &B::id, item_rules), field("title", &B::title, title_rules),
-            field("topic", &B::topic, topic_rules), field("cost", &B::cost, amount_rules),
-            field("stock", &B::stock, amount_rules),
-            field("sold", &B::sold, {.min = 0, .max = INT64_MAX - amount_max}),
-            field("received", &B::received),
-            field("version", &B::change_number, {.min = 1, .max = change_number_max}),
-            field("isbn", &B::isbn, added), field("details", &B::details, added),
-            field("description_hash", &B::description_hash, added),
-            field("description_key", &B::description_key, added), field("unlisted", &B::unlisted, added),
-            field("reserved", &B::reserved, {.min = 0, .max = INT64_MAX / 4, .since = checkout_level}),
-            field("orderable", &B::orderable, orderable_rules),
-            field("waiting", &B::waiting, {.min = 0, .since = release_0_3_level}),
-            field("details_version", &B::details_version, {.since = release_0_4_level}));
+        constexpr record::Rules added{.since = 7};
+        return list(field("id", &B::id, item_rules), field("title", &B::title, title_rules),
+                    field("topic", &B::topic, topic_rules), field("cost", &B::cost, amount_rules),
+                    field("stock", &B::stock, amount_rules),
+                    field("sold", &B::sold, {.min = 0, .max = INT64_MAX - amount_max}),
+                    field("received", &B::received),
+                    field("version", &B::change_number, {.min = 1, .max = change_number_max}),
+                    field("isbn", &B::isbn, added), field("details", &B::details, added),
+                    field("description_hash", &B::description_hash, added),
+                    field("description_key", &B::description_key, added),
+                    field("unlisted", &B::unlisted, added),
+                    field("reserved", &B::reserved, {.min = 0, .max = INT64_MAX / 4, .since = 8}),
+                    field("orderable", &B::orderable, orderable_rules),
+                    field("waiting", &B::waiting, {.min = 0, .since = 11}),
+                    field("details_version", &B::details_version, {.since = 12}));
     }
     bool operator==(const StoredBook&) const = default;
     record::Problem problem() const;

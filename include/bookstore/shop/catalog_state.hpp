@@ -86,7 +86,7 @@ struct Catalog;
 ///       the other sales before the journal that are remembered. For `restore`, if the order group has lost
 ///       their orders.
 ///   sold_keys(number, hash)
-///       XXH3 of the idempotency key of each remembered sale, confirmed or not. After PackOrders, the key
+///       XXH3 of the idempotency key of each remembered sale, confirmed or not. After SwitchRules, the key
 ///       of a reservation is hashed without quotes, behind "reservation ".
 ///   outcomes(number, key, at, kind, outcome)
 ///       refusal   of a purchase: out of stock, an unknown item or another total; e.g. "3 x 2, 1 left"
@@ -112,20 +112,20 @@ struct Catalog;
 ///       opening, opening_change   books from this id on with at most this version lack their stock.opened
 ///       descriptions_digest   the part of the digest that the table `descriptions` has
 ///       invoices_by_year   1 after CountInvoicesByYear
-///       packed_from   the first entry after PackOrders
-///       release_0_4, knows_awaited   1 after PackOrders::release_0_4 and PackOrders::is_last_page
+///       packed_from   the first entry after SwitchRules
+///       release_0_4, knows_awaited   1 after SwitchRules::level_12 and SwitchRules::is_last_page
 ///       conditions_from   books below this id may have been imported without their condition or volume
 ///       invoice_restore   the last shop.restored before the last invoice
 ///       invoice_year, invoice_count   the last series from before CountInvoicesByYear, and its last number
 ///       dropped   the last entry of any row that has left the next three tables
 ///   reservations(id, key, at, expires_at, lines, total, checkout, status, session, ...)
-///       the open ones, and the others of the retention time. After PackOrders, one that has become an order
+///       the open ones, and the others of the retention time. After SwitchRules, one that has become an order
 ///       leaves when the order group has confirmed that.
 ///   held_orders(number, entry, client, state), packed_orders(number, entry, client, state)
 ///       open orders, and those with a recent change. `state` is JSON in the first table. The second has the
-///       orders that were placed or changed after PackOrders, encoded and without their key and settings.
+///       orders that were placed or changed after SwitchRules, encoded and without their key and settings.
 ///   plain_tariff(entry, value)
-///       at most one row, with the key 1: PackOrders::plain_tariff
+///       at most one row, with the key 1: SwitchRules::plain_tariff
 ///   stray_payments(id, at, payment_id, amount, currency, status, reason, refund, entry)
 ///       payments without an order: the unmatched ones, and the last 1,000 others
 ///   imports(id, at, by, added, updated, reverted, kept, last, pending, undone, purpose, checksum)
@@ -157,7 +157,7 @@ public:
     /// When waiting entries take this much memory, decisions get MemoryFull.
     static constexpr std::size_t journal_bytes_max = 64u << 20;
     /// When reservations and held orders take this much memory, new reservations get MemoryFull. After
-    /// PackOrders they may take half of memory_max(), if that is more.
+    /// SwitchRules they may take half of memory_max(), if that is more.
     static constexpr std::size_t holdings_bytes_max = 128u << 20;
 
     /// `observer` may be null, and outlives the state.
@@ -215,7 +215,7 @@ public:
     CatalogOutcome quote(const std::vector<Line>& lines, const Tariff& tariff, const Waits& waits = {}) const;
     const Reservation* find_reservation(EntryNumber id) const;
     const Reservation* find_reservation(std::string_view key) const;
-    /// The order that the reservation with this key has become after PackOrders, or 0.
+    /// The order that the reservation with this key has become after SwitchRules, or 0.
     OrderNumber order_of_reservation(std::string_view key) const;
     /// Whether the outcome of `command` would be CustomerNeeded.
     bool needs_only_customer(const Reserve& command) const;
@@ -259,7 +259,7 @@ public:
     bool matches_quoted_keys() const;      ///< MatchQuotedKeys was applied
     bool counts_invoices_by_year() const;  ///< CountInvoicesByYear was applied
     bool has_invoices() const;             ///< of the present series, apart from tests
-    bool packs_orders() const;             ///< PackOrders was applied
+    std::uint64_t rules_level() const;     ///< see SwitchRules; 10 before the first
     /// `in_force` has the limits for strangers.
     std::vector<LimitUse> limits(const Settings& in_force) const;
     /// Refusals use more than half of their memory.

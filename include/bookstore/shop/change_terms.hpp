@@ -24,8 +24,7 @@ struct ChangeTerms {
     std::optional<std::vector<std::uint64_t>> expected = {};
     Author author = {};
     static constexpr auto fields() {
-        return list(&ChangeTerms::key, &ChangeTerms::at,
-                    field(&ChangeTerms::author, {.since = journal_level}));
+        return list(&ChangeTerms::key, &ChangeTerms::at, field(&ChangeTerms::author, {.since = 6}));
     }
 
     bool operator==(const ChangeTerms&) const = default;

@@ -47,9 +47,9 @@ struct Seller {
 };
 
 /// The settings of a checkout: a saved version, or else the seller in the frontend's file. Checkouts from
-/// below release_0_2_level have neither.
+/// below level 10 have neither.
 struct PlacedUnder {
-    static constexpr record::Rules rules{.since = release_0_2_level, .optional = true, .hidden = true};
+    static constexpr record::Rules rules{.since = 10, .optional = true, .hidden = true};
 
     EntryNumber version{};
     std::optional<Seller> seller = {};
@@ -69,7 +69,7 @@ struct CheckoutTerms {
     std::string currency = {};          ///< ISO 4217
     std::string url = {};               ///< of the shop; Stripe sends the customer back there
     std::uint64_t customer = 0;         ///< the id of the personal data in the order group; 0: there is none
-    std::optional<SaleFacts> sale = {}; ///< from release_0_2_level on
+    std::optional<SaleFacts> sale = {}; ///< from level 10 on
     PlacedUnder settings = {};
     static constexpr auto fields() {
         using T = CheckoutTerms;
@@ -78,7 +78,7 @@ struct CheckoutTerms {
             field("payment_method", &T::method, {.level_of = record::level_in<payment_method::words>}),
             field("delivery", &T::delivery), field("shipping", &T::shipping, amount_rules),
             field("tax", &T::tax), field("currency", &T::currency), field("url", &T::url, hidden),
-            field("customer", &T::customer, hidden), field("sale", &T::sale, account_rules),
+            field("customer", &T::customer, hidden), field("sale", &T::sale, optional_since(10)),
             field("settings", &T::settings, PlacedUnder::rules));
     }
     bool operator==(const CheckoutTerms&) const = default;
@@ -126,7 +126,7 @@ struct Reservation {
                     field("session", &R::session), field("payment_url", &R::payment_url),
                     field("order_number", &R::order), field("closed", &R::closed),
                     field("closed_at", &R::closed_at), field("request", &R::request),
-                    field("client", &R::client), field("taxed", &R::taxed, rules_0_3));
+                    field("client", &R::client), field("taxed", &R::taxed, optional_since(11)));
     }
     bool operator==(const Reservation&) const = default;
     bool is_open() const { return status == reservation_status::open; }
@@ -152,28 +152,28 @@ struct OrderLine : SoldLine {
     std::string arrives = {};                           ///< of those, as the customer was last told
     bool special = false;
     std::int64_t unsupplied = 0; ///< the part of `returned` that has left the order while it waited
-    /// The copies that it has taken from Book::orderable. Set when `waiting` changes, from release_0_4_level
+    /// The copies that it has taken from Book::orderable. Set when `waiting` changes, from level 12
     /// on.
     std::optional<std::int64_t> awaited = {};
     static constexpr auto fields() {
         return SoldLine::fields() +
                list(field("returned", &OrderLine::returned,
                           {.min = 0, .max = base::limits::quantity_max, .optional = true}),
-                    field("variant", &OrderLine::variant, account_rules),
-                    field("isbn", &OrderLine::isbn, account_rules),
-                    field("tax_rate", &OrderLine::tax_rate, account_rules),
+                    field("variant", &OrderLine::variant, optional_since(10)),
+                    field("isbn", &OrderLine::isbn, optional_since(10)),
+                    field("tax_rate", &OrderLine::tax_rate, optional_since(10)),
                     field("waiting", &OrderLine::waiting, waiting_rules),
-                    field("arrives", &OrderLine::arrives, rules_0_3),
-                    field("special", &OrderLine::special, hidden_rules_0_3),
-                    field("unsupplied", &OrderLine::unsupplied, hidden_rules_0_3),
-                    field("awaited", &OrderLine::awaited, hidden_rules_0_4));
+                    field("arrives", &OrderLine::arrives, optional_since(11)),
+                    field("special", &OrderLine::special, hidden_since(11)),
+                    field("unsupplied", &OrderLine::unsupplied, hidden_since(11)),
+                    field("awaited", &OrderLine::awaited, hidden_since(12)));
     }
     bool operator==(const OrderLine&) const = default;
     std::int64_t left() const { return quantity - returned.value_or(0); }
     std::int64_t on_shelf() const { return left() - waiting; } ///< while the order is open
 };
 
-/// OrderLine::awaited for each line. An order that was served below release_0_4_level has forgotten it.
+/// OrderLine::awaited for each line. An order that was served below level 12 has forgotten it.
 struct AwaitedCopies {
     OrderNumber order{};
     std::vector<std::int64_t> copies = {};
@@ -198,10 +198,10 @@ struct Refund {
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
                     field("failed", &Refund::failed, {.optional = true}),
-                    field("pending", &Refund::pending, account_rules),
-                    field("lost", &Refund::lost, hidden_account_rules),
-                    field("method", &Refund::method, rules_0_3),
-                    field("gives_back", &Refund::gives_back, hidden_rules_0_3));
+                    field("pending", &Refund::pending, optional_since(10)),
+                    field("lost", &Refund::lost, hidden_since(10)),
+                    field("method", &Refund::method, optional_since(11)),
+                    field("gives_back", &Refund::gives_back, hidden_since(11)));
     }
     bool operator==(const Refund&) const = default;
 };
@@ -292,7 +292,7 @@ struct OrderView {
     std::optional<bool> test = {};
     bool lapsed = false; ///< cancelled for lack of payment
 
-    // The account. An order has one from its first entry of release_0_2_level on.
+    // The account. An order has one from its first entry of level 10 on.
     std::vector<std::int64_t> charges =
         {}; ///< the present price of each line, and then of the shipping; with tax
     std::vector<Payment> payments = {};
@@ -303,7 +303,7 @@ struct OrderView {
     std::optional<base::WallTime> ready_at = {}, withdrawn_at = {};
     std::int64_t returns_since_withdrawal = 0;
 
-    // From release_0_3_level on.
+    // From level 11 on.
     /// The charges are those of charges_by_totals(). An earlier order gets it when that changes no charge.
     bool by_totals = false;
     std::int64_t unsent = 0; ///< of failed refunds, which were not sent again
@@ -314,7 +314,7 @@ struct OrderView {
     bool unrated = false;
     bool took_no_stock = false; ///< all its copies had to wait
 
-    // From release_0_4_level on.
+    // From level 12 on.
     /// It has never been complete, or only by a mistake that was undone. Its money is a prepayment.
     bool prepays = false;
     bool may_prepay = false;               ///< it was placed so, and has not lost a copy that had really come
@@ -341,27 +341,31 @@ struct OrderView {
             field("refunds", &O::refunds, {.max = Refund::count_max, .optional = true}),
             field("tracking", &O::tracking, optional), field("dispute", &O::dispute, optional),
             field("version", &O::version, hidden), field("customer_id", &O::customer, hidden),
-            field("currency", &O::currency, account_rules), field("balance", &O::balance, account_rules),
-            field("invoices", &O::invoices, account_rules), field("test", &O::test, account_rules),
-            field("lapsed", &O::lapsed, hidden_account_rules),
-            field("charges", &O::charges, hidden_account_rules),
-            field("payments", &O::payments, account_rules), field("disputes", &O::disputes, account_rules),
-            field("unexplained", &O::unexplained, account_rules),
-            field("country", &O::country, account_rules), field("ready_at", &O::ready_at, account_rules),
-            field("withdrawn_at", &O::withdrawn_at, account_rules),
-            field("returns_since_withdrawal", &O::returns_since_withdrawal, hidden_account_rules),
+            field("currency", &O::currency, optional_since(10)),
+            field("balance", &O::balance, optional_since(10)),
+            field("invoices", &O::invoices, optional_since(10)), field("test", &O::test, optional_since(10)),
+            field("lapsed", &O::lapsed, hidden_since(10)), field("charges", &O::charges, hidden_since(10)),
+            field("payments", &O::payments, optional_since(10)),
+            field("disputes", &O::disputes, optional_since(10)),
+            field("unexplained", &O::unexplained, optional_since(10)),
+            field("country", &O::country, optional_since(10)),
+            field("ready_at", &O::ready_at, optional_since(10)),
+            field("withdrawn_at", &O::withdrawn_at, optional_since(10)),
+            field("returns_since_withdrawal", &O::returns_since_withdrawal, hidden_since(10)),
             field("settings", &O::settings, PlacedUnder::rules),
-            field("by_totals", &O::by_totals, hidden_rules_0_3),
-            field("unsent", &O::unsent, hidden_rules_0_3), field("adjustments", &O::adjustments, rules_0_3),
-            field("tax_area", &O::tax_area, rules_0_3), field("added_tax", &O::added_tax, rules_0_3),
-            field("unrated", &O::unrated, hidden_rules_0_3),
-            field("pay_seconds", &O::pay_seconds, hidden_rules_0_3),
-            field("took_no_stock", &O::took_no_stock, hidden_rules_0_3),
-            field("purposes", &O::purposes, hidden_rules_0_4),
-            field("prepays", &O::prepays, hidden_rules_0_4),
-            field("may_prepay", &O::may_prepay, hidden_rules_0_4),
-            field("steps", &O::steps, hidden_rules_0_4),
-            field("corrections", &O::corrections, hidden_rules_0_4));
+            field("by_totals", &O::by_totals, hidden_since(11)),
+            field("unsent", &O::unsent, hidden_since(11)),
+            field("adjustments", &O::adjustments, optional_since(11)),
+            field("tax_area", &O::tax_area, optional_since(11)),
+            field("added_tax", &O::added_tax, optional_since(11)),
+            field("unrated", &O::unrated, hidden_since(11)),
+            field("pay_seconds", &O::pay_seconds, hidden_since(11)),
+            field("took_no_stock", &O::took_no_stock, hidden_since(11)),
+            field("purposes", &O::purposes, hidden_since(12)),
+            field("prepays", &O::prepays, hidden_since(12)),
+            field("may_prepay", &O::may_prepay, hidden_since(12)),
+            field("steps", &O::steps, hidden_since(12)),
+            field("corrections", &O::corrections, hidden_since(12)));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;
@@ -387,7 +391,7 @@ struct OrderView {
     /// The money that the shop has received and still has.
     std::int64_t refundable() const { return received() - refunded.value_or(0) - charged_back(); }
 
-    /// Gives an order without an account the bytes that it had below release_0_2_level.
+    /// Gives an order without an account the bytes that it had below level 10.
     void strip_derived();
     /// Sets `balance`, `invoices` and `test` of a checkout.
     void derive();
@@ -423,7 +427,7 @@ struct StrayPayment {
                     field("amount", &P::amount, {.min = 0}), field("currency", &P::currency),
                     field("status", &P::status, {.level_of = record::level_in<stray_status::words>}),
                     field("reason", &P::reason), field("refund", &P::refund, hidden),
-                    field("entry", &P::entry, hidden), field("gone", &P::gone, account_rules));
+                    field("entry", &P::entry, hidden), field("gone", &P::gone, optional_since(10)));
     }
     bool operator==(const StrayPayment&) const = default;
 };

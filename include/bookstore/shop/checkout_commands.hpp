@@ -46,16 +46,16 @@ struct NewCheckout {
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
-        return list(
-            field("payment", &C::method, {.level_of = record::level_in<payment_method::words>}),
-            field("delivery", &C::delivery, {.min = 1, .max = 100}), field("tariff", &C::tariff, own),
-            field("currency", &C::currency, own), field("url", &C::url, own), field(&C::customer, own),
-            field("seconds", &C::seconds, {.min = 1, .max = seconds_max, .read_only = true}),
-            field(&C::quota, own), field("sale", &C::sale, {.since = release_0_2_level, .read_only = true}),
-            field(&C::anonymous, {.since = release_0_2_level}),
-            field("settings", &C::settings, {.since = release_0_2_level, .read_only = true}),
-            field("costs", &C::costs, {.max = lines_rules.max, .since = release_0_3_level}),
-            field(&C::waits, rules_0_3));
+        return list(field("payment", &C::method, {.level_of = record::level_in<payment_method::words>}),
+                    field("delivery", &C::delivery, {.min = 1, .max = 100}), field("tariff", &C::tariff, own),
+                    field("currency", &C::currency, own), field("url", &C::url, own),
+                    field(&C::customer, own),
+                    field("seconds", &C::seconds, {.min = 1, .max = seconds_max, .read_only = true}),
+                    field(&C::quota, own), field("sale", &C::sale, {.since = 10, .read_only = true}),
+                    field(&C::anonymous, {.since = 10}),
+                    field("settings", &C::settings, {.since = 10, .read_only = true}),
+                    field("costs", &C::costs, {.max = lines_rules.max, .since = 11}),
+                    field(&C::waits, optional_since(11)));
     }
     bool operator==(const NewCheckout&) const = default;
 };
@@ -63,7 +63,7 @@ struct NewCheckout {
 /// Holds all lines, or none. A checkout with the method `later` becomes an order at once. Outcome: Reserved,
 /// or AlreadySold for a repetition whose reservation is forgotten.
 struct Reserve {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
 
     std::string key;
     std::vector<Line> lines;
@@ -87,7 +87,7 @@ struct Reserve {
 /// Outcome: Reserved, with the reservation as it is afterwards. An action that its state does not allow
 /// changes nothing.
 struct ChangeReservation {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
 
     enum class Action : std::uint8_t {
         buy,            ///< not a checkout; releases it instead when its time is over
@@ -117,7 +117,7 @@ struct ChangeReservation {
 /// Stripe has the money of a Checkout Session. Outcome: Reserved when it is an order, now or earlier, and
 /// otherwise PaymentNoted.
 struct ConfirmPayment {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
     /// A payment takes free copies up to this long after the release. The customer's data is kept longer.
     static constexpr std::int64_t late_seconds_max = std::int64_t{12} * 3'600;
 
@@ -145,7 +145,7 @@ struct ConfirmPayment {
 
 /// Outcome: PaymentNoted, with the payment as it is afterwards.
 struct ChangeStrayPayment {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
 
     enum class Action : std::uint8_t {
         refund,        ///< an unmatched one
@@ -162,14 +162,14 @@ struct ChangeStrayPayment {
     std::int64_t gone = 0;
     static constexpr auto fields() {
         using C = ChangeStrayPayment;
-        return list(&C::action, &C::payment_id, &C::refund, &C::author, field(&C::gone, account_rules));
+        return list(&C::action, &C::payment_id, &C::refund, &C::author, field(&C::gone, optional_since(10)));
     }
     bool operator==(const ChangeStrayPayment&) const = default;
 };
 
 /// Makes one bounded step in the queues of these books. The state alone says what is due.
 struct ServeQueues {
-    static constexpr std::uint64_t feature_level = release_0_3_level;
+    static constexpr std::uint64_t feature_level = 11;
     static constexpr std::int64_t items_max = 500;
 
     std::vector<ItemId> items;
@@ -197,7 +197,7 @@ struct Return {
 /// Outcome: OrderChanged or Refused. The catalog holds only open and recently changed orders, so the proposer
 /// reads the order first. The outcome is Outdated when the catalog has forgotten entries after `seen`.
 struct ChangeOrder {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
 
     enum class Action : std::uint8_t {
         pay,
@@ -234,7 +234,7 @@ struct ChangeOrder {
     OrderView known = {};
     EntryNumber seen{};
     ChangeTerms terms = {};
-    /// Gives a checkout from below release_0_2_level an account. Without one, the rules of that time apply.
+    /// Gives a checkout from below level 10 an account. Without one, the rules of that time apply.
     bool opens_account = false;
     std::optional<Payment> payment = {};
     std::optional<Dispute> dispute = {};
@@ -249,17 +249,18 @@ struct ChangeOrder {
     bool customer_erased = false; ///< refuses an undo
     static constexpr auto fields() {
         using C = ChangeOrder;
-        constexpr record::Rules read{.read_only = true}, own{.since = release_0_2_level, .read_only = true};
-        constexpr record::Rules own_0_3{.since = release_0_3_level, .read_only = true};
-        return list(
-            &C::action, &C::order, field("text", &C::text, {.max = 200}), field("returned", &C::returned),
-            field("refund", &C::refund), field("known", &C::known, read), field(&C::seen, read), &C::terms,
-            field(&C::opens_account, own), field("payment", &C::payment, account_rules),
-            field("dispute", &C::dispute, account_rules), field("issuer", &C::issuer, own),
-            field("rates", &C::rates, own), field(&C::billing, own),
-            field("adjustment", &C::adjustment, rules_0_3), field(&C::refunds_later, rules_0_3),
-            field(&C::shipped_at, own_0_3), field("tariff", &C::tariff, own_0_3), field(&C::unrated, own_0_3),
-            field(&C::customer_erased, {.since = release_0_4_level, .read_only = true}));
+        constexpr record::Rules read{.read_only = true}, own{.since = 10, .read_only = true};
+        constexpr record::Rules own_11{.since = 11, .read_only = true};
+        return list(&C::action, &C::order, field("text", &C::text, {.max = 200}),
+                    field("returned", &C::returned), field("refund", &C::refund),
+                    field("known", &C::known, read), field(&C::seen, read), &C::terms,
+                    field(&C::opens_account, own), field("payment", &C::payment, optional_since(10)),
+                    field("dispute", &C::dispute, optional_since(10)), field("issuer", &C::issuer, own),
+                    field("rates", &C::rates, own), field(&C::billing, own),
+                    field("adjustment", &C::adjustment, optional_since(11)),
+                    field(&C::refunds_later, optional_since(11)), field(&C::shipped_at, own_11),
+                    field("tariff", &C::tariff, own_11), field(&C::unrated, own_11),
+                    field(&C::customer_erased, {.since = 12, .read_only = true}));
     }
     bool operator==(const ChangeOrder&) const = default;
 

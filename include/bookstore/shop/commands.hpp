@@ -35,7 +35,7 @@ struct ShopId {
 
 /// Changes nothing in a group that has an id.
 struct SetShopId {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
     ShopId id;
     static constexpr auto fields() { return list(&SetShopId::id); }
     bool operator==(const SetShopId&) const = default;
@@ -123,7 +123,7 @@ struct BookEdit : Book {
 
 /// Corrects members of a book.
 struct EditBook {
-    static constexpr std::uint64_t feature_level = details_level;
+    static constexpr std::uint64_t feature_level = 7;
 
     ItemId item{};
     record::Patch<BookEdit> patch;
@@ -161,7 +161,7 @@ struct StockChange {
 
 /// Makes all changes, in their order, or none.
 struct ChangeStock {
-    static constexpr std::uint64_t feature_level = details_level;
+    static constexpr std::uint64_t feature_level = 7;
     static constexpr std::int64_t changes_max = 500;
 
     std::string reason;
@@ -172,7 +172,7 @@ struct ChangeStock {
         return list(field("reason", &ChangeStock::reason, {.max = 200, .optional = true}),
                     field("changes", &ChangeStock::changes, {.min = 1, .max = changes_max}),
                     &ChangeStock::terms,
-                    field("take_from_orders", &ChangeStock::take_from_orders, rules_0_4));
+                    field("take_from_orders", &ChangeStock::take_from_orders, optional_since(12)));
     }
     bool operator==(const ChangeStock&) const = default;
 };
@@ -188,21 +188,20 @@ struct ImportedBook : Book {
         return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +
                record::slice<0, 16>(Book::fields()) +
                list(field("new_variant", &ImportedBook::new_variant,
-                          {.max = 100, .since = release_0_2_level, .optional = true}),
-                    field("keeps_cost", &ImportedBook::keeps_cost,
-                          {.since = release_0_2_level, .optional = true})) +
+                          {.max = 100, .since = 10, .optional = true}),
+                    field("keeps_cost", &ImportedBook::keeps_cost, {.since = 10, .optional = true})) +
                record::slice<16, 2>(Book::fields()) +
-               list(field("exported", &ImportedBook::exported, rules_0_3)) +
+               list(field("exported", &ImportedBook::exported, optional_since(11))) +
                record::slice<18>(Book::fields());
     }
     bool operator==(const ImportedBook&) const = default;
 };
 
-/// Removes the members of release_0_2_level from a row, and a cost that `update` must not take.
-void fit_before_release_0_2(record::Patch<ImportedBook>& row, bool update);
+/// Removes the members of level 10 from a row, and a cost that `update` must not take.
+void fit_below_level_10(record::Patch<ImportedBook>& row, bool update);
 
-/// Removes the members of release_0_3_level that a row can do without: all but `condition` and `orderable`.
-void fit_before_release_0_3(record::Patch<ImportedBook>& row);
+/// Removes the members of level 11 that a row can do without: all but `condition` and `orderable`.
+void fit_below_level_11(record::Patch<ImportedBook>& row);
 
 /// Says which book a row means.
 struct ChosenMatch {
@@ -210,11 +209,10 @@ struct ChosenMatch {
     ItemId item{};           ///< 0: a new one, unless a book has the row's id or identity_of()
     std::int64_t booked = 0; ///< with ImportBooks::replaces: the copies of `item` that are booked already
     static constexpr auto fields() {
-        return list(
-            field("row", &ChosenMatch::row, {.min = 0}),
-            field("item", &ChosenMatch::item, {.min = 1, .optional = true}),
-            field("booked", &ChosenMatch::booked,
-                  {.min = -amount_max, .max = amount_max, .since = release_0_4_level, .optional = true}));
+        return list(field("row", &ChosenMatch::row, {.min = 0}),
+                    field("item", &ChosenMatch::item, {.min = 1, .optional = true}),
+                    field("booked", &ChosenMatch::booked,
+                          {.min = -amount_max, .max = amount_max, .since = 12, .optional = true}));
     }
     bool operator==(const ChosenMatch&) const = default;
 };
@@ -222,7 +220,7 @@ struct ChosenMatch {
 /// Adds the books that the shop does not have, so a repetition adds nothing. docs/use/file-formats.md tells
 /// how a book is recognised.
 struct ImportBooks {
-    static constexpr std::uint64_t feature_level = details_level;
+    static constexpr std::uint64_t feature_level = 7;
     static constexpr std::int64_t books_max = 500;
     static constexpr std::size_t json_bytes_max = 512u << 10; ///< of a request; its command then fits the log
 
@@ -231,7 +229,7 @@ struct ImportBooks {
     bool update = false;               ///< known books take the given members, except `stock`
     bool update_stock = false;         ///< known books take the given `stock`
     ChangeTerms terms = {};
-    bool planned = false; ///< the rules of release_0_2_level apply; frontends set it from that level on
+    bool planned = false; ///< the rules of level 10 apply; frontends set it from that level on
     EntryNumber import{}; ///< the batch continues this import
     bool counted = false; ///< `stock` includes the copies in reservations and open orders
     std::vector<ChosenMatch> matches = {};
@@ -245,22 +243,20 @@ struct ImportBooks {
     std::int64_t replaced_entries = 0; ///< the number of journal entries that ChosenMatch::booked sums up
     static constexpr auto fields() {
         using I = ImportBooks;
-        constexpr record::Rules optional{.optional = true},
-            added{.min = 0, .since = release_0_2_level, .optional = true};
+        constexpr record::Rules optional{.optional = true}, added{.min = 0, .since = 10, .optional = true};
         return list(
             field("books", &I::books, {.min = 1, .max = books_max}),
             field("defaults", &I::defaults, optional), field("update", &I::update, optional),
             field("update_stock", &I::update_stock, optional), &I::terms, field(&I::planned, added),
             field("import", &I::import, added), field("counted", &I::counted, added),
-            field("matches", &I::matches, {.max = books_max, .since = release_0_2_level, .optional = true}),
-            field("purpose", &I::purpose, rules_0_3),
-            field("fields", &I::only, {.max = 20, .since = release_0_3_level, .optional = true}),
-            field("add_new", &I::add_new, rules_0_3),
-            field("reason", &I::reason, {.max = 200, .since = release_0_3_level, .optional = true}),
-            field("take_from_orders", &I::take_from_orders, rules_0_4),
-            field("replaces", &I::replaces, {.min = 0, .since = release_0_4_level, .optional = true}),
-            field("replaced_entries", &I::replaced_entries,
-                  {.min = 0, .since = release_0_4_level, .optional = true}));
+            field("matches", &I::matches, {.max = books_max, .since = 10, .optional = true}),
+            field("purpose", &I::purpose, optional_since(11)),
+            field("fields", &I::only, {.max = 20, .since = 11, .optional = true}),
+            field("add_new", &I::add_new, optional_since(11)),
+            field("reason", &I::reason, {.max = 200, .since = 11, .optional = true}),
+            field("take_from_orders", &I::take_from_orders, optional_since(12)),
+            field("replaces", &I::replaces, {.min = 0, .since = 12, .optional = true}),
+            field("replaced_entries", &I::replaced_entries, {.min = 0, .since = 12, .optional = true}));
     }
     bool operator==(const ImportBooks&) const = default;
     record::Problem problem() const;
@@ -287,7 +283,7 @@ struct ImportedChange {
 /// Undoes the entries of an import that are above `after`. Changes nothing unless `pending` is the import's,
 /// so it needs no key.
 struct UndoImport {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
     static constexpr std::int64_t changes_max = 500;
 
     EntryNumber import{}, pending{}, after{};
@@ -317,7 +313,7 @@ struct ForgetKeys {
     EntryNumber entries{}; ///< confirmed entries of the journal leave the disk
     static constexpr auto fields() {
         return list(&ForgetKeys::sales, &ForgetKeys::refusals, &ForgetKeys::changes,
-                    field(&ForgetKeys::entries, {.since = journal_level}));
+                    field(&ForgetKeys::entries, {.since = 6}));
     }
 
     bool operator==(const ForgetKeys&) const = default;
@@ -335,7 +331,7 @@ struct KeyAge {
     EntryNumber entries{};
     static constexpr auto fields() {
         return list(&KeyAge::sales, &KeyAge::outcomes, &KeyAge::seconds,
-                    field(&KeyAge::entries, {.since = journal_level}));
+                    field(&KeyAge::entries, {.since = 6}));
     }
 
     bool operator==(const KeyAge&) const = default;
@@ -362,30 +358,31 @@ struct MatchQuotedKeys {
 /// From now on, an invoice or a credit note has the year of its date, and each year has its own counter.
 /// Before, the one counter never went back to an earlier year.
 struct CountInvoicesByYear {
-    static constexpr std::uint64_t feature_level = release_0_3_level;
+    static constexpr std::uint64_t feature_level = 11;
     static constexpr auto fields() { return list(); }
 
     bool operator==(const CountInvoicesByYear&) const = default;
 };
 
-/// From now on, the catalog forgets a reservation that has become an order, but for its key, and holds orders
-/// in packed rows. Orders get the other rules of this level, too. Each new leader of the order group proposes
-/// it.
-struct PackOrders {
-    static constexpr std::uint64_t feature_level = release_0_3_level;
+/// Switches the catalog to the rules of level 11, or of a later level that both groups have. Each new leader
+/// of the order group proposes it. From level 11 on, the catalog forgets a reservation that has become an
+/// order, but for its key, and holds orders in packed rows.
+struct SwitchRules {
+    static constexpr std::uint64_t feature_level = 11;
 
     std::optional<Tariff> plain_tariff = {}; ///< of the leader's file; it counts until settings are saved
-    bool release_0_4 = false; ///< both groups have release_0_4_level, whose rules apply from now on
-    /// A page of the open orders. With `release_0_4`, the outcome is Outdated until the last page has come.
+    bool level_12 = false;                   ///< both groups have level 12, whose rules apply from now on
+    /// A page of the open orders. With `level_12`, the outcome is Outdated until the last page has come.
     std::vector<AwaitedCopies> awaited = {};
     bool is_last_page = false;
     static constexpr auto fields() {
-        return list(field("plain_tariff", &PackOrders::plain_tariff),
-                    field(&PackOrders::release_0_4, rules_0_4), field(&PackOrders::awaited, rules_0_4),
-                    field(&PackOrders::is_last_page, rules_0_4));
+        return list(field("plain_tariff", &SwitchRules::plain_tariff),
+                    field(&SwitchRules::level_12, optional_since(12)),
+                    field(&SwitchRules::awaited, optional_since(12)),
+                    field(&SwitchRules::is_last_page, optional_since(12)));
     }
 
-    bool operator==(const PackOrders&) const = default;
+    bool operator==(const SwitchRules&) const = default;
 };
 
 /// Limits the memory for remembered outcomes. See CatalogState::memory_max().
@@ -423,7 +420,7 @@ struct ContinueOrders {
 
 /// From now on each decision appends an entry. The first ones open the stock and enter the unconfirmed sales.
 struct StartJournal {
-    static constexpr std::uint64_t feature_level = journal_level;
+    static constexpr std::uint64_t feature_level = 6;
     base::WallTime at{};
     static constexpr auto fields() { return list(&StartJournal::at); }
     bool operator==(const StartJournal&) const = default;
@@ -431,7 +428,7 @@ struct StartJournal {
 
 /// Appends stock.opened for the next books that have none.
 struct OpenStock {
-    static constexpr std::uint64_t feature_level = journal_level;
+    static constexpr std::uint64_t feature_level = 6;
     base::WallTime at{};
     static constexpr auto fields() { return list(&OpenStock::at); }
     bool operator==(const OpenStock&) const = default;
@@ -439,7 +436,7 @@ struct OpenStock {
 
 /// The order group has the entries up to `cursor`.
 struct ConfirmJournal {
-    static constexpr std::uint64_t feature_level = journal_level;
+    static constexpr std::uint64_t feature_level = 6;
     Cursor cursor;
     static constexpr auto fields() { return list(&ConfirmJournal::cursor); }
     bool operator==(const ConfirmJournal&) const = default;
@@ -448,7 +445,7 @@ struct ConfirmJournal {
 /// Gives a recovered or restored catalog the order group's entries after its confirmed ones. They replace
 /// waiting entries that differ.
 struct TakeOver {
-    static constexpr std::uint64_t feature_level = journal_level;
+    static constexpr std::uint64_t feature_level = 6;
     Cursor after;
     std::vector<StoredEntry> entries; ///< with the keys of their orders
     static constexpr auto fields() { return list(&TakeOver::after, &TakeOver::entries); }
@@ -458,7 +455,7 @@ struct TakeOver {
 /// Appends shop.restored, and opens the sale. Opens the stock again unless the order group's journal explains
 /// it.
 struct ResumeJournal {
-    static constexpr std::uint64_t feature_level = journal_level;
+    static constexpr std::uint64_t feature_level = 6;
     Cursor after;           ///< of the order group
     EntryNumber restored{}; ///< JournalStatus::restored, so that a late or repeated command changes nothing
     EntryNumber first{};    ///< of the new entry
@@ -474,7 +471,7 @@ struct ResumeJournal {
 /// States the shop's time, and how much longer cancellations and erasures by age pause. The catalog keeps the
 /// last such statement, so that the pause outlasts restarts, and the next leader notices a long stop.
 struct NoteTime {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
 
     base::WallTime at{};
     std::int64_t pause_seconds = 0; ///< of running time
@@ -487,7 +484,7 @@ struct NoteTime {
 
 /// Replaces the settings. Outcome: SettingsSaved, or Outdated unless `settings.version` is the current one.
 struct SaveSettings {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
 
     Settings settings;
     std::vector<std::string> changed = {}; ///< members
@@ -506,7 +503,7 @@ struct SaveSettings {
 
 /// Outcome: StaffChanged or Denied. `terms.author.at` is the time of the change.
 struct ChangeStaff {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
 
     enum class Action : std::uint8_t {
         invite,    ///< `name`, `role`, `code`; a known name gets this role, and keeps its tokens
@@ -525,13 +522,12 @@ struct ChangeStaff {
     std::string device = {};               ///< the hash of the token with which an owner invites or removes
     static constexpr auto fields() {
         using C = ChangeStaff;
-        return list(
-            &C::action, field("name", &C::name, Employee::name_rules),
-            field("role", &C::role, {.level_of = record::level_in<staff_role::words>}),
-            field("code", &C::code, StaffSecret::hash_rules),
-            field("token", &C::token, StaffSecret::hash_rules), &C::terms,
-            field("email", &C::email, {.max = StaffSecret::hash_rules.max, .since = release_0_3_level}),
-            field(&C::device, {.since = release_0_4_level, .read_only = true}));
+        return list(&C::action, field("name", &C::name, Employee::name_rules),
+                    field("role", &C::role, {.level_of = record::level_in<staff_role::words>}),
+                    field("code", &C::code, StaffSecret::hash_rules),
+                    field("token", &C::token, StaffSecret::hash_rules), &C::terms,
+                    field("email", &C::email, {.max = StaffSecret::hash_rules.max, .since = 11}),
+                    field(&C::device, {.since = 12, .read_only = true}));
     }
     bool operator==(const ChangeStaff&) const = default;
 };
@@ -539,7 +535,7 @@ struct ChangeStaff {
 /// Saves or removes one of the owner's pages. Outcome: PageChanged, PageRefused or ConditionFailed. A page
 /// that does not exist has version 0.
 struct ChangePage {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
 
     std::string name;
     bool removes = false;
@@ -561,7 +557,7 @@ using CatalogCommand =
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
-                 SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, PackOrders,
+                 SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, SwitchRules,
                  ServeQueues>;
 
 // ---- Commands of the order group ----
@@ -577,7 +573,7 @@ struct RecordOrder {
 /// Stores the entries, and the orders that they place. InvalidCommand unless the page follows the group's
 /// cursor, or begins with a shop.restored that keeps the entries up to there.
 struct FollowJournal {
-    static constexpr std::uint64_t feature_level = journal_level;
+    static constexpr std::uint64_t feature_level = 6;
     JournalPage page;
     base::WallTime at{}; ///< for entries that have no time
     static constexpr auto fields() { return list(&FollowJournal::page, &FollowJournal::at); }
@@ -587,7 +583,7 @@ struct FollowJournal {
 /// A follower, such as the one that sends mail, has handled the entries up to `entry`. Its cursor never goes
 /// back. An empty `name` is invalid, and so is an entry that the group does not have.
 struct AdvanceFollower {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
     static constexpr std::size_t followers_max = 1'000; ///< then the one that is furthest behind is forgotten
 
     std::string name;
@@ -600,7 +596,7 @@ struct AdvanceFollower {
 
 /// Whether the owner expects a following backup to run.
 struct NoteFollowing {
-    static constexpr std::uint64_t feature_level = release_0_3_level;
+    static constexpr std::uint64_t feature_level = 11;
 
     bool followed = false;
     static constexpr auto fields() { return list(&NoteFollowing::followed); }

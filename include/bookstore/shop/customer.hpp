@@ -46,11 +46,9 @@ struct Customer {
     std::string phone = {}, note = {};
     std::optional<Billing> billing = {}; ///< never corrected, because an invoice may name this customer's id
 
-    static std::uint64_t level_of_email(std::string_view text) {
-        return text.empty() ? release_0_2_level : 1;
-    }
+    static std::uint64_t level_of_email(std::string_view text) { return text.empty() ? 10 : 1; }
     static constexpr auto fields() {
-        constexpr std::uint64_t added = release_0_2_level;
+        constexpr std::uint64_t added = 10;
         return list(
             field("name", &Customer::name, {.min = 1, .max = 200}),
             field("email", &Customer::email,
@@ -74,7 +72,7 @@ struct Customer {
 /// Precedes a checkout. Outcomes: CustomerStored, with the same id for a repetition, also after an erasure;
 /// KeyReused for other data under the key; Refused; MemoryFull.
 struct StoreCustomer {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
 
     std::uint64_t key_hash = 0; ///< of the checkout's key without quotes
     Customer customer;
@@ -91,10 +89,9 @@ struct StoreCustomer {
     static constexpr auto fields() {
         using S = StoreCustomer;
         return list(field(&S::key_hash, {.fixed = true}), field("customer", &S::customer), &S::at,
-                    &S::per_address_max, &S::compare_only, field(&S::series, {.since = release_0_2_level}),
-                    field(&S::keys_max, {.since = release_0_3_level}),
-                    field(&S::refused, {.since = release_0_4_level}),
-                    field(&S::notes_repetition, {.since = release_0_4_level}));
+                    &S::per_address_max, &S::compare_only, field(&S::series, {.since = 10}),
+                    field(&S::keys_max, {.since = 11}), field(&S::refused, {.since = 12}),
+                    field(&S::notes_repetition, {.since = 12}));
     }
     bool operator==(const StoreCustomer&) const = default;
 };
@@ -115,7 +112,7 @@ struct CustomerChange {
 
 /// Corrects or erases rows that are on disk only. Outdated unless `seen` is Customers::changes().
 struct ChangeCustomers {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
 
     std::uint64_t seen = 0;
     std::vector<CustomerChange> changes = {};
@@ -124,14 +121,14 @@ struct ChangeCustomers {
     static constexpr auto fields() {
         using C = ChangeCustomers;
         return list(&C::seen, field("changes", &C::changes, {.max = 1'000}), &C::at,
-                    field("mail", &C::mail, {.since = release_0_2_level}));
+                    field("mail", &C::mail, {.since = 10}));
     }
     bool operator==(const ChangeCustomers&) const = default;
 };
 
 /// Forgets the keys from before `before`, and erases their data unless an order or an open checkout has it.
 struct ForgetCustomers {
-    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::uint64_t feature_level = 8;
 
     base::WallTime before{}, at{};
     static constexpr auto fields() { return list(&ForgetCustomers::before, &ForgetCustomers::at); }

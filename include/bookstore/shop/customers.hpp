@@ -52,7 +52,7 @@ struct CustomerKey {
                     field("data_hash", &K::data_hash), field("email_hash", &K::email_hash),
                     field("row", &K::row), field("row_hash", &K::row_hash), field("at", &K::at),
                     field("use", &K::use, {.min = 0, .max = 3}), field("since", &K::since),
-                    field("repetitions", &K::repetitions, {.since = release_0_4_level}));
+                    field("repetitions", &K::repetitions, {.since = 12}));
     }
 
     base::WallTime needed_until() const {

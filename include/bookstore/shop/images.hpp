@@ -23,7 +23,7 @@ std::string_view image_type(std::string_view bytes);
 
 /// Outcome: Done, MemoryFull or KeyReused. A known image only gets the new time and key.
 struct StoreImage {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
 
     std::string bytes;
     std::uint64_t total_bytes_max = 0; ///< of all images
@@ -38,7 +38,7 @@ struct StoreImage {
 
 /// Removes all of them, or with Outdated none, if one was uploaded after `uploaded_until`.
 struct RemoveImages {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
 
     std::vector<std::uint64_t> ids;
     base::WallTime uploaded_until{};

@@ -40,10 +40,11 @@ struct ImportMark {
         return list(field("id", &M::id, {.min = 1}), field("added", &M::added, optional),
                     field("former", &M::former, optional),
                     field("description_version", &M::description_version, optional),
-                    field("undoes", &M::undoes, optional), field("purpose", &M::purpose, rules_0_3),
-                    field("former_count", &M::former_count, rules_0_3),
-                    field("staying", &M::staying, hidden_rules_0_3),
-                    field("completes", &M::completes, rules_0_3), field("replaces", &M::replaces, rules_0_4));
+                    field("undoes", &M::undoes, optional), field("purpose", &M::purpose, optional_since(11)),
+                    field("former_count", &M::former_count, optional_since(11)),
+                    field("staying", &M::staying, hidden_since(11)),
+                    field("completes", &M::completes, optional_since(11)),
+                    field("replaces", &M::replaces, optional_since(12)));
     }
     bool operator==(const ImportMark&) const = default;
 };
@@ -84,9 +85,11 @@ struct ImportRecord {
                     field("by", &R::by, {.optional = true, .free_text = true}), field("added", &R::added),
                     field("updated", &R::updated), field("reverted", &R::reverted), field("kept", &R::kept),
                     field("last", &R::last), field("pending", &R::pending), field("undone", &R::undone),
-                    field("purpose", &R::purpose, rules_0_3), field("checksum", &R::checksum, rules_0_3),
-                    field("replaces", &R::replaces, rules_0_4),
-                    field("from_orders", &R::from_orders, rules_0_4), field("gone", &R::gone, rules_0_4));
+                    field("purpose", &R::purpose, optional_since(11)),
+                    field("checksum", &R::checksum, optional_since(11)),
+                    field("replaces", &R::replaces, optional_since(12)),
+                    field("from_orders", &R::from_orders, optional_since(12)),
+                    field("gone", &R::gone, optional_since(12)));
     }
     bool operator==(const ImportRecord&) const = default;
 

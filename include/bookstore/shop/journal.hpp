@@ -10,9 +10,6 @@
 
 namespace bookstore::shop {
 
-/// The feature level that both groups need for the journal.
-inline constexpr std::uint64_t journal_level = 6;
-
 /// JSON numbers are exact up to here.
 inline constexpr std::uint64_t entry_number_max = (std::uint64_t{1} << 53) - 1;
 
@@ -141,8 +138,8 @@ struct CountedBook {
     EntryNumber restocked{}; ///< the last entry that has added copies without a count; also see note_gone()
     static constexpr auto fields() {
         return list(field("id", &CountedBook::id), field("entry", &CountedBook::entry),
-                    field("relied_on", &CountedBook::relied_on, {.since = release_0_4_level}),
-                    field("restocked", &CountedBook::restocked, {.since = release_0_4_level}));
+                    field("relied_on", &CountedBook::relied_on, {.since = 12}),
+                    field("restocked", &CountedBook::restocked, {.since = 12}));
     }
     bool operator==(const CountedBook&) const = default;
 };
@@ -165,8 +162,8 @@ struct QueueDelta {
         return list(
             field("item", &Q::item, item_rules), field("waiting", &Q::waiting, delta_rules),
             field("orderable", &Q::orderable, delta_rules), field("arrives", &Q::arrives, {.optional = true}),
-            field("former", &Q::former, {.optional = true}), field("awaited", &Q::awaited, hidden_rules_0_4),
-            field("unclaimed", &Q::unclaimed, hidden_rules_0_4));
+            field("former", &Q::former, {.optional = true}), field("awaited", &Q::awaited, hidden_since(12)),
+            field("unclaimed", &Q::unclaimed, hidden_since(12)));
     }
     bool operator==(const QueueDelta&) const = default;
 };
@@ -182,8 +179,8 @@ struct QueueChange {
     static constexpr auto fields() {
         return list(field("lines", &QueueChange::lines, lines_rules),
                     field("complete", &QueueChange::complete, {.optional = true}),
-                    field("pay_by", &QueueChange::pay_by, hidden_rules_0_4),
-                    field("ready_at", &QueueChange::ready_at, hidden_rules_0_4));
+                    field("pay_by", &QueueChange::pay_by, hidden_since(12)),
+                    field("ready_at", &QueueChange::ready_at, hidden_since(12)));
     }
     bool operator==(const QueueChange&) const = default;
 };
@@ -269,37 +266,37 @@ struct EntryDetails {
     static constexpr auto fields() {
         using E = EntryDetails;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
-        constexpr record::Rules added{.since = checkout_level, .optional = true};
-        constexpr record::Rules added_hidden{.since = checkout_level, .optional = true, .hidden = true};
+        constexpr record::Rules added{.since = 8, .optional = true};
+        constexpr record::Rules added_hidden{.since = 8, .optional = true, .hidden = true};
         return list(
             field("total", &E::total, optional), field("by", &E::by, {.optional = true, .free_text = true}),
             field("stock", &E::stock, {.max = stock_max}), field("book", &E::book, optional),
             field("changed", &E::changed, optional), field("kept", &E::kept, optional),
             field("key", &E::key, hidden), field("request", &E::request, hidden),
             field("lines", &E::lines, {.max = lines_rules.max, .optional = true, .hidden = true}),
-            field("reason", &E::reason, {.since = details_level, .optional = true}),
-            field("of_several", &E::of_several, {.since = details_level, .optional = true, .hidden = true}),
+            field("reason", &E::reason, optional_since(7)),
+            field("of_several", &E::of_several, hidden_since(7)),
             field("reservation", &E::reservation, added), field("checkout", &E::checkout, added),
             field("expires_at", &E::expires_at, added), field("session", &E::session, added_hidden),
             field("payment_url", &E::payment_url, added_hidden), field("payment_id", &E::payment_id, added),
             field("currency", &E::currency, added),
-            field("refund", &E::refund, {.min = 0, .since = checkout_level, .optional = true}),
+            field("refund", &E::refund, {.min = 0, .since = 8, .optional = true}),
             field("refund_id", &E::refund_id, added),
-            field("returned", &E::returned,
-                  {.max = lines_rules.max, .since = checkout_level, .optional = true}),
+            field("returned", &E::returned, {.max = lines_rules.max, .since = 8, .optional = true}),
             field("tracking", &E::tracking, added), field("dispute", &E::dispute, added),
-            field("booking", &E::booking, account_rules), field("invoice", &E::invoice, account_rules),
-            field("tax_change", &E::tax_change, account_rules),
-            field("disputed", &E::disputed, account_rules),
-            field("settings", &E::settings, {.since = release_0_2_level, .optional = true}),
-            field("staff", &E::staff, {.since = release_0_2_level, .optional = true}),
-            field("import", &E::import, {.since = release_0_2_level, .optional = true}),
-            field("page", &E::page, {.since = release_0_2_level, .optional = true}),
-            field("adjustment", &E::adjustment, rules_0_3), field("taxed", &E::taxed, rules_0_3),
-            field("count", &E::count, hidden_rules_0_3), field("queue", &E::queue, rules_0_3),
-            field("shortfall", &E::shortfall, rules_0_4), field("step", &E::step, hidden_rules_0_4),
-            field("undone", &E::undone, rules_0_4),
-            field("former_counts", &E::former_counts, hidden_rules_0_4));
+            field("booking", &E::booking, optional_since(10)),
+            field("invoice", &E::invoice, optional_since(10)),
+            field("tax_change", &E::tax_change, optional_since(10)),
+            field("disputed", &E::disputed, optional_since(10)),
+            field("settings", &E::settings, optional_since(10)),
+            field("staff", &E::staff, optional_since(10)), field("import", &E::import, optional_since(10)),
+            field("page", &E::page, optional_since(10)),
+            field("adjustment", &E::adjustment, optional_since(11)),
+            field("taxed", &E::taxed, optional_since(11)), field("count", &E::count, hidden_since(11)),
+            field("queue", &E::queue, optional_since(11)),
+            field("shortfall", &E::shortfall, optional_since(12)), field("step", &E::step, hidden_since(12)),
+            field("undone", &E::undone, optional_since(12)),
+            field("former_counts", &E::former_counts, hidden_since(12)));
     }
     bool operator==(const EntryDetails&) const = default;
     std::span<const QueueDelta> queue_deltas() const {

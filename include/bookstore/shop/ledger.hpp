@@ -2,7 +2,7 @@
 
 /// \file
 /// All that follows from an order's account: sums, postings, and what the staff can and should do. Pure. The
-/// functions also take plain purchases and orders from below release_0_2_level.
+/// functions also take plain purchases and orders from below level 10.
 
 #include <bookstore/shop/journal.hpp>
 
@@ -49,7 +49,7 @@ std::optional<std::int64_t> forgiven_debt(const OrderView& order);
 std::int64_t refund_max(const OrderView& order);
 /// The refund that leaves the shop no money for returned copies, once `returned` have come back, too. It
 /// includes the shop's debt, and the shipping of a withdrawn order that is back whole. `purposes`: the shop
-/// has release_0_4_level.
+/// has level 12.
 std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned, bool purposes = false);
 /// The money_method of the money that `entry` moves. Orders that record none count as paid to the bank.
 std::string method_of(const OrderView& order, const Entry& entry);
@@ -66,7 +66,7 @@ struct Posting {
 std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first = true);
 
 /// The names of the changes that the rules allow now, such as "ship". `accounts`: the shop has
-/// release_0_2_level. `totals`: it has release_0_3_level.
+/// level 10. `totals`: it has level 11.
 std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool totals = false);
 
 /// The step that the action "undo" concerns, or null.

@@ -9,13 +9,13 @@
 namespace bookstore::shop {
 
 namespace mail_recipient {
-inline constexpr std::array words{Word("staff", release_0_2_level), Word("customer", release_0_2_level)};
+inline constexpr std::array words{Word("staff", 10), Word("customer", 10)};
 inline constexpr std::string_view staff = word(words, "staff");
 inline constexpr std::string_view customer = word(words, "customer");
 } // namespace mail_recipient
 
 namespace mail_status {
-inline constexpr std::array words{Word("waiting", release_0_2_level), Word("failed", release_0_2_level)};
+inline constexpr std::array words{Word("waiting", 10), Word("failed", 10)};
 inline constexpr std::string_view waiting = word(words, "waiting");
 inline constexpr std::string_view failed = word(words, "failed"); ///< only the staff can start it again
 } // namespace mail_status
@@ -55,7 +55,7 @@ struct UnsentMail {
 
 /// A repetition changes nothing; that of a retry or a dismissal needs a key. KeyReused for another request.
 struct ChangeMails {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
     enum class Action : std::uint8_t {
         add,     ///< the new ones of `mails`; InvalidCommand while the outbox is full
         update,  ///< those of `mails` that still wait
@@ -80,7 +80,7 @@ struct ChangeMails {
 
 /// Stripe's answer to the last new session. The first refusal adds a mail to the staff.
 struct NoteStripeAccount {
-    static constexpr std::uint64_t feature_level = release_0_2_level;
+    static constexpr std::uint64_t feature_level = 10;
 
     std::string refusal; ///< empty: the account works
     base::WallTime at{};

@@ -25,12 +25,6 @@ inline constexpr std::uint64_t order_number_max = (std::uint64_t{1} << 53) - 1;
 
 inline constexpr record::Rules lines_rules{.min = 1, .max = base::limits::lines_per_order_max};
 
-/// Of the optional fields that release 0.3.0 has added.
-inline constexpr record::Rules rules_0_3{.since = release_0_3_level, .optional = true};
-inline constexpr record::Rules hidden_rules_0_3{.since = release_0_3_level, .optional = true, .hidden = true};
-inline constexpr record::Rules hidden_rules_0_4{.since = release_0_4_level, .optional = true, .hidden = true};
-inline constexpr record::Rules rules_0_4{.since = release_0_4_level, .optional = true};
-
 /// Orders `first` to `last`.
 struct OrderRange {
     OrderNumber first{};
@@ -73,13 +67,11 @@ struct Order {
     std::int64_t total = 0;
     std::int64_t shipping = 0, tax_on_top = 0; ///< parts of the total
     static constexpr auto fields() {
-        return list(field("order", &Order::number, {.min = 1}), field("key", &Order::key),
-                    field("at", &Order::at), field("lines", &Order::lines, lines_rules),
-                    field("total", &Order::total),
-                    field("shipping", &Order::shipping,
-                          {.min = 0, .max = amount_max, .since = checkout_level, .optional = true}),
-                    field("tax_on_top", &Order::tax_on_top,
-                          {.min = 0, .since = release_0_3_level, .optional = true}));
+        return list(
+            field("order", &Order::number, {.min = 1}), field("key", &Order::key), field("at", &Order::at),
+            field("lines", &Order::lines, lines_rules), field("total", &Order::total),
+            field("shipping", &Order::shipping, {.min = 0, .max = amount_max, .since = 8, .optional = true}),
+            field("tax_on_top", &Order::tax_on_top, {.min = 0, .since = 11, .optional = true}));
     }
     auto operator<=>(const Order&) const = default;
 

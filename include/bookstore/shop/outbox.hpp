@@ -31,7 +31,7 @@ struct OutboxKey {
     static constexpr auto fields() {
         return list(field("id", &OutboxKey::id, {.min = 1}), field("key_hash", &OutboxKey::key_hash),
                     field("retries", &OutboxKey::retries), field("order_number", &OutboxKey::order),
-                    field("confirms", &OutboxKey::confirms, rules_0_3));
+                    field("confirms", &OutboxKey::confirms, optional_since(11)));
     }
 };
 

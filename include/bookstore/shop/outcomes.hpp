@@ -43,7 +43,7 @@ struct Sold {
     EntryNumber entry{}; ///< 0: there is no journal yet, so the caller records the order
     static constexpr auto fields() {
         return list(&Sold::number, field(&Sold::lines, lines_rules), &Sold::total, &Sold::at,
-                    field(&Sold::entry, {.since = journal_level}));
+                    field(&Sold::entry, {.since = 6}));
     }
 
     bool operator==(const Sold&) const = default;
@@ -93,7 +93,7 @@ struct TotalChanged {
     std::optional<std::int64_t> total = {}; ///< only with tax on top, or with agreed prices
     static constexpr auto fields() {
         return list(field("lines", &TotalChanged::lines, lines_rules),
-                    field(&TotalChanged::total, rules_0_3));
+                    field(&TotalChanged::total, optional_since(11)));
     }
 
     bool operator==(const TotalChanged&) const = default;
@@ -109,7 +109,7 @@ struct Updated {
     Book book;
     std::uint64_t description_hash = 0; ///< see StoredBook
     static constexpr auto fields() {
-        return list(&Updated::book, field(&Updated::description_hash, {.since = details_level}));
+        return list(&Updated::book, field(&Updated::description_hash, {.since = 7}));
     }
 
     bool operator==(const Updated&) const = default;
@@ -170,7 +170,8 @@ struct IsbnTaken {
     bool full = false;
     bool sku = false; ///< instead, it has this SKU
     static constexpr auto fields() {
-        return list(field("item", &IsbnTaken::item), &IsbnTaken::full, field(&IsbnTaken::sku, rules_0_3));
+        return list(field("item", &IsbnTaken::item), &IsbnTaken::full,
+                    field(&IsbnTaken::sku, optional_since(11)));
     }
     bool operator==(const IsbnTaken&) const = default;
     Refusal refusal() const {
@@ -192,7 +193,7 @@ struct UnknownIsbn {
     std::string sku = {}; ///< instead, it names this SKU
     static constexpr auto fields() {
         return list(field("isbn", &UnknownIsbn::isbn), &UnknownIsbn::ambiguous,
-                    field("sku", &UnknownIsbn::sku, rules_0_3));
+                    field("sku", &UnknownIsbn::sku, optional_since(11)));
     }
     bool operator==(const UnknownIsbn&) const = default;
     Refusal refusal() const {
@@ -223,8 +224,8 @@ struct StockChanged {
     std::vector<PutAside> put_aside = {}, taken = {};
     static constexpr auto fields() {
         return list(field("books", &StockChanged::books),
-                    field("put_aside", &StockChanged::put_aside, rules_0_3),
-                    field("taken_from_orders", &StockChanged::taken, rules_0_4));
+                    field("put_aside", &StockChanged::put_aside, optional_since(11)),
+                    field("taken_from_orders", &StockChanged::taken, optional_since(12)));
     }
     bool operator==(const StockChanged&) const = default;
 };
@@ -277,8 +278,7 @@ struct ImportResult {
     std::optional<std::int64_t> stock = {}; ///< updated: the new stock, if that is not the row's
     static constexpr auto fields() {
         using R = ImportResult;
-        constexpr record::Rules optional{.optional = true},
-            added{.since = release_0_2_level, .optional = true};
+        constexpr record::Rules optional{.optional = true}, added{.since = 10, .optional = true};
         return list(field("result", &R::result), field("item", &R::item, optional),
                     field("changed", &R::changed, optional), field("problem", &R::problem, optional),
                     field("reason", &R::reason, added), field("candidates", &R::candidates, added),
@@ -296,12 +296,12 @@ struct Imported {
     std::uint32_t checksum = 0; ///< in the preview of a delivery: this batch's part of ImportRecord::checksum
     std::vector<PutAside> taken = {};
     static constexpr auto fields() {
-        constexpr record::Rules added{.since = release_0_2_level, .optional = true};
+        constexpr record::Rules added{.since = 10, .optional = true};
         return list(field("results", &Imported::results), field("planned", &Imported::planned, added),
                     field("import", &Imported::import, added),
-                    field("put_aside", &Imported::put_aside, rules_0_3),
-                    field("checksum", &Imported::checksum, rules_0_3),
-                    field("taken_from_orders", &Imported::taken, rules_0_4));
+                    field("put_aside", &Imported::put_aside, optional_since(11)),
+                    field("checksum", &Imported::checksum, optional_since(11)),
+                    field("taken_from_orders", &Imported::taken, optional_since(12)));
     }
     bool operator==(const Imported&) const = default;
 };
@@ -333,8 +333,8 @@ struct OrderChanged {
     EntryNumber entry{};                              ///< 0: the order was in that state already
     std::vector<PutAside> put_aside = {}, taken = {}; ///< only by an undoing
     static constexpr auto fields() {
-        return list(&OrderChanged::entry, field(&OrderChanged::put_aside, rules_0_4),
-                    field(&OrderChanged::taken, rules_0_4));
+        return list(&OrderChanged::entry, field(&OrderChanged::put_aside, optional_since(12)),
+                    field(&OrderChanged::taken, optional_since(12)));
     }
     bool operator==(const OrderChanged&) const = default;
 };

@@ -17,8 +17,8 @@ struct TaxRate {
     static constexpr auto fields() {
         return list(field("class", &TaxRate::tax_class),
                     field("rate", &TaxRate::rate, {.min = 0, .max = 100 * per_percent}),
-                    field("spares_shipping", &TaxRate::spares_shipping, rules_0_3),
-                    field("note", &TaxRate::note, rules_0_3));
+                    field("spares_shipping", &TaxRate::spares_shipping, optional_since(11)),
+                    field("note", &TaxRate::note, optional_since(11)));
     }
     bool operator==(const TaxRate&) const = default;
 };
@@ -37,12 +37,13 @@ struct Tariff {
     /// code has decided, such as "US-MA" or "ES 0". The journal keeps it, so it has no postal code.
     std::string area = {};
     static constexpr auto fields() {
-        constexpr record::Rules added{.min = 0, .max = price_max, .since = release_0_2_level};
+        constexpr record::Rules added{.min = 0, .max = price_max, .since = 10};
         return list(field("shipping", &Tariff::shipping, amount_rules),
                     field("rates", &Tariff::rates, {.max = 100}),
                     field("per_further_copy", &Tariff::per_further_copy, added),
                     field("free_from", &Tariff::free_from, added),
-                    field("on_top", &Tariff::on_top, rules_0_3), field("area", &Tariff::area, rules_0_3));
+                    field("on_top", &Tariff::on_top, optional_since(11)),
+                    field("area", &Tariff::area, optional_since(11)));
     }
     bool operator==(const Tariff&) const = default;
 
@@ -58,13 +59,13 @@ struct TaxPart {
     static constexpr auto fields() {
         return list(field("rate", &TaxPart::rate), field("amount", &TaxPart::amount, {.min = 0}),
                     field("gross", &TaxPart::gross, {.min = 0, .optional = true, .hidden = true}),
-                    field("note", &TaxPart::note, rules_0_3));
+                    field("note", &TaxPart::note, optional_since(11)));
     }
     bool operator==(const TaxPart&) const = default;
 };
 
 inline constexpr record::Rules waiting_rules{
-    .min = 0, .max = base::limits::quantity_max, .since = release_0_3_level, .optional = true};
+    .min = 0, .max = base::limits::quantity_max, .since = 11, .optional = true};
 
 /// The lines of a checkout that may wait for their copies.
 struct Waits {
@@ -89,8 +90,8 @@ struct LineFacts {
                     field("isbn", &LineFacts::isbn, optional),
                     field("tax_rate", &LineFacts::tax_rate, optional),
                     field("waiting", &LineFacts::waiting, waiting_rules),
-                    field("arrives", &LineFacts::arrives, rules_0_3),
-                    field("special", &LineFacts::special, rules_0_3));
+                    field("arrives", &LineFacts::arrives, optional_since(11)),
+                    field("special", &LineFacts::special, optional_since(11)));
     }
     bool operator==(const LineFacts&) const = default;
 };
@@ -106,8 +107,8 @@ struct Quote {
     static constexpr auto fields() {
         return list(field("lines", &Quote::lines, lines_rules), field("shipping", &Quote::shipping),
                     field("tax", &Quote::tax), field("total", &Quote::total),
-                    field("added_tax", &Quote::added_tax, rules_0_3),
-                    field("facts", &Quote::facts, hidden_rules_0_3));
+                    field("added_tax", &Quote::added_tax, optional_since(11)),
+                    field("facts", &Quote::facts, hidden_since(11)));
     }
     bool operator==(const Quote&) const = default;
 };

@@ -50,10 +50,9 @@ struct Tax {
         return list(field("class", &Tax::tax_class, {.min = 1, .max = 50}),
                     field("rate", &Tax::rate, {.min = 1, .max = 20}),
                     field("countries", &Tax::countries, countries_rules),
-                    field("postal_codes", &Tax::postal_codes,
-                          {.max = 1'000, .since = release_0_3_level, .optional = true}),
-                    field("shipping", &Tax::shipping, rules_0_3),
-                    field("note", &Tax::note, {.max = 200, .since = release_0_3_level, .optional = true}));
+                    field("postal_codes", &Tax::postal_codes, {.max = 1'000, .since = 11, .optional = true}),
+                    field("shipping", &Tax::shipping, optional_since(11)),
+                    field("note", &Tax::note, {.max = 200, .since = 11, .optional = true}));
     }
     bool operator==(const Tax&) const = default;
 };
@@ -124,22 +123,17 @@ struct Settings : Seller {
                     field("unpaid_per_client_max", &S::unpaid_per_client_max, limit),
                     field("unpaid_max", &S::unpaid_max, limit),
                     field("mails_per_address_max", &S::mails_per_address_max, limit),
-                    field("logo", &S::logo, {.max = text.max, .since = release_0_2_level}),
-                    field("colour", &S::colour, {.max = text.max, .since = release_0_2_level}),
-                    field("welcome", &S::welcome, {.max = 4'000, .since = release_0_2_level, .lines = true}),
-                    field("picks", &S::picks, {.max = featured_max, .since = release_0_2_level}),
-                    field("new_arrivals", &S::new_arrivals,
-                          {.min = 0, .max = featured_max, .since = release_0_2_level}),
-                    field("prices", &S::prices, {.max = 20, .since = release_0_3_level, .optional = true}),
-                    field("staff_payments", &S::staff_payments,
-                          {.max = 10, .since = release_0_3_level, .optional = true}),
-                    field("hours", &S::hours,
-                          {.max = text_lines.max, .since = release_0_3_level, .optional = true}),
-                    field("cover_origins", &S::cover_origins,
-                          {.max = 20, .since = release_0_3_level, .optional = true}),
-                    field("redirects", &S::redirects,
-                          {.max = 500, .since = release_0_3_level, .optional = true}),
-                    field("withdrawal", &S::withdrawal, {.since = release_0_4_level, .optional = true}));
+                    field("logo", &S::logo, {.max = text.max, .since = 10}),
+                    field("colour", &S::colour, {.max = text.max, .since = 10}),
+                    field("welcome", &S::welcome, {.max = 4'000, .since = 10, .lines = true}),
+                    field("picks", &S::picks, {.max = featured_max, .since = 10}),
+                    field("new_arrivals", &S::new_arrivals, {.min = 0, .max = featured_max, .since = 10}),
+                    field("prices", &S::prices, {.max = 20, .since = 11, .optional = true}),
+                    field("staff_payments", &S::staff_payments, {.max = 10, .since = 11, .optional = true}),
+                    field("hours", &S::hours, {.max = text_lines.max, .since = 11, .optional = true}),
+                    field("cover_origins", &S::cover_origins, {.max = 20, .since = 11, .optional = true}),
+                    field("redirects", &S::redirects, {.max = 500, .since = 11, .optional = true}),
+                    field("withdrawal", &S::withdrawal, optional_since(12)));
     }
     bool operator==(const Settings&) const = default;
 
@@ -233,7 +227,7 @@ struct StaffSecret {
     std::string sponsor = {}; ///< another owner who may know the secret; it ends with that owner's rights
     static constexpr auto fields() {
         return list(field("hash", &StaffSecret::hash, hash_rules), field("at", &StaffSecret::at),
-                    field("sponsor", &StaffSecret::sponsor, hidden_rules_0_4));
+                    field("sponsor", &StaffSecret::sponsor, hidden_since(12)));
     }
     bool operator==(const StaffSecret&) const = default;
 };
@@ -256,9 +250,9 @@ struct Employee {
         constexpr record::Rules hidden{.optional = true, .hidden = true};
         return list(field("name", &Employee::name, name_rules), field("role", &Employee::role),
                     field("codes", &Employee::codes, hidden), field("tokens", &Employee::tokens, hidden),
-                    field("email", &Employee::email, hidden_rules_0_3),
-                    field("mailed", &Employee::mailed, hidden_rules_0_3),
-                    field("email_sponsor", &Employee::email_sponsor, hidden_rules_0_4));
+                    field("email", &Employee::email, hidden_since(11)),
+                    field("mailed", &Employee::mailed, hidden_since(11)),
+                    field("email_sponsor", &Employee::email_sponsor, hidden_since(12)));
     }
     bool operator==(const Employee&) const = default;
     bool may_get_mail(base::WallTime now) const;

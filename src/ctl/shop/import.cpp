@@ -46,7 +46,7 @@ std::vector<std::string> chosen_fields(const Options& options) {
     return names;
 }
 
-/// The members of a batch that need shop::release_0_3_level, each after a comma.
+/// The members of a batch that need level 11, each after a comma.
 std::string purpose_members(const Options& options, shop::Purpose purpose) {
     std::string json;
     if (purpose != shop::Purpose::catalogue)
@@ -362,10 +362,10 @@ private:
 
     std::string older_json(const BookRow& row) const {
         auto patch = shop::to_patch(row);
-        shop::fit_before_release_0_3(patch);
+        shop::fit_below_level_11(patch);
         if (shop_plans_) return record::to_json(patch);
         std::erase(patch.members, "condition"); // the first request only asks for the shop's level
-        shop::fit_before_release_0_2(patch, context_.options.has("update"));
+        shop::fit_below_level_10(patch, context_.options.has("update"));
         return record::to_json(patch);
     }
 
@@ -380,7 +380,7 @@ private:
         request.body = opening_;
         std::vector<shop::ChosenMatch> matches;
         for (std::size_t i = 0; i < batch.size(); ++i) {
-            (request.body += shop_plans_ && !is_before_0_3_ ? batch[i].json : older_json(batch[i].row)) +=
+            (request.body += shop_plans_ && !is_below_level_11_ ? batch[i].json : older_json(batch[i].row)) +=
                 ',';
             if (const auto match = batch[i].match) matches.push_back({i, *match, batch[i].booked});
         }
@@ -402,7 +402,7 @@ private:
             refusal = "it needs the credential that --admin-secret-file names";
         } catch (const NotUpgraded& e) {
             const bool tries_again =
-                shop_plans_ && purpose_members_.empty() && !std::exchange(is_before_0_3_, true);
+                shop_plans_ && purpose_members_.empty() && !std::exchange(is_below_level_11_, true);
             if (!tries_again && (!is_dry() || has_answers_)) throw;
             if (!tries_again) refusal = e.what();
         }
@@ -448,7 +448,7 @@ private:
             co_return;
         }
         if (answer.results.size() != batch.size()) fail_shape("it has not one result for each book");
-        // The first answer tells whether the shop knows the members of shop::release_0_2_level.
+        // The first answer tells whether the shop knows the members of level 10.
         if (!std::exchange(has_answers_, true)) {
             shop_plans_ = answer.planned;
             if (!shop_plans_ && !chosen_.empty())
@@ -552,7 +552,7 @@ private:
     BookedDelivery replaced_;
     std::vector<Waiting> corrected_; ///< the rows of a corrected note, and then its differences
     bool has_differences_ = false;
-    bool is_before_0_3_ = false, counted_ = false, saving_ = false;
+    bool is_below_level_11_ = false, counted_ = false, saving_ = false;
     bool has_split_group_ = false, groups_rows_ = false;
 };
 

@@ -43,9 +43,9 @@ ChangeStock change_with_reason(const Options& options, StockMember member) {
     return change;
 }
 
-/// A shop below shop::release_0_3_level takes the rows as they are, without a preview and for good.
-awaitable<int> change_stock_before_release_0_3(Context& context, std::string name, shop::Purpose purpose,
-                                               StockMember member) {
+/// A shop below level 11 takes the rows as they are, without a preview and for good.
+awaitable<int> change_stock_below_level_11(Context& context, std::string name, shop::Purpose purpose,
+                                           StockMember member) {
     ChangeStock change = change_with_reason(context.options, member);
     shop::CatalogFileOptions wanted = file_options(context.options);
     wanted.purpose = purpose;
@@ -83,7 +83,7 @@ awaitable<int> change_stock_by_file(Context& context, std::string name, StockMem
         if (!has_old_way) throw;
     }
     context.warn("the shop's upgrade is not finished, so this cannot be undone");
-    co_return co_await change_stock_before_release_0_3(context, std::move(name), purpose, member);
+    co_return co_await change_stock_below_level_11(context, std::move(name), purpose, member);
 }
 
 /// False also in a shop that cannot tell.

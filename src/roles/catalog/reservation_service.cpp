@@ -70,7 +70,7 @@ awaitable<base::result<FoundReservations>> ReservationService::find(FindReservat
     else if (!wanted.key.empty())
         found.order = state.order_of_reservation(wanted.key);
     else
-        found.forgets_ordered = state.packs_orders();
+        found.forgets_ordered = state.rules_level() >= 11;
     co_return found;
 }
 

@@ -62,21 +62,17 @@ http::Response ShopLevels::refusal(std::uint64_t level) const {
 }
 
 Checked<void> ShopLevels::check(const shop::Customer& customer) const {
-    if (has_accounts() ||
-        record::feature_level_of<shop::Customer>(record::encode(customer)) < shop::release_0_2_level)
-        return {};
-    return refusal(shop::release_0_2_level);
+    if (has_accounts() || record::feature_level_of<shop::Customer>(record::encode(customer)) < 10) return {};
+    return refusal(10);
 }
 
 Checked<void> ShopLevels::check_customer_patch(std::string_view patch) const {
-    if (has(shop::release_0_2_level) ||
-        !(record::has_member(patch, "phone") || record::has_member(patch, "note")))
-        return {};
-    return refusal(shop::release_0_2_level);
+    if (has(10) || !(record::has_member(patch, "phone") || record::has_member(patch, "note"))) return {};
+    return refusal(10);
 }
 
 ListOrders ShopLevels::fitted(ListOrders wanted) const {
-    wanted.with_mails = has(shop::release_0_2_level);
+    wanted.with_mails = has(10);
     if (wanted.needs == "overdue") wanted.needs = "payment";
     wanted.flagged = wanted.flagged || wanted.needs == "refund";
     if (wanted.needs == "refund") wanted.needs.clear();
@@ -89,11 +85,11 @@ ListOrders ShopLevels::fitted(ListOrders wanted) const {
 }
 
 Checked<void> ShopLevels::fit(ReadSales& wanted, const std::string& by) const {
-    if (wanted.by_supply && !has_totals()) return refusal(shop::release_0_3_level);
+    if (wanted.by_supply && !has_totals()) return refusal(11);
     wanted.with_country = wanted.with_country && has_totals();
     if (has_accounts()) wanted.by = by;
     if (has_accounts() || (by != "country" && by != "method")) return {};
-    return refusal(shop::release_0_2_level);
+    return refusal(10);
 }
 
 Checked<void> ShopLevels::fit(shop::ChangeOrder& command, const ShopLink& link) const {
@@ -104,7 +100,7 @@ Checked<void> ShopLevels::fit(shop::ChangeOrder& command, const ShopLink& link) 
 
 Call<ReadOrderAnswer> ShopLevels::read_order(ShopLink& link, shop::OrderNumber order, bool with_mails,
                                              base::TimePoint deadline) const {
-    const ReadOrder wanted{order, "", {}, true, with_mails && has(shop::release_0_2_level), has_accounts()};
+    const ReadOrder wanted{order, "", {}, true, with_mails && has(10), has_accounts()};
     auto answer = co_await link.ask(method::read_order, wanted, deadline);
     if (!lacks_method(answer)) co_return answer;
     // No order changes while its group has such a replica.

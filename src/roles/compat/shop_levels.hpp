@@ -38,9 +38,9 @@ public:
     http::Response refusal(std::uint64_t level) const;
 
     /// Orders have accounts and invoices.
-    bool has_accounts() const { return has(shop::release_0_2_level); }
+    bool has_accounts() const { return has(10); }
     /// Their charges follow from totals, and they take adjustments.
-    bool has_totals() const { return has(shop::release_0_3_level); }
+    bool has_totals() const { return has(11); }
     /// The refusal of a customer with details that the shop cannot store yet.
     Checked<void> check(const shop::Customer& customer) const;
     Checked<void> check_customer_patch(std::string_view patch) const;

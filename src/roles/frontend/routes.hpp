@@ -31,7 +31,7 @@ AddRoutes book_routes, image_routes, reservation_routes, checkout_routes, order_
 http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context);
 
 /// Most routes of orders and of the staff have one of these.
-inline constexpr RouteRules for_customers{http::Access::open, shop::checkout_level},
+inline constexpr RouteRules for_customers{.access = http::Access::open, .level = 8},
     for_staff{http::Access::administrator, for_customers.level},
     for_owners{http::Access::owner, for_customers.level};
 

@@ -321,7 +321,7 @@ awaitable<base::result<std::string>> BackupSource::read(std::string name, std::u
 awaitable<base::result<replication::LogPage>> BackupSource::read_log(std::uint64_t after,
                                                                      base::TimePoint deadline) {
     // Without a journal, a restored catalog could not take the later changes over.
-    if (replica_.feature_level() < shop::journal_level) co_return Errc::not_ready;
+    if (replica_.feature_level() < 6) co_return Errc::not_ready;
     const auto until = std::min(deadline, context_.scheduler.now() + log_barrier_time);
     auto reached = co_await barrier_(until);
     // The reader concludes from a current replica that is behind it that the group was set back.

@@ -42,7 +42,7 @@ void RosterKeeper::start() {
 /// Most frontends are not members. One of level 9 could not read orders with accounts, and would ignore the
 /// settings. A frontend that does not answer delays nothing.
 bool RosterKeeper::frontends_allow_higher_level() {
-    if (replica_.feature_level() < replication::roster_level) return true;
+    if (replica_.feature_level() < 9) return true;
     if (probed_at_ && context_.scheduler.now() < *probed_at_ + file_report_lifetime)
         return old_frontend_.empty();
     if (!std::exchange(probing_, true))
@@ -91,7 +91,7 @@ Readiness RosterKeeper::readiness() const {
 void RosterKeeper::tick() {
     timer_ = context_.scheduler.after(interval_ / keeper_ticks_per_interval, [this] { tick(); });
     note_shop_id();
-    if (proposing_ || replica_.feature_level() < replication::roster_level) return;
+    if (proposing_ || replica_.feature_level() < 9) return;
     auto members = replica_.settled_members();
     if (members.empty()) return;
     if (members.size() == 1 && context_.gate->is_claimed())

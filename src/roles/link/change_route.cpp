@@ -34,7 +34,7 @@ Checked<void> set_terms(const ChangeContext& context, http::Request& request, sh
     if (terms.expected && !conditional)
         return http::problem(412,
                              "If-Match names versions of a book; this request changes none that exists.");
-    if (context.link.feature_level() >= shop::journal_level) {
+    if (context.link.feature_level() >= 6) {
         const http::Credentials& credentials = node.config.credentials;
         terms.author.at = node.scheduler.wall_now();
         if (!credentials.administrators.empty())
@@ -54,10 +54,10 @@ void use_oldest_command(shop::CatalogCommand& command) {
 }
 
 void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
-    import.planned = level >= shop::release_0_2_level;
+    import.planned = level >= 10;
     for (auto& row : import.books) {
-        if (level < shop::release_0_3_level) shop::fit_before_release_0_3(row);
-        if (!import.planned) shop::fit_before_release_0_2(row, import.update);
+        if (level < 11) shop::fit_below_level_11(row);
+        if (!import.planned) shop::fit_below_level_10(row, import.update);
     }
 }
 

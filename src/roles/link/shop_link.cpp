@@ -96,8 +96,7 @@ Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, ba
     if (missing_level(bytes)) co_return base::Errc::not_ready;
     base::result<std::string> answer = std::string();
     const auto& checkout = command.checkout;
-    if (checkout && checkout->customer == 0 && !checkout->anonymous &&
-        feature_level() >= shop::release_0_3_level)
+    if (checkout && checkout->customer == 0 && !checkout->anonymous && feature_level() >= 11)
         answer = co_await trials_.call(bytes, deadline);
     if (answer && answer->empty()) answer = co_await reserves_.call(bytes, deadline);
     if (!answer) co_return answer.error();
@@ -119,8 +118,7 @@ Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, ba
 Call<shop::OrderOutcome> ShopLink::store(const shop::StoreCustomer& command, base::TimePoint deadline) {
     const shop::OrderCommand customer = command;
     // A refusal travels alone, because a batch is repeated when its answer is lost.
-    if (feature_level() < shop::release_0_3_level || command.refused != 0)
-        return ask(method::store_customer, customer, deadline);
+    if (feature_level() < 11 || command.refused != 0) return ask(method::store_customer, customer, deadline);
     return method::store_customer.answer_to(customers_.call(shop::encode(customer), deadline));
 }
 
@@ -156,7 +154,7 @@ Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::
 }
 
 ReadOrder ShopLink::fitted(ReadOrder wanted) const {
-    wanted.with_account = feature_level() >= shop::release_0_2_level;
+    wanted.with_account = feature_level() >= 10;
     return wanted;
 }
 
@@ -169,7 +167,7 @@ Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::Tim
     const bool undoes = command.action == shop::ChangeOrder::Action::undo;
     const ReadOrder wanted{.number = command.order,
                            .with_customer = undoes,
-                           .with_shipment = feature_level() >= shop::release_0_3_level,
+                           .with_shipment = feature_level() >= 11,
                            .with_erasure = undoes};
     for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
         auto found = co_await read(wanted, deadline);
@@ -179,7 +177,7 @@ Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::Tim
         if (!command.opens_account) command.known.strip_derived();
         command.seen = found->seen;
         command.customer_erased = found->erased;
-        // `shipped_at` needs release_0_3_level in both groups. Only a frontend knows that; it sets the
+        // `shipped_at` needs level 11 in both groups. Only a frontend knows that; it sets the
         // issuer.
         if (command.issuer || command.known.by_totals) command.shipped_at = found->shipped_at;
         shop::CatalogCommand proposed = command;

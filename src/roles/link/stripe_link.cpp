@@ -53,8 +53,8 @@ shop::Author StripeLink::author() const {
 Call<shop::JournalStatus> StripeLink::journal_status(base::TimePoint deadline) {
     const FetchJournal head;
     CO_TRY(answer, co_await shop_.ask(method::fetch_journal, head, deadline));
-    if (answer.waiting || answer.level < shop::checkout_level) co_return Errc::not_ready;
-    accounts_ = std::min(answer.level, shop_.feature_level()) >= shop::release_0_2_level;
+    if (answer.waiting || answer.level < 8) co_return Errc::not_ready;
+    accounts_ = std::min(answer.level, shop_.feature_level()) >= 10;
     co_return answer.journal;
 }
 
@@ -155,7 +155,7 @@ Call<std::int64_t> StripeLink::money_left(std::string payment_id, std::vector<st
 Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment_id, base::TimePoint deadline) {
     const auto known = co_await find_payment(payment_id, deadline);
     if (!known || !known->payment_known) co_return known;
-    if (!accounts_ && shop_.feature_level() >= shop::release_0_2_level) {
+    if (!accounts_ && shop_.feature_level() >= 10) {
         CO_CHECK(co_await journal_status(deadline));
     }
     const stripe::Filter filter{payment_id};
@@ -269,7 +269,7 @@ Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
         const auto noted = co_await note_refund(known.order, refund, deadline);
         if (!noted) co_return noted;
         // A payment without an order is the staff's again. Money that has left it meanwhile was not noted.
-        if (!known.order && refund.failed && shop_.feature_level() >= shop::release_0_2_level) {
+        if (!known.order && refund.failed && shop_.feature_level() >= 10) {
             const auto left = co_await review_stray(entry.payment_id, deadline);
             if (!left && left.error() != Errc::invalid_argument) co_return left;
         }

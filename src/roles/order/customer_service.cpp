@@ -140,7 +140,7 @@ private:
 
     /// Customers::keys_max, or more if the memory allows it.
     std::uint64_t keys_max() const {
-        const bool may_grow = replica_.feature_level() >= shop::release_0_3_level;
+        const bool may_grow = replica_.feature_level() >= 11;
         return std::max<std::uint64_t>(
             Customers::keys_max, may_grow ? node_.config.remembered_bytes_max / 2 / Customers::key_bytes : 0);
     }
@@ -154,7 +154,7 @@ private:
     bool needs_confirmation(const std::optional<shop::Customer>& before,
                             const std::optional<shop::Customer>& after) const {
         return before && after && !after->email.empty() && before->email != after->email &&
-               !node_.config.mail.server.empty() && replica_.feature_level() >= shop::release_0_2_level;
+               !node_.config.mail.server.empty() && replica_.feature_level() >= 10;
     }
     /// Returns Done or Outdated.
     awaitable<base::result<shop::OrderOutcome>> propose(shop::OrderCommand command, base::TimePoint deadline);
@@ -217,9 +217,9 @@ Call<Encoded> CustomerService::store(Encoded commands, base::TimePoint deadline)
         auto decoded = shop::decode_order_command(bytes);
         auto* command = decoded ? std::get_if<shop::StoreCustomer>(&*decoded) : nullptr;
         if (command == nullptr) co_return Errc::protocol_error;
-        if (replica_.feature_level() >= shop::release_0_2_level) command->series = series_;
+        if (replica_.feature_level() >= 10) command->series = series_;
         if (keys_max() > Customers::keys_max) command->keys_max = keys_max();
-        command->notes_repetition = replica_.feature_level() >= shop::release_0_4_level;
+        command->notes_repetition = replica_.feature_level() >= 12;
         completed.add(shop::encode(*decoded));
     }
     CO_TRY(applied, co_await replica_.propose_all_anywhere(std::move(completed), deadline));

@@ -10,7 +10,7 @@ namespace {
 
 using boost::asio::awaitable;
 
-struct FollowerService final : Service {
+struct ConsumerService final : Service {
     /// The reason why a step has to be repeated; nothing: it has succeeded.
     using Failure = std::optional<std::string>;
 
@@ -18,13 +18,13 @@ struct FollowerService final : Service {
     static constexpr base::Duration group_call_time = base::seconds(5);
     static constexpr std::size_t page_entries = 256;
 
-    FollowerService(const ServiceContext& context, JournalFollower given)
+    ConsumerService(const ServiceContext& context, JournalConsumer given)
         : node(context.node),
           replica(context.replica),
           options(std::move(given)),
           task(node, replica,
                {.name = options.name,
-                .level = shop::checkout_level,
+                .level = 8,
                 .pause = [] { return poll_interval; },
                 .reset = [this] { has_position = false; },
                 .is_due = [this] { return is_due(); },
@@ -106,14 +106,14 @@ struct FollowerService final : Service {
         if (!found) co_return unreadable(found.error());
         if (found->entries.empty()) co_return unreadable(base::Errc::storage_failed);
         Failure failure;
-        base::TimePoint store_at = node.scheduler.now() + JournalFollower::unstored_time_max;
+        base::TimePoint store_at = node.scheduler.now() + JournalConsumer::unstored_time_max;
         for (const shop::StoredEntry& stored : found->entries) {
             if (failure || !task.active()) break;
             failure = co_await follow(stored.entry);
             if (failure || node.scheduler.now() < store_at) continue;
             failure = co_await store_if_due();
             if (failure) co_return failure;
-            store_at = node.scheduler.now() + JournalFollower::unstored_time_max;
+            store_at = node.scheduler.now() + JournalConsumer::unstored_time_max;
         }
         Failure unstored = co_await store_if_due();
         co_await net::sleep_until(node.scheduler, node.scheduler.now()); // pages in memory never suspend
@@ -128,11 +128,11 @@ struct FollowerService final : Service {
         const bool wanted = options.wants(entry);
         if (wanted) {
             Failure failure =
-                co_await options.handle(entry, node.scheduler.now() + JournalFollower::handle_time);
+                co_await options.handle(entry, node.scheduler.now() + JournalConsumer::handle_time);
             if (failure) co_return failure;
         }
         position = entry.number;
-        store_due = store_due || wanted || ++passed_entries >= JournalFollower::passed_entries_max;
+        store_due = store_due || wanted || ++passed_entries >= JournalConsumer::passed_entries_max;
         co_return std::nullopt;
     }
 
@@ -174,7 +174,7 @@ struct FollowerService final : Service {
 
     NodeContext node;
     OrderReplica& replica;
-    JournalFollower options;
+    JournalConsumer options;
     LeaderTask task;
     const base::TimePoint started = node.scheduler.now();
 
@@ -189,8 +189,8 @@ struct FollowerService final : Service {
 
 } // namespace
 
-std::unique_ptr<Service> make_service(const ServiceContext& context, JournalFollower follower) {
-    return std::make_unique<FollowerService>(context, std::move(follower));
+std::unique_ptr<Service> make_service(const ServiceContext& context, JournalConsumer consumer) {
+    return std::make_unique<ConsumerService>(context, std::move(consumer));
 }
 
 } // namespace bookstore::roles::order

@@ -8,7 +8,7 @@
 
 namespace bookstore::roles::order {
 
-struct JournalFollower {
+struct JournalConsumer {
     static constexpr base::Duration handle_time = base::seconds(30); ///< for one attempt
     /// The cursor is stored at the end of a page with a handled entry, and meanwhile after this time.
     static constexpr base::Duration unstored_time_max = base::milliseconds(100);
@@ -27,11 +27,11 @@ struct JournalFollower {
         handle;
     /// Commits what handle() has gathered, before the cursor passes those entries. Returns like handle().
     std::function<boost::asio::awaitable<std::optional<std::string>>(base::TimePoint deadline)> commit = {};
-    /// Of the work that handle() has only queued, for stuck_gauge(). It outlives the follower.
+    /// Of the work that handle() has only queued, for stuck_gauge(). It outlives the consumer.
     const Backoff* queued = nullptr;
 };
 
-/// A follower that is stuck delays no other.
-std::unique_ptr<Service> make_service(const ServiceContext& context, JournalFollower follower);
+/// A consumer that is stuck delays no other.
+std::unique_ptr<Service> make_service(const ServiceContext& context, JournalConsumer consumer);
 
 } // namespace bookstore::roles::order

@@ -17,37 +17,37 @@ namespace {
 
 using boost::asio::awaitable;
 
-constexpr base::Duration follower_pause = base::milliseconds(25);
+constexpr base::Duration copy_pause = base::milliseconds(25);
 /// Of reconciliations, and of confirmations in a quiet shop.
-constexpr base::Duration follower_interval = base::milliseconds(500);
+constexpr base::Duration copy_interval = base::milliseconds(500);
 /// More in one confirmation would delay the catalog's loop.
 constexpr std::uint64_t confirmed_at_once = 1'000;
 constexpr std::size_t handed_over_max = 500, recalled_at_once = 50;
 
 } // namespace
 
-Follower::Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
-                   Step without_journal)
+JournalCopier::JournalCopier(const NodeContext& context, OrderReplica& replica,
+                             cluster::LeaderClient& catalog, Step without_journal)
     : context_(context),
       replica_(replica),
       catalog_(catalog),
       numbers_{context.scheduler, replica, catalog},
       without_journal_(std::move(without_journal)),
-      pause_(follower_pause),
+      pause_(copy_pause),
       found_behind_(context.metrics.counter("bookstored_orders_behind_total",
                                             "Times that this leader found that its group had lost entries")),
       task_(context, replica,
             {.name = "follower",
-             .pause = [this] { return std::exchange(pause_, follower_pause); },
+             .pause = [this] { return std::exchange(pause_, copy_pause); },
              .observe =
                  [this] {
                      // The groups of a new shop raise their feature level meanwhile, and need no reconciler.
-                     if (!task_.leads()) next_reconciliation_ = context_.scheduler.now() + follower_interval;
+                     if (!task_.leads()) next_reconciliation_ = context_.scheduler.now() + copy_interval;
                  },
              .run = [this] { return run(); },
              .report = [this](const std::string& reason) { report(reason); }}) {}
 
-awaitable<void> Follower::run() {
+awaitable<void> JournalCopier::run() {
     if (applied_term_ != task_.term()) {
         // The catalog sells once it has the cursor, so a new leader must have applied all earlier pages.
         const auto applied = co_await replica_.read_barrier(deadline());
@@ -62,14 +62,14 @@ awaitable<void> Follower::run() {
     }
 }
 
-void Follower::report(const std::string& reason) {
-    pause_ = follower_interval;
+void JournalCopier::report(const std::string& reason) {
+    pause_ = copy_interval;
     if (const auto others = log_limit_.pass(context_.scheduler.now()))
         base::log::warning("cannot follow the catalog's journal; will try again",
                            {{"reason", reason}, {"others", *others}});
 }
 
-awaitable<void> Follower::note_loss(shop::Cursor confirmed) {
+awaitable<void> JournalCopier::note_loss(shop::Cursor confirmed) {
     if (is_behind_) co_return;
     const auto leads = co_await replica_.read_barrier(deadline()); // a deposed leader is behind, too
     if (!leads || replica_.state().cursor().number >= confirmed.number) co_return;
@@ -84,9 +84,9 @@ awaitable<void> Follower::note_loss(shop::Cursor confirmed) {
                      {{"orders_at", number(cursor_.number)}, {"confirmed", number(confirmed.number)}});
 }
 
-awaitable<bool> Follower::step() {
+awaitable<bool> JournalCopier::step() {
     cursor_ = replica_.state().cursor();
-    if (replica_.feature_level() < shop::journal_level) co_return co_await reconcile_when_due();
+    if (replica_.feature_level() < 6) co_return co_await reconcile_when_due();
     auto catalog = co_await fetch_journal(catalog_, cursor_, deadline());
     if (lacks_journal(catalog)) co_return co_await reconcile_when_due();
     if (catalog && cursor_.number < catalog->journal.confirmed.number)
@@ -129,11 +129,10 @@ awaitable<bool> Follower::step() {
     co_return co_await close_gap(std::move(*catalog));
 }
 
-awaitable<void> Follower::set_rules(std::uint64_t level, bool catalog_waits) {
+awaitable<void> JournalCopier::set_rules(std::uint64_t level, bool catalog_waits) {
     const bool is_new = level > rules_level_, recalls = !is_new && recalled_ && !catalog_waits;
-    if (level < shop::PackOrders::feature_level || (!is_new && !recalls)) co_return;
-    shop::PackOrders pack{shop::tariff_at_counter(context_.config.settings),
-                          level >= shop::release_0_4_level};
+    if (level < shop::SwitchRules::feature_level || (!is_new && !recalls)) co_return;
+    shop::SwitchRules change{shop::tariff_at_counter(context_.config.settings), level >= 12};
     std::vector<shop::OrderNumber> orders;
     if (recalls)
         orders = replica_.state().open_orders(recalled_.value_or(shop::OrderNumber{}), recalled_at_once);
@@ -144,12 +143,12 @@ awaitable<void> Follower::set_rules(std::uint64_t level, bool catalog_waits) {
         if (first->entries.empty()) continue; // lost in a gap
         const auto sale = first->entries.front().entry.checkout.value_or(shop::CheckoutTerms()).sale;
         if (!sale || std::ranges::none_of(sale->lines, &shop::LineFacts::waiting)) continue;
-        pack.awaited.push_back({order});
-        std::ranges::transform(sale->lines, std::back_inserter(pack.awaited.back().copies),
+        change.awaited.push_back({order});
+        std::ranges::transform(sale->lines, std::back_inserter(change.awaited.back().copies),
                                &shop::LineFacts::waiting);
     }
-    pack.is_last_page = recalls && orders.size() < recalled_at_once;
-    std::string command = shop::encode(shop::CatalogCommand(std::move(pack)));
+    change.is_last_page = recalls && orders.size() < recalled_at_once;
+    std::string command = shop::encode(shop::CatalogCommand(std::move(change)));
     const auto applied = co_await numbers_.propose(std::move(command));
     if (!applied && applied.error() != base::Errc::overloaded) co_return;
     const bool wants_more =
@@ -161,7 +160,7 @@ awaitable<void> Follower::set_rules(std::uint64_t level, bool catalog_waits) {
     if (wants_more) recalled_ = orders.empty() ? shop::OrderNumber{} : orders.back();
 }
 
-awaitable<bool> Follower::share_shop_id(std::uint64_t catalog_level) {
+awaitable<bool> JournalCopier::share_shop_id(std::uint64_t catalog_level) {
     if (shares_shop_id_ || std::min(catalog_level, replica_.feature_level()) < shop::SetShopId::feature_level)
         co_return true;
     shop::ShopId offer = replica_.state().shop_id();
@@ -178,15 +177,15 @@ awaitable<bool> Follower::share_shop_id(std::uint64_t catalog_level) {
     co_return shares_shop_id_;
 }
 
-awaitable<bool> Follower::reconcile_when_due() {
+awaitable<bool> JournalCopier::reconcile_when_due() {
     // A catalog that is behind this group's journal must take it over before it sells.
     if (cursor_ != shop::Cursor{} || context_.scheduler.now() < next_reconciliation_) co_return false;
     const bool more = co_await without_journal_();
-    if (!more) next_reconciliation_ = context_.scheduler.now() + follower_interval;
+    if (!more) next_reconciliation_ = context_.scheduler.now() + copy_interval;
     co_return more;
 }
 
-awaitable<bool> Follower::keep_up(FetchJournalAnswer catalog) {
+awaitable<bool> JournalCopier::keep_up(FetchJournalAnswer catalog) {
     if (!catalog.page.entries.empty()) {
         const bool followed = co_await follow(std::move(catalog.page));
         if (!followed) co_return false;
@@ -196,7 +195,7 @@ awaitable<bool> Follower::keep_up(FetchJournalAnswer catalog) {
     const auto now = context_.scheduler.now();
     if (number(cursor.number) > confirmed &&
         (now >= next_confirmation_ || number(cursor.number) - confirmed >= confirmed_at_once)) {
-        next_confirmation_ = now + follower_interval;
+        next_confirmation_ = now + copy_interval;
         shop::CatalogCommand confirm = shop::ConfirmJournal{cursor};
         co_await propose(std::move(confirm));
     }
@@ -205,7 +204,7 @@ awaitable<bool> Follower::keep_up(FetchJournalAnswer catalog) {
     co_return co_await propose(std::move(open));
 }
 
-awaitable<bool> Follower::start_journal(FetchJournalAnswer catalog) {
+awaitable<bool> JournalCopier::start_journal(FetchJournalAnswer catalog) {
     if (catalog.waiting && !numbers_.is_new_shop(catalog.last_order))
         co_return co_await resume(std::move(catalog)) != shop::EntryNumber{};
     replication::PackedStrings commands;
@@ -220,7 +219,7 @@ awaitable<bool> Follower::start_journal(FetchJournalAnswer catalog) {
     co_return started;
 }
 
-awaitable<shop::EntryNumber> Follower::resume(FetchJournalAnswer catalog) {
+awaitable<shop::EntryNumber> JournalCopier::resume(FetchJournalAnswer catalog) {
     if (!context_.time->is_known()) co_return shop::EntryNumber{}; // the new numbers come from the time
     const shop::OrderNumber next_order = co_await numbers_.next_order(catalog.last_order);
     if (!active()) co_return shop::EntryNumber{};
@@ -242,7 +241,7 @@ awaitable<shop::EntryNumber> Follower::resume(FetchJournalAnswer catalog) {
     co_return first;
 }
 
-awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
+awaitable<base::result<void>> JournalCopier::hand_over(shop::Cursor after) {
     if (after.number >= cursor_.number) co_return base::Errc::not_found;
     const base::Selection selection{shop::OrderState::journal_table,
                                     static_cast<std::int64_t>(after.number) - 1, handed_over_max};
@@ -289,7 +288,7 @@ awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
 
 /// The entries before shop.restored cannot enter the journal, whose numbers rise by one, but their orders
 /// count.
-awaitable<bool> Follower::close_gap(FetchJournalAnswer catalog) {
+awaitable<bool> JournalCopier::close_gap(FetchJournalAnswer catalog) {
     base::log::warning(
         "the catalog's journal does not continue that of the orders; opening the stock again",
         {{"orders_at", number(cursor_.number)}, {"catalog_at", number(catalog.journal.head.number)}});
@@ -309,7 +308,7 @@ awaitable<bool> Follower::close_gap(FetchJournalAnswer catalog) {
     co_return false;
 }
 
-awaitable<bool> Follower::record_orders(std::vector<std::string> entries) {
+awaitable<bool> JournalCopier::record_orders(std::vector<std::string> entries) {
     std::vector<shop::Order> orders;
     for (const std::string& bytes : entries)
         if (const auto entry = shop::decode_entry(bytes).value();
@@ -318,7 +317,7 @@ awaitable<bool> Follower::record_orders(std::vector<std::string> entries) {
     co_return co_await numbers_.record_missing(orders);
 }
 
-awaitable<bool> Follower::follow(shop::JournalPage page) {
+awaitable<bool> JournalCopier::follow(shop::JournalPage page) {
     if (!active()) co_return false;
     std::string command = shop::encode(shop::FollowJournal{std::move(page), context_.scheduler.wall_now()});
     // Otherwise a page reaches the log twice only after a time-out, which is rare.
@@ -327,7 +326,7 @@ awaitable<bool> Follower::follow(shop::JournalPage page) {
     co_return applied && applied->outcome == shop::encode(shop::OrderOutcome{shop::Done{}});
 }
 
-awaitable<bool> Follower::propose(shop::CatalogCommand command) {
+awaitable<bool> JournalCopier::propose(shop::CatalogCommand command) {
     const auto applied = co_await numbers_.propose(shop::encode(command));
     const bool done = applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Done{}});
     // Without a leader, the next call waits for one anyway.

@@ -13,23 +13,23 @@
 namespace bookstore::roles::order {
 
 /// Thread: the loop. Every member of the group has one; it acts while its replica leads.
-class Follower {
+class JournalCopier {
 public:
     using Step = std::function<boost::asio::awaitable<bool>()>; ///< true: the next one may follow at once
 
     /// References outlive this, and this its executor's handlers. `without_journal` runs until there is one.
-    Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
-             Step without_journal);
+    JournalCopier(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
+                  Step without_journal);
 
     void start() { task_.start(); }
     void stop() { task_.stop(); }
 
 private:
     boost::asio::awaitable<void> run();
-    /// Proposes the next shop::PackOrders, if one is due.
+    /// Proposes the next shop::SwitchRules, if one is due.
     boost::asio::awaitable<void> set_rules(std::uint64_t level, bool catalog_waits);
 
-    // These return false when something failed or nothing is left to do. The follower pauses then.
+    // These return false when something failed or nothing is left to do. The copier pauses then.
     boost::asio::awaitable<bool> step();
     boost::asio::awaitable<bool> reconcile_when_due();
     /// Gives both groups the same shop id, unless they are known to have it or lack its feature level.
@@ -66,7 +66,7 @@ private:
     base::LogLimit log_limit_{};
     std::uint64_t applied_term_ = 0; ///< this leader has applied all entries before this term
     bool shares_shop_id_ = false;
-    std::uint64_t rules_level_ = 0;             ///< of the last shop::PackOrders
+    std::uint64_t rules_level_ = 0;             ///< of the last shop::SwitchRules
     std::optional<shop::OrderNumber> recalled_; ///< the catalog wants the open orders after this one
     shop::Cursor cursor_;                       ///< of the group, when the step began
     base::TimePoint next_reconciliation_{}, next_confirmation_{};

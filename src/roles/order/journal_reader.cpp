@@ -20,7 +20,7 @@ fetch_journal(cluster::LeaderClient& catalog, std::optional<shop::Cursor> after,
 }
 
 bool lacks_journal(const base::result<FetchJournalAnswer>& answer) {
-    return answer ? answer->level < shop::journal_level : lacks_method(answer);
+    return answer ? answer->level < 6 : lacks_method(answer);
 }
 
 bool is_next(const shop::Entry& entry, shop::EntryNumber before) {
@@ -54,7 +54,7 @@ awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint d
         CO_CHECK(co_await replica_.read_barrier(deadline));
     }
     shop::EntryNumber head{};
-    if (replica_.feature_level() >= shop::journal_level && !MUTANT("reads-without-waiting")) {
+    if (replica_.feature_level() >= 6 && !MUTANT("reads-without-waiting")) {
         const auto catalog = co_await fetch_journal(catalog_, std::nullopt, deadline);
         if (!lacks_journal(catalog) && !catalog) co_return catalog.error();
         if (catalog) head = catalog->journal.head.number;

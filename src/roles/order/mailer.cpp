@@ -60,7 +60,7 @@ public:
     awaitable<Attempt> send(UnsentMail mail, bool is_in_outbox, std::string hold) {
         EditCustomer former;
         const Attempt attempt = co_await deliver(std::move(mail), is_in_outbox, std::move(hold), former.id);
-        const base::TimePoint deadline = context_.node.scheduler.now() + JournalFollower::handle_time;
+        const base::TimePoint deadline = context_.node.scheduler.now() + JournalConsumer::handle_time;
         if (former.id != 0 && attempt.result == MailResult::sent) // or else ForgetCustomers erases it
             static_cast<void>(co_await context_.link.ask(method::edit_customer, former, deadline));
         co_return attempt;
@@ -70,7 +70,7 @@ private:
     /// A notice to a former e-mail address sets `former` to the id of that address.
     awaitable<Attempt> deliver(UnsentMail mail, bool is_in_outbox, std::string hold, std::uint64_t& former) {
         const NodeContext& node = context_.node;
-        auto written = co_await write(mail, former, node.scheduler.now() + JournalFollower::handle_time);
+        auto written = co_await write(mail, former, node.scheduler.now() + JournalConsumer::handle_time);
         if (!written && written.error() == base::Errc::not_found)
             co_return Attempt{MailResult::refused, "a restore has lost the order", "lost_order"};
         if (!written && written.error() == boost::system::errc::bad_address)
@@ -171,8 +171,7 @@ private:
     /// A confirmation has the legal texts themselves, because a linked page can change.
     Call<FoundPages> enclosures_of(const shop::Entry& entry, base::TimePoint deadline) {
         const FoundPages none;
-        if (entry.type != shop::entry_type::order_placed ||
-            context_.link.feature_level() < shop::release_0_2_level)
+        if (entry.type != shop::entry_type::order_placed || context_.link.feature_level() < 10)
             co_return none;
         if (entry.number <= enclosures_read_at_ && context_.node.scheduler.now() < enclosures_expire_at_)
             co_return enclosures_;
@@ -213,7 +212,7 @@ public:
           replica_(context.replica),
           journal_(context.journal),
           sender_(context),
-          follower_(make_service(
+          consumer_(make_service(
               context, {.name = "mail",
                         .wants = [this](const shop::Entry& entry) { return !mails_of(entry).empty(); },
                         .handle = std::bind_front(&Mailer::take, this),
@@ -226,19 +225,19 @@ public:
 
     void start() override {
         serve(node_.transport, method::unsent_mails, std::bind_front(&Mailer::answer, this));
-        if (sends_) follower_->start();
+        if (sends_) consumer_->start();
         task_.start();
         look();
     }
 
     void stop() override {
         task_.stop();
-        follower_->stop();
+        consumer_->stop();
         net::spawn(node_.executor, "sent mails", [this] { return remove_sent(); });
     }
 
     std::vector<std::string> stuck() const override {
-        std::vector<std::string> all = follower_->stuck();
+        std::vector<std::string> all = consumer_->stuck();
         if (outage_.is_stuck() && leads()) all.push_back("mail is stuck in the outbox: " + server_reason_);
         return all;
     }
@@ -254,7 +253,7 @@ private:
     static constexpr std::size_t lane_mails_max = outside::mails_at_once_max / 2;
     /// After this many different mails have failed in a row, new ones wait for `server_`, too.
     static constexpr unsigned new_failures_max = 3;
-    /// Below shop::release_0_2_level a deferred mail fails after this time, because it holds up all others.
+    /// Below level 10 a deferred mail fails after this time, because it holds up all others.
     static constexpr std::int64_t blocking_seconds_max = 900;
     /// Sent mails leave the outbox together. A crash repeats those that have not left yet.
     static constexpr base::Duration removal_pause = base::milliseconds(50);
@@ -302,8 +301,7 @@ private:
     awaitable<Failure> take(shop::Entry entry, base::TimePoint) {
         shop::ChangeMails command{Action::add, mails_of(entry)};
         std::erase_if(command.mails, [this](const UnsentMail& mail) { return mail.id <= sent_directly_; });
-        if (replica_.feature_level() < shop::release_0_2_level)
-            co_return co_await send_directly(command.mails);
+        if (replica_.feature_level() < 10) co_return co_await send_directly(command.mails);
         if (outbox().is_full()) co_return "the outbox is full";
         taken_[entry.number] = shop::encode(command);
         co_return std::nullopt;
@@ -565,7 +563,7 @@ private:
     unsigned new_failures_ = 0; ///< mails that have had their first failure since the server took one
     Backoff outage_; ///< counts from the first of those, so one old mail does not make all mail stuck
     std::string server_reason_;
-    std::unique_ptr<Service> follower_;
+    std::unique_ptr<Service> consumer_;
     prometheus::Gauge& waiting_ = unsent_gauge(shop::mail_status::waiting);
     prometheus::Gauge& failed_ = unsent_gauge(shop::mail_status::failed);
     LeaderTask task_;       ///< it has no run, because mails are sent side by side

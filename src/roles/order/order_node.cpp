@@ -102,7 +102,7 @@ private:
     order::WatchedNetwork outside_{context_, replica_};
     cluster::LeaderClient catalog_;
     order::Reconciler reconciler_{{context_.scheduler, replica_, catalog_}};
-    order::Follower follower_;
+    order::JournalCopier copier_;
     order::JournalReader journal_{context_, replica_, catalog_};
     std::unique_ptr<Serving> serving_;
     cluster::LeaderClient own_group_;
@@ -118,7 +118,7 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
       replica_(replica_options(context, cluster::Role::order, order_group_methods),
                environment_of(context, disk_), state_),
       catalog_(context.transport, context.scheduler, context.directory->group(cluster::Role::catalog)),
-      follower_(context, replica_, catalog_, [this] { return reconciler_.reconcile(); }),
+      copier_(context, replica_, catalog_, [this] { return reconciler_.reconcile(); }),
       own_group_(context.transport, context.scheduler, context.directory->group(cluster::Role::order)),
       link_(
           context_, catalog_,
@@ -160,7 +160,7 @@ void OrderNode::start() {
     for (const auto& service : services_)
         service->start();
     if (MUTANT("never-reconciles")) return;
-    follower_.start(); // the tie-breaker's too: while it leads, no other member can follow the catalog
+    copier_.start(); // the tie-breaker's too: while it leads, no other member can follow the catalog
 }
 
 /// Without the announced leader, a client that has been idle would first wait for a former one that hangs.
@@ -173,7 +173,7 @@ void OrderNode::follow_directory(cluster::LeaderClient& client, cluster::Role gr
 
 awaitable<void> OrderNode::stop(base::TimePoint deadline) {
     keeper_.stop();
-    follower_.stop();
+    copier_.stop();
     for (const auto& service : services_)
         service->stop();
     co_await net::sleep_until(context_.scheduler, context_.scheduler.now()); // for their last commands
@@ -270,10 +270,9 @@ Handling OrderNode::list_orders(const http::Request& request, OrdersAfter page) 
 
 /// As list_orders().
 Handling OrderNode::list_entries(const http::Request& request, EntriesAfter wanted) {
-    if (replica_.feature_level() < shop::journal_level)
-        co_return replica_.phase() == replication::Phase::serving
-            ? feature_level_response(shop::journal_level)
-            : http::problem_from(base::Errc::not_ready);
+    if (replica_.feature_level() < 6)
+        co_return replica_.phase() == replication::Phase::serving ? feature_level_response(6)
+                                                                  : http::problem_from(base::Errc::not_ready);
     CO_TRY(found, co_await journal_.read(wanted, request.deadline));
     co_return read_at(journal_page(found), context_.config.id, replica_.applied());
 }

@@ -128,9 +128,9 @@ Call<FoundReservations> OrderReader::recall(RecallReservation wanted, base::Time
     co_return found;
 }
 
-/// Below shop::checkout_level an order never changes, so one that is here can be read without the catalog.
+/// Below level 8 an order never changes, so one that is here can be read without the catalog.
 Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::TimePoint deadline) {
-    const auto never_changes = [this] { return replica_.feature_level() < shop::checkout_level; };
+    const auto never_changes = [this] { return replica_.feature_level() < 8; };
     base::result<std::uint64_t> reached = 0;
     const bool has_entries =
         wanted.until != EntryNumber{} && wanted.until <= replica_.state().cursor().number;

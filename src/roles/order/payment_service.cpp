@@ -27,7 +27,7 @@ public:
           replica_(context.replica),
           shop_(context.link),
           stripe_(context.link, {call_spacing, call_spacing}),
-          refunds_(make_service(context, refund_follower())) {}
+          refunds_(make_service(context, refund_consumer())) {}
 
     void start() override {
         serve(node_.transport, method::note_stripe_account,
@@ -93,7 +93,7 @@ private:
 
     /// Adds what the three tasks have in common.
     LeaderTask make_task(LeaderTask::Options options) const {
-        options.level = shop::checkout_level;
+        options.level = 8;
         options.pause = [this] { return interval(base::seconds(1)) / 2; };
         options.report = [](const std::string& reason) {
             base::log::warning("cannot check payments; will try again", {{"reason", reason}});
@@ -230,7 +230,7 @@ private:
     Call<void> review_undecided() {
         const auto waits = [](const shop::Refund& refund) { return refund.pending && !refund.failed; };
         ListOrders wanted{.flagged = true, .limit = 100};
-        for (bool more = replica_.feature_level() >= shop::release_0_2_level; more && sweeper_.active();) {
+        for (bool more = replica_.feature_level() >= 10; more && sweeper_.active();) {
             CO_TRY(page, co_await shop_.ask(method::list_orders, wanted, deadline()));
             for (const ShownOrder& order : page.orders) {
                 const bool is_decided =
@@ -251,7 +251,7 @@ private:
 
     static shop::EntryNumber before(shop::EntryNumber entry) { return shop::EntryNumber{number(entry) - 1}; }
 
-    JournalFollower refund_follower() {
+    JournalConsumer refund_consumer() {
         return {.name = "refunds",
                 .first_cursor =
                     [this] {

@@ -17,7 +17,7 @@ std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book)
 /// How many of the variants_max places of an ISBN these books take. A sold copy leaves its place when it is
 /// unlisted.
 inline std::size_t places_taken(const Catalog& catalog, const Inventory::Books& books) {
-    if (!catalog.has_release_0_4()) return books.size();
+    if (catalog.rules_level() < 12) return books.size();
     const auto unlisted = static_cast<std::size_t>(std::ranges::count_if(books, &StoredBook::unlisted));
     return books.size() - std::min(unlisted, isbn_books_max - variants_max);
 }
@@ -30,13 +30,13 @@ inline std::int64_t held_copies(const Catalog& catalog, const StoredBook& book) 
 /// The lowest stock that publish_edit() accepts. Open orders and reservations give up the copies below 0.
 inline std::int64_t stock_min(const Catalog& catalog, const StoredBook& book) {
     if (MUTANT("keeps-reserved-copies")) return -copies_in_orders(catalog, book.id);
-    return catalog.has_release_0_4() ? -held_copies(catalog, book) : 0;
+    return catalog.rules_level() >= 12 ? -held_copies(catalog, book) : 0;
 }
 
 /// For copies that have left the shop, although their delivery is taken back. Their shipment may have been a
 /// mistake, too, and its undoing must not bring them back: see needs_count().
 inline void note_gone(Catalog& catalog, ItemId item) {
-    if (!catalog.has_release_0_4()) return;
+    if (catalog.rules_level() < 12) return;
     catalog.note(item, &CountedBook::restocked, EntryNumber{number(catalog.journal.head().number) + 1});
 }
 
@@ -88,7 +88,7 @@ inline bool ends_waiting(const Book& book, const Book& given) {
 inline std::int64_t stock_set_to(const Catalog& catalog, const StoredBook& book, std::int64_t copies,
                                  bool is_count) {
     const bool is_awaited =
-        book.waiting > 0 || (catalog.has_release_0_4() && catalog.holdings.was_awaited(book.id));
+        book.waiting > 0 || (catalog.rules_level() >= 12 && catalog.holdings.was_awaited(book.id));
     if (!is_count && !is_awaited && catalog.shortfall(book.id).copies == 0) return copies;
     return std::max<std::int64_t>(copies - held_copies(catalog, book), 0);
 }

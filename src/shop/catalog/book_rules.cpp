@@ -57,7 +57,7 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
     edit.book.stock += patch.values.delta.value_or(0);
     if (record::check(edit.book)) return UpdateRefused{book->book()};
     if (const auto taken = isbn_conflict(catalog, edit.book)) return *taken;
-    if (patch.has("stock") && catalog.has_release_0_3()) entry.count = Count{{item}};
+    if (patch.has("stock") && catalog.rules_level() >= 11) entry.count = Count{{item}};
     publish_edit(catalog, *book, std::move(edit), patch.values.delta || patch.has("stock"), std::move(entry));
     return updated(*book);
 }
@@ -80,7 +80,7 @@ std::variant<const StoredBook*, CatalogOutcome> book_of(const Catalog& catalog, 
     for (const StoredBook* book : catalog.inventory.with_isbn(change.isbn))
         editions.push_back(book->book());
     if (const auto usual = usual_edition(editions);
-        usual && (catalog.has_release_0_3() || editions.size() == 1))
+        usual && (catalog.rules_level() >= 11 || editions.size() == 1))
         return catalog.inventory.find(*usual);
     return UnknownIsbn{change.isbn, !editions.empty()};
 }
@@ -117,7 +117,7 @@ CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry) {
 
 CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry) {
     if (record::check(command)) return InvalidCommand{};
-    if (command.take_from_orders && !catalog.has_release_0_4()) return NotReady{};
+    if (command.take_from_orders && catalog.rules_level() < 12) return NotReady{};
     Inventory::Books books; // each once, in the order of the changes
     std::map<ItemId, std::int64_t> stocks;
     for (const StockChange& one : command.changes) {
@@ -126,7 +126,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
         const StoredBook* book = std::get<const StoredBook*>(found);
         const auto [stock, is_first] = stocks.try_emplace(book->id, book->stock);
         if (is_first) books.push_back(book);
-        if (one.counted && catalog.has_release_0_3())
+        if (one.counted && catalog.rules_level() >= 11)
             (entry.count ? *entry.count : entry.count.emplace()).items.push_back(book->id);
         stock->second =
             one.counted ? *one.counted - held_copies(catalog, *book) : stock->second + one.delta.value_or(0);

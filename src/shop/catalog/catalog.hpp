@@ -25,13 +25,13 @@ struct FormerBook {
     std::uint64_t description_hash = 0;
     static constexpr auto fields() {
         return list(field("version", &FormerBook::version), field("book", &FormerBook::book),
-                    field("description_hash", &FormerBook::description_hash, {.since = details_level}));
+                    field("description_hash", &FormerBook::description_hash, {.since = 7}));
     }
 };
 
 /// A book that is unlisted because its import was undone. A later import treats it as new.
 struct WithdrawnBook {
-    /// Stands for 0 from release_0_4_level on. The store takes a 0 in an added column for a missing value, so
+    /// Stands for 0 from level 12 on. The store takes a 0 in an added column for a missing value, so
     /// such a row does not match its digest.
     static constexpr std::int64_t none = -2;
 
@@ -41,7 +41,7 @@ struct WithdrawnBook {
     std::int64_t staying_copies() const { return staying == none ? 0 : staying; }
     static constexpr auto fields() {
         return list(field("id", &WithdrawnBook::id), field("import", &WithdrawnBook::import),
-                    field("staying", &WithdrawnBook::staying, {.min = none, .since = release_0_3_level}));
+                    field("staying", &WithdrawnBook::staying, {.min = none, .since = 11}));
     }
 };
 
@@ -57,8 +57,8 @@ struct KeptChanges {
         static constexpr auto fields() {
             return list(field("entry", &Change::entry), field("undone_after", &Change::undone_after),
                         field("imported", &Change::imported), field("former", &Change::former),
-                        field("copies", &Change::copies, rules_0_3),
-                        field("former_count", &Change::former_count, rules_0_3));
+                        field("copies", &Change::copies, optional_since(11)),
+                        field("former_count", &Change::former_count, optional_since(11)));
         }
     };
     ItemId id{};
@@ -111,9 +111,8 @@ struct Catalog {
     bool is_waiting() const { return shop.open == ShopRow::Open::waiting; }
     bool may_be_outdated() const { return is_waiting() && (shop.journal || shop.orders != OrderNumber{}); }
 
-    /// Both groups have release_0_3_level, whose rules apply to the next entry.
-    bool has_release_0_3() const { return holdings.packs_orders(); }
-    bool has_release_0_4() const { return shop.release_0_4; }
+    /// The feature level whose rules decide the next command: 10 until the first SwitchRules.
+    std::uint64_t rules_level() const { return shop.rules_level(); }
 
     ShortBook shortfall(ItemId item) const {
         const ShortBook* row = shortfalls.find(item);
@@ -158,25 +157,19 @@ struct Catalog {
     Sales sales{tables, shop};
     RememberedOutcomes outcomes{tables, shop};
     Journal journal{tables, shop};
-    record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", journal_level}};
+    record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", 6}};
     Holdings holdings{tables, shop};
-    record::Table<Versioned<Settings>> settings_versions{tables,
-                                                         {settings_table, "settings", release_0_2_level}};
-    record::Table<Versioned<Staff>> staff_versions{tables, {staff_table, "staff", release_0_2_level}};
-    record::Table<ImportRecord> imports{tables, {imports_table, "imports", release_0_2_level}};
-    record::Table<WithdrawnBook> withdrawn_books{
-        tables, {withdrawn_books_table, "withdrawn_books", release_0_2_level}};
-    record::Table<Versioned<PageEntry>> pages{tables, {pages_table, "pages", release_0_2_level}};
-    record::Table<InvoiceCount> invoice_counts{tables,
-                                               {invoice_counts_table, "invoice_counts", release_0_3_level}};
-    record::Table<Versioned<Tariff>> file_tariff{tables,
-                                                 {plain_tariff_table, "plain_tariff", release_0_3_level}};
-    record::Table<CountedBook> counted_books{tables,
-                                             {counted_books_table, "counted_books", release_0_3_level}};
-    record::Table<KeptChanges> kept_changes{tables, {kept_changes_table, "kept_changes", release_0_3_level}};
-    record::Table<ShortBook> shortfalls{tables, {shortfalls_table, "shortfalls", release_0_4_level}};
-    record::Table<WaitingCount> waiting_counts{tables,
-                                               {waiting_counts_table, "waiting_counts", release_0_4_level}};
+    record::Table<Versioned<Settings>> settings_versions{tables, {settings_table, "settings", 10}};
+    record::Table<Versioned<Staff>> staff_versions{tables, {staff_table, "staff", 10}};
+    record::Table<ImportRecord> imports{tables, {imports_table, "imports", 10}};
+    record::Table<WithdrawnBook> withdrawn_books{tables, {withdrawn_books_table, "withdrawn_books", 10}};
+    record::Table<Versioned<PageEntry>> pages{tables, {pages_table, "pages", 10}};
+    record::Table<InvoiceCount> invoice_counts{tables, {invoice_counts_table, "invoice_counts", 11}};
+    record::Table<Versioned<Tariff>> file_tariff{tables, {plain_tariff_table, "plain_tariff", 11}};
+    record::Table<CountedBook> counted_books{tables, {counted_books_table, "counted_books", 11}};
+    record::Table<KeptChanges> kept_changes{tables, {kept_changes_table, "kept_changes", 11}};
+    record::Table<ShortBook> shortfalls{tables, {shortfalls_table, "shortfalls", 12}};
+    record::Table<WaitingCount> waiting_counts{tables, {waiting_counts_table, "waiting_counts", 12}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
     ServeQueues touched;      ///< the awaited books that the present command has changed
 };
@@ -200,8 +193,8 @@ std::uint64_t request_hash(const Command& command) {
 inline std::uint64_t request_hash(ImportBooks import) {
     import.planned = false;
     for (auto& row : import.books) {
-        fit_before_release_0_3(row);
-        fit_before_release_0_2(row, import.update);
+        fit_below_level_11(row);
+        fit_below_level_10(row, import.update);
     }
     return request_hash<ImportBooks>(import);
 }
@@ -219,7 +212,7 @@ bool is_remembered(const Catalog& catalog, const std::string& key);
 
 // ---- checkout_rules.cpp ----
 
-/// The books of `lines` exist. Fills `facts`. Without them, as below release_0_2_level, the case of a class
+/// The books of `lines` exist. Fills `facts`. Without them, as below level 10, the case of a class
 /// counts.
 Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff,
                 std::vector<LineFacts>* facts);

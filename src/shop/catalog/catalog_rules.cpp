@@ -131,18 +131,18 @@ void recall_awaited(Holdings& holdings, const AwaitedCopies& first) {
     holdings.put(std::move(*held));
 }
 
-CatalogOutcome decide(Catalog& catalog, const PackOrders& command) {
+CatalogOutcome decide(Catalog& catalog, const SwitchRules& command) {
     if (record::check(command)) return InvalidCommand{};
     if (!catalog.file_tariff.empty()) catalog.file_tariff.erase(EntryNumber{1});
     if (command.plain_tariff) catalog.file_tariff.put({EntryNumber{1}, *command.plain_tariff});
-    if (command.release_0_4 && !std::exchange(catalog.shop.release_0_4, true))
+    if (command.level_12 && !std::exchange(catalog.shop.level_12, true))
         for (const WithdrawnBook& row : catalog.withdrawn_books.rows())
             if (row.staying == 0) catalog.withdrawn_books.put({row.id, row.import, WithdrawnBook::none});
     for (const AwaitedCopies& first : command.awaited)
         recall_awaited(catalog.holdings, first);
     if (command.is_last_page) catalog.shop.knows_awaited = true;
     CatalogOutcome outcome =
-        command.release_0_4 && !catalog.shop.knows_awaited ? CatalogOutcome(Outdated{}) : Done{};
+        command.level_12 && !catalog.shop.knows_awaited ? CatalogOutcome(Outdated{}) : Done{};
     if (catalog.holdings.packs_orders()) return outcome;
     catalog.shop.packed_from = EntryNumber{number(catalog.journal.head().number) + 1};
     if (!catalog.imports.empty())

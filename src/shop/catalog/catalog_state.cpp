@@ -321,8 +321,8 @@ bool CatalogState::has_invoices() const {
            (!counts.empty() && counts.front().year < InvoiceCount::test_offset);
 }
 
-bool CatalogState::packs_orders() const {
-    return impl_->holdings.packs_orders();
+std::uint64_t CatalogState::rules_level() const {
+    return impl_->rules_level();
 }
 
 std::vector<LimitUse> CatalogState::limits(const Settings& in_force) const {

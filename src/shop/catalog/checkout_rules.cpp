@@ -155,8 +155,8 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     const bool waits = note_waiting(catalog, quote.lines, facts);
     if (sale) {
         sale->lines = std::move(facts);
-        sale->by_totals = catalog.has_release_0_3() || tariff.on_top || waits;
-        sale->prepays = waits && catalog.has_release_0_4();
+        sale->by_totals = catalog.rules_level() >= 11 || tariff.on_top || waits;
+        sale->prepays = waits && catalog.rules_level() >= 12;
         sale->tax_area = tariff.area;
         sale->added_tax = std::move(quote.added_tax);
     }
@@ -175,7 +175,7 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
                           std::move(quote.tax), wanted->currency, wanted->url,
                           wanted->customer,     std::move(sale),  wanted->settings};
         if (wanted->method == payment_method::later || is_free) {
-            if (waits && wanted->quota.client_max > 0 && catalog.has_release_0_4())
+            if (waits && wanted->quota.client_max > 0 && catalog.rules_level() >= 12)
                 count_waiting_order(catalog, wanted->quota.client, entry.at);
             entry.type = entry_type::order_placed;
             entry.order = OrderNumber{number(catalog.shop.orders) + 1};
@@ -265,7 +265,7 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
 }
 
 std::optional<Tariff> plain_tariff(const Catalog& catalog) {
-    if (!catalog.has_release_0_3() || !catalog.shop.journal) return std::nullopt;
+    if (catalog.rules_level() < 11 || !catalog.shop.journal) return std::nullopt;
     if (const Settings* saved = catalog.settings()) return tariff_at_counter(*saved);
     return catalog.file_tariff.empty() ? std::nullopt : std::optional(catalog.file_tariff.front().value);
 }

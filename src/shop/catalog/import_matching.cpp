@@ -34,10 +34,10 @@ std::string year_of(const Book& book) {
     return book.published.substr(0, 4);
 }
 
-/// Compares texts. Below release_0_3_level, it ignores only the case of ASCII letters.
+/// Compares texts. Below level 11, it ignores only the case of ASCII letters.
 struct Spelling {
     bool is_any = true;
-    bool knows_new = false; ///< from release_0_4_level on
+    bool knows_new = false; ///< from level 12 on
 
     /// Earlier releases stored the condition "New", which rows no longer have.
     Book compared(const StoredBook& stored) const {
@@ -221,7 +221,7 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const ImportBooks&
     if (const StoredBook* book = inventory.with_sku(row.sku);
         book != nullptr && !has_other_isbn(inventory, book->book(), row))
         return {{book, Likeness::id}};
-    const Spelling spelling{catalog.has_release_0_3(), catalog.has_release_0_4()};
+    const Spelling spelling{catalog.rules_level() >= 11, catalog.rules_level() >= 12};
     std::vector<Candidate> found;
     if (!row.isbn.empty()) found = editions_for(inventory, given, row, spelling);
     // Beside used copies, an unknown SKU may be that of a further one.
@@ -233,7 +233,7 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const ImportBooks&
         found = namesakes_of(inventory, given, row, spelling);
     if (found.empty() && row.id == ItemId{} && !edition_of(row).empty())
         found = stripped_copies_of(catalog, row);
-    if (found.empty() && !row.isbn.empty() && catalog.has_release_0_4() && row.id == ItemId{})
+    if (found.empty() && !row.isbn.empty() && catalog.rules_level() >= 12 && row.id == ItemId{})
         found = plain_editions_for(inventory, import, row);
     // The staff may have completed a book before its import was undone.
     const bool names_edition = !row.isbn.empty() || !row.publisher.empty() || !row.published.empty();
@@ -323,7 +323,7 @@ bool names_used_state(const std::string& condition) {
 }
 
 bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Book& book, bool takes_title) {
-    if (!catalog.has_release_0_3()) // old logs: only an id from another system counts
+    if (catalog.rules_level() < 11) // old logs: only an id from another system counts
         return row.id == book.id && (book.isbn.empty() || row.isbn.empty()
                                          ? !row.title.empty() && row.title != book.title && !takes_title
                                          : row.isbn != book.isbn && row.title != book.title);
@@ -371,7 +371,7 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
     std::map<ItemId, std::size_t> ids;
     for (std::size_t i = 0; i < count; ++i) {
         const Book row = with_defaults(import, import.books[i]);
-        const std::string identity = Spelling{catalog.has_release_0_3()}.identity(row);
+        const std::string identity = Spelling{catalog.rules_level() >= 11}.identity(row);
         std::size_t first = identity.empty() ? i : identities.emplace(identity, i).first->second;
         if (row.id != ItemId{}) first = ids.emplace(row.id, i).first->second;
         if (first != i) matches[i].repeats = first;
@@ -380,7 +380,7 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
     ClaimedBooks claimed;
     // In a price list, a bare ISBN repeats a claimed book. In a catalogue it may add another variant.
     const Likeness certain =
-        import.purpose == "prices" && catalog.has_release_0_4() ? Likeness::isbn : Likeness::identity;
+        import.purpose == "prices" && catalog.rules_level() >= 12 ? Likeness::isbn : Likeness::identity;
     for (const Likeness likeness : {Likeness::chosen, Likeness::id, Likeness::identity, Likeness::isbn,
                                     Likeness::name, Likeness::title, Likeness::stripped})
         for (std::size_t i = 0; i < count; ++i)
@@ -389,7 +389,7 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
     return matches;
 }
 
-RowMatch match_before_release_0_2(const Inventory& inventory, const Book& row) {
+RowMatch match_below_level_10(const Inventory& inventory, const Book& row) {
     if (const StoredBook* book = inventory.find(row.id)) return {{book}};
     if (!row.isbn.empty()) {
         if (const StoredBook* book = inventory.find(row.isbn, row.variant)) return {{book}};

@@ -20,8 +20,8 @@ Book with_defaults(const ImportBooks& import, const record::Patch<ImportedBook>&
 /// `adds_up`: the rows are quantities.
 std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& import, bool adds_up);
 
-/// The rule below release_0_2_level, for old logs and during an upgrade.
-RowMatch match_before_release_0_2(const Inventory& inventory, const Book& row);
+/// The rule below level 10, for old logs and during an upgrade.
+RowMatch match_below_level_10(const Inventory& inventory, const Book& row);
 
 /// Whether the row would turn `book`, which it has matched, into another book. `takes_title`: it may rename
 /// it.

@@ -118,14 +118,14 @@ public:
         for (std::size_t i = 0; i < matches.size(); ++i)
             if (const auto first = matches[i].repeats)
                 decisions[i] = decide_repeated(row_at(i), import_.books[*first], decisions[*first]);
-        if (purpose_ == Purpose::prices && catalog_.has_release_0_4()) refuse_two_prices(decisions);
+        if (purpose_ == Purpose::prices && catalog_.rules_level() >= 12) refuse_two_prices(decisions);
         return decisions;
     }
 
-    /// Below release_0_2_level each row is published before the next one is decided.
+    /// Below level 10 each row is published before the next one is decided.
     RowDecision decide_alone(const ImportRow& row) {
         RowDecision decision =
-            decide(row, match_before_release_0_2(catalog_.inventory, with_defaults(import_, row)), false);
+            decide(row, match_below_level_10(catalog_.inventory, with_defaults(import_, row)), false);
         decision.result.reason.clear();
         decision.result.candidates.clear();
         return decision;
@@ -243,7 +243,8 @@ private:
 
     std::optional<RowDecision> refuse_count(const StoredBook& book, std::int64_t copies) const {
         const std::int64_t held = held_copies(catalog_, book);
-        const bool orders_suffice = catalog_.has_release_0_4() && copies >= reserved_on_shelf(catalog_, book);
+        const bool orders_suffice =
+            catalog_.rules_level() >= 12 && copies >= reserved_on_shelf(catalog_, book);
         if (copies >= held || (orders_suffice && import_.take_from_orders)) return std::nullopt;
         return refuse_row(orders_suffice ? "held" : "invalid",
                           "open orders and reservations hold " + std::to_string(held) +
@@ -263,7 +264,7 @@ private:
 
     /// The catalog remembers this text with the key, so old logs need the former one.
     std::string problem_text_of(const IsbnTaken& taken) const {
-        return taken.full && !catalog_.has_release_0_4()
+        return taken.full && catalog_.rules_level() < 12
                    ? "10 books have this ISBN already, which is the limit."
                    : taken.refusal().detail;
     }
@@ -330,7 +331,7 @@ private:
         };
         keep("cover", is_image_url(book.cover) && !is_image_url(given.cover));
         keep("sku", !by_id && (!book.sku.empty() || catalog_.inventory.with_sku(given.sku) != nullptr));
-        if (catalog_.has_release_0_4() && !by_id) {
+        if (catalog_.rules_level() >= 12 && !by_id) {
             keep("variant", !book.variant.empty() && without_volume(book.variant) == book.variant &&
                                 !given.variant.empty() && without_volume(given.variant).empty());
             keep("condition", book.condition.empty() && !given.condition.empty() &&
@@ -370,7 +371,7 @@ private:
     /// Clients save each row as `chosen` for the book of its preview, so that only lifts refusals.
     RowDecision decide_known(ImportRow row, const StoredBook& book, bool chosen) const {
         const bool adds = purpose_ == Purpose::delivery;
-        const bool protects = catalog_.has_release_0_3() || !only_.empty();
+        const bool protects = catalog_.rules_level() >= 11 || !only_.empty();
         const bool takes_title = takes("title") || (protects && only_.empty() && row.values.id == book.id);
         const bool is_used_copy = purpose_ != Purpose::catalogue && !row.values.condition.empty() &&
                                   book.book().condition.empty() &&
@@ -441,7 +442,7 @@ private:
 
     /// An earlier release may have imported the same row without its condition or its volume.
     bool has_plain_namesake(const Book& book) const {
-        return catalog_.has_release_0_3() && !edition_of(book).empty() &&
+        return catalog_.rules_level() >= 11 && !edition_of(book).empty() &&
                std::ranges::any_of(catalog_.inventory.with_spelling(book.title),
                                    [](const StoredBook* known) { return edition_of(known->book()).empty(); });
     }
@@ -474,7 +475,7 @@ private:
                                       ? held_copies(catalog_, *old)
                                       : 0;
         const bool may_lack_held = purpose_ == Purpose::count && held > 0 && row.values.stock == old->stock;
-        const bool was_counted = is_counted() || (catalog_.has_release_0_4() && stock != row.values.stock);
+        const bool was_counted = is_counted() || (catalog_.rules_level() >= 12 && stock != row.values.stock);
         note(surprise::held_copies,
              was_counted ? (row.values.stock < held && !import_.take_from_orders) || may_lack_held
                          : held > 0 && book.stock > old->stock);
@@ -517,7 +518,7 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
 
 std::optional<CatalogOutcome> refuse_batch(const Catalog& catalog, const ImportBooks& import) {
     if (record::check(import)) return InvalidCommand{};
-    if ((import.take_from_orders || is_correction(import)) && !catalog.has_release_0_4()) return NotReady{};
+    if ((import.take_from_orders || is_correction(import)) && catalog.rules_level() < 12) return NotReady{};
     if (const ImportRecord* replaced = catalog.imports.find(import.replaces);
         is_correction(import) &&
         (replaced == nullptr || replaced->purpose != import.purpose || replaced->original() != replaced->id))
@@ -636,7 +637,7 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
     return imported;
 }
 
-void fit_before_release_0_3(record::Patch<ImportedBook>& row) {
+void fit_below_level_11(record::Patch<ImportedBook>& row) {
     for (const char* member : {"sku", "exported", "arrives"})
         std::erase(row.members, member);
     if (row.values.orderable == 0) std::erase(row.members, "orderable");
@@ -644,7 +645,7 @@ void fit_before_release_0_3(record::Patch<ImportedBook>& row) {
     row.values.exported = 0;
 }
 
-void fit_before_release_0_2(record::Patch<ImportedBook>& row, bool update) {
+void fit_below_level_10(record::Patch<ImportedBook>& row, bool update) {
     if (row.values.keeps_cost && update) std::erase(row.members, "cost");
     std::erase(row.members, "keeps_cost");
     std::erase(row.members, "new_variant"); // the former rules would not find a book with this variant again

@@ -46,7 +46,7 @@ void note_kept(Catalog& catalog, const ImportedChange& made, const record::Patch
     const bool keeps_copies = (!made.mark.added || !made.mark.purpose.empty()) &&
                               catalog.counted(made.stock.item).entry > made.entry &&
                               (made.stock.delta != 0 || parse_purpose(made.mark.purpose) == Purpose::count);
-    if ((members.empty() && !keeps_copies) || !catalog.has_release_0_3() ||
+    if ((members.empty() && !keeps_copies) || catalog.rules_level() < 11 ||
         catalog.imports.back().id == made.mark.id)
         return;
     const KeptChanges* known = catalog.kept_changes.find(made.stock.item);
@@ -134,17 +134,17 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
                        least = stock_min(catalog, *book);
     const bool keeps = (!made.mark.added && patch.members.size() < made.imported.members.size()) ||
                        (is_counted && made.stock.delta != 0) ||
-                       (!made.mark.added && wanted < least && catalog.has_release_0_3());
+                       (!made.mark.added && wanted < least && catalog.rules_level() >= 11);
     patch.members.emplace_back("stock");
     patch.values.stock = std::clamp(wanted, least, amount_max);
     Edited edit = edited(*book, patch);
     if (check_edited(edit.book)) return true;
-    if (wanted < 0 && catalog.has_release_0_4())
+    if (wanted < 0 && catalog.rules_level() >= 12)
         note_lacking(catalog, made.mark.id, -edit.book.stock, {book->id, edit.book.stock - wanted});
     if (edit.changed.empty() && !was_count) return keeps;
     mark.added = made.mark.added && edit.changes("listed");
     if (is_counted) mark.former_count = standing;
-    if (mark.added && catalog.has_release_0_3())
+    if (mark.added && catalog.rules_level() >= 11)
         mark.staying = is_counted ? amount_max : delta - (book->stock - edit.book.stock);
     const bool moves = was_count || edit.changes("stock");
     publish_edit(catalog, *book, std::move(edit), moves, std::move(entry));
@@ -176,8 +176,8 @@ std::uint32_t delivery_checksum(const StockDelta& copies) {
 }
 
 void enact_import(Catalog& catalog, const Entry& entry) {
-    // Below release_0_4_level a count matters only to earlier imports.
-    if (entry.count && (!catalog.imports.empty() || catalog.has_release_0_4()))
+    // Below level 12 a count matters only to earlier imports.
+    if (entry.count && (!catalog.imports.empty() || catalog.rules_level() >= 12))
         for (const ItemId item : entry.count->items)
             catalog.note(item, &CountedBook::entry, entry.number);
     if (entry.book && entry.book->listed && catalog.withdrawn_books.find(entry.book->id) != nullptr)
@@ -186,7 +186,7 @@ void enact_import(Catalog& catalog, const Entry& entry) {
     const ImportMark& mark = *entry.import;
     const bool undoes = mark.undoes != EntryNumber{};
     if (undoes && mark.added && entry.book) {
-        const bool is_none = mark.staying == 0 && catalog.has_release_0_4();
+        const bool is_none = mark.staying == 0 && catalog.rules_level() >= 12;
         catalog.withdrawn_books.put(
             {entry.book->id, mark.id, is_none ? WithdrawnBook::none : mark.staying.value_or(-1)});
     }

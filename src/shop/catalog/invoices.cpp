@@ -28,7 +28,7 @@ void add_missing_lines(std::vector<InvoiceLine>& lines, const OrderView& order, 
             (line.kept ? kept : line.quantity == 0 ? reduction : copies).amount -= line.amount;
         }
     }
-    // A paper from below release_0_3_level has all three in one line.
+    // A paper from below level 11 has all three in one line.
     if (copies.quantity == 0) reduction.amount += std::exchange(copies.amount, 0);
     for (const InvoiceLine& line : {copies, reduction, kept})
         if (line.quantity != 0 || line.amount != 0) lines.push_back(line);

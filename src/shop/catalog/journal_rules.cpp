@@ -78,7 +78,7 @@ bool edits_stock(const Entry& entry) {
 void note_restocking(Catalog& catalog, const Entry& entry) {
     if (!edits_stock(entry)) return;
     for (const auto& [item, delta] : entry.stock)
-        if (delta > 0 && catalog.has_release_0_4() && catalog.counted(item).entry != entry.number)
+        if (delta > 0 && catalog.rules_level() >= 12 && catalog.counted(item).entry != entry.number)
             catalog.note(item, &CountedBook::restocked, entry.number);
 }
 
@@ -265,7 +265,7 @@ void publish(Catalog& catalog, Entry& entry, bool reserves) {
         entry.number = EntryNumber{number(catalog.journal.head().number) + 1};
         if (reserves) entry.reservation = entry.number;
     }
-    if (catalog.has_release_0_4()) note_former_counts(catalog, entry);
+    if (catalog.rules_level() >= 12) note_former_counts(catalog, entry);
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);
     note_restocking(catalog, entry);

@@ -1,6 +1,6 @@
 // The decisions about an order that exists (docs/design/checkout.md). order_view.cpp makes their changes.
 // Logs have commands of earlier releases. So an order without an account keeps the rules from below
-// release_0_2_level, and one without OrderView::by_totals keeps the charges from below release_0_3_level.
+// level 10, and one without OrderView::by_totals keeps the charges from below level 11.
 
 #include <boost/algorithm/string/split.hpp>
 
@@ -158,18 +158,18 @@ public:
             without_account_ = order_;
             open_account(order_);
         }
-        has_rules_0_3_ = order_.has_account() && (order_.by_totals || catalog.has_release_0_3());
-        by_totals_ = order_.by_totals || (has_rules_0_3_ && agrees_with_totals(order_));
+        has_rules_11_ = order_.has_account() && (order_.by_totals || catalog.rules_level() >= 11);
+        by_totals_ = order_.by_totals || (has_rules_11_ && agrees_with_totals(order_));
     }
 
     CatalogOutcome decide(const ChangeOrder& command) {
         const Payment payment = command.payment.value_or(Payment());
-        const bool needs_0_3 =
+        const bool needs_level_11 =
             command.action >= OrderAction::adjust || command.refunds_later || !payment.date.empty();
-        if (needs_0_3 && order_.has_account() && !has_rules_0_3_) return NotReady{};
-        if (command.action >= OrderAction::undo && !catalog_.has_release_0_4()) return NotReady{};
+        if (needs_level_11 && order_.has_account() && !has_rules_11_) return NotReady{};
+        if (command.action >= OrderAction::undo && catalog_.rules_level() < 12) return NotReady{};
         if (const auto reason =
-                obstacle_to(command.action, order_, payment.amount.has_value(), has_rules_0_3_))
+                obstacle_to(command.action, order_, payment.amount.has_value(), has_rules_11_))
             return Refused{*reason};
         const Settings* settings = catalog_.settings();
         if (settings != nullptr && (command.action == OrderAction::pay || !payment.method.empty()) &&
@@ -178,7 +178,8 @@ public:
         const bool hands_over = command.action == OrderAction::ship || command.action == OrderAction::ready;
         if ((hands_over || !command.returned.restock) && loses_copies(catalog_, order_))
             return hands_over ? CatalogOutcome(Refused{Reason::waiting}) : NotReady{};
-        if (const std::string_view kind = kind_of_step(command); !kind.empty() && catalog_.has_release_0_4())
+        if (const std::string_view kind = kind_of_step(command);
+            !kind.empty() && catalog_.rules_level() >= 12)
             step_ = StaffStep{std::string(kind)};
         issuer_ = command.issuer;
         shipped_at_ = command.shipped_at;
@@ -204,7 +205,7 @@ public:
 
     /// The order's papers add up to 0.
     CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing) {
-        issue(has_rules_0_3_ ? missing_figures(order_) : invoice_between(without_charges(order_), order_),
+        issue(has_rules_11_ ? missing_figures(order_) : invoice_between(without_charges(order_), order_),
               issuer, billing);
         return done();
     }
@@ -213,7 +214,7 @@ private:
     CatalogOutcome with_credit_note(const auto& action) {
         const Charges before = order_.charges;
         CatalogOutcome outcome = action();
-        if (!has_rules_0_3_ || order_.charges == before) return outcome;
+        if (!has_rules_11_ || order_.charges == before) return outcome;
         const Invoice change = missing_figures(order_);
         if (change.total != 0 || !change.tax.empty()) credit(change);
         return done();
@@ -292,7 +293,7 @@ private:
         return charges == order_.charges ? Charges() : plus(charges, order_.charges, -1);
     }
 
-    bool by_purposes() const { return by_totals_ && (catalog_.has_release_0_4() || order_.purposes); }
+    bool by_purposes() const { return by_totals_ && (catalog_.rules_level() >= 12 || order_.purposes); }
 
     void book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const {
         if (!purposes || purposes == order_.purposes) return;
@@ -346,7 +347,7 @@ private:
             made.step = recorded(std::move(*step), made, booking, after);
     }
 
-    /// Publishes the entry. Below release_0_3_level, its credit note follows at once.
+    /// Publishes the entry. Below level 11, its credit note follows at once.
     CatalogOutcome commit(Entry made, Booking booking = {}) {
         const OrderView before = order_;
         if (!catalog_.holdings.has_order(order_.number))
@@ -363,7 +364,7 @@ private:
         publish(catalog_, made);
         advance(order_, made);
         outcome_.entry = made.number;
-        if (!has_rules_0_3_ && sum_of(order_.charges) < sum_of(before.charges))
+        if (!has_rules_11_ && sum_of(order_.charges) < sum_of(before.charges))
             credit(invoice_between(before, order_));
         return done();
     }
@@ -390,15 +391,15 @@ private:
 
     void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing) {
         const bool is_test = order_.issued().empty()
-                                 ? has_rules_0_3_ && order_.test.value_or(false)
+                                 ? has_rules_11_ && order_.test.value_or(false)
                                  : order_.issued().front().number.starts_with(test_series);
         paper.number = next_invoice_number(catalog_, later_by(terms_.at, issuer.utc_offset_seconds), is_test);
         paper.at = terms_.at;
         paper.issuer = issuer;
         paper.billing = billing;
-        if (order_.status != order_status::completed && catalog_.has_release_0_4())
+        if (order_.status != order_status::completed && catalog_.rules_level() >= 12)
             shipped_at_.reset(); // undone
-        if (has_rules_0_3_) complete_invoice(paper, order_, shipped_at_);
+        if (has_rules_11_) complete_invoice(paper, order_, shipped_at_);
         Entry made = entry(entry_type::invoice_issued);
         made.invoice = std::move(paper);
         commit(std::move(made));
@@ -429,21 +430,21 @@ private:
             return Refused{Reason::too_many_records};
         const bool was_cancelled = order_.is_cancelled();
         if (was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max)
-            if (OutOfStock missing = reopen(); !missing.items.empty() && !(has_rules_0_3_ && payment.amount))
+            if (OutOfStock missing = reopen(); !missing.items.empty() && !(has_rules_11_ && payment.amount))
                 return missing;
         Entry made = entry(entry_type::order_paid);
         made.total = order_.has_account()
                          ? payment.amount.value_or(std::max<std::int64_t>(balance_of(order_), 0))
                          : order_.total;
         Booking booking{.method = payment.method.empty() ? std::string(money_method::bank) : payment.method};
-        if (has_rules_0_3_) {
+        if (has_rules_11_) {
             payment = {made.total, booking.method, payment.date,
                        payment.date.empty() ? terms_.at : payment.at};
             note_state_before(payment, order_);
             booking.payment = std::move(payment);
         }
         commit(std::move(made), std::move(booking));
-        if (has_rules_0_3_ && was_cancelled && order_.is_open())
+        if (has_rules_11_ && was_cancelled && order_.is_open())
             invoice_again(); // it says that the order is paid
         return done();
     }
@@ -477,7 +478,7 @@ private:
         if (!missing.items.empty()) return missing;
         std::string former = describe_reopening(made);
         commit(std::move(made), {.charges = change_to(prices_of_rest(order_)), .former = std::move(former)});
-        if (!has_rules_0_3_) invoice_again();
+        if (!has_rules_11_) invoice_again();
         return missing;
     }
 
@@ -492,7 +493,7 @@ private:
             if (order_.is_open()) made.expires_at = later_deadline();
         }
         Booking booking{change_to(charges), order_.payments.back().method};
-        if (has_rules_0_3_) booking.payment = order_.payments.back();
+        if (has_rules_11_) booking.payment = order_.payments.back();
         return commit(std::move(made), std::move(booking));
     }
 
@@ -511,7 +512,7 @@ private:
         // Money that has gone back twice belongs to an earlier refund, which cover_refund() will lower.
         const std::int64_t twice = std::min(made.refund - refund, order_.unexplained);
         // Without charges, an order of any age follows its totals.
-        by_totals_ = has_rules_0_3_;
+        by_totals_ = has_rules_11_;
         return commit_refund(
             std::move(made),
             {.charges = change_to(Charges(order_.charges.size())), .unexplained = twice - order_.unexplained},
@@ -582,7 +583,7 @@ private:
 
     /// Such an order must not get copies before one that is paid. Returns `outcome` if the order stays.
     CatalogOutcome cancel_without_money(CatalogOutcome outcome) {
-        if (!catalog_.has_release_0_4() || !waits_without_money(order_) ||
+        if (catalog_.rules_level() < 12 || !waits_without_money(order_) ||
             !std::holds_alternative<OrderChanged>(outcome))
             return outcome;
         return cancel("refunded", true, order_.refundable(), false);
@@ -667,7 +668,7 @@ private:
         if (std::ranges::count(order_.refunds, refund.id, &Refund::id) == 0) {
             // The shop may have decided on a refund that Stripe will refuse, so the sum may exceed the
             // payments.
-            const std::int64_t paid = catalog_.has_release_0_4() ? order_.received() : 0;
+            const std::int64_t paid = catalog_.rules_level() >= 12 ? order_.received() : 0;
             if (refund.amount > order_.total || order_.refunded > order_.total + std::max(paid, order_.total))
                 return Refused{Reason::too_much_money};
             if (!has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
@@ -737,8 +738,8 @@ private:
         const OrderView before = order_;
         commit(std::move(made));
         if (sum_of(before.charges) == 0 && sum_of(order_.charges) == 0) return done();
-        credit(has_rules_0_3_ ? missing_figures(without_charges(before))
-                              : invoice_between(before, without_charges(before)));
+        credit(has_rules_11_ ? missing_figures(without_charges(before))
+                             : invoice_between(before, without_charges(before)));
         invoice_again(command.billing);
         return done();
     }
@@ -749,7 +750,7 @@ private:
     std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
     std::optional<Issuer> issuer_;             ///< of a new invoice
     std::optional<base::WallTime> shipped_at_;
-    bool has_rules_0_3_ = false;    ///< the rules of release_0_3_level apply
+    bool has_rules_11_ = false;     ///< the rules of level 11 apply
     bool by_totals_ = false;        ///< the order has OrderView::by_totals, or gets it with the next entry
     std::optional<StaffStep> step_; ///< that the next entry begins
     Charges returned_;              ///< see purposes_after()
@@ -832,7 +833,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry)
     const auto& expected = command.terms.expected;
     if (expected && std::ranges::count(*expected, order.version) == 0) return Refused{Reason::other_version};
 
-    // The row of an order from below release_0_2_level lacks these.
+    // The row of an order from below level 10 lacks these.
     if (order.currency.empty()) order.currency = command.known.currency;
     if (order.version == command.known.version) order.lapsed = order.lapsed || command.known.lapsed;
     return OrderDecision(catalog, std::move(order), std::move(entry), command.opens_account).decide(command);

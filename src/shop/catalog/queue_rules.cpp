@@ -129,7 +129,7 @@ void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order) 
             entry.type == entry_type::order_allocated ? 0 : std::clamp<std::int64_t>(ordered, 0, copies);
         add_delta(entry, {line.item, -copies, orderable_delta(catalog, line, given_back),
                           copies < line.waiting ? line.arrives : "", line.arrives,
-                          catalog.has_release_0_4() ? first_awaited(order, line) : std::nullopt});
+                          catalog.rules_level() >= 12 ? first_awaited(order, line) : std::nullopt});
     }
     if (!complete || !entry.queue) return;
     entry.queue->complete = true;
@@ -157,7 +157,7 @@ std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const 
         const StoredBook* book = catalog.inventory.find(line.item);
         const auto back = std::ranges::find(entry.returned, line.item, &Line::item);
         const bool stays = line.left() > (back == entry.returned.end() ? 0 : back->quantity);
-        if (!catalog.has_release_0_4() || book == nullptr || !stays) continue;
+        if (catalog.rules_level() < 12 || book == nullptr || !stays) continue;
         // At noon in UTC, the day has begun in every time zone.
         if (const auto out = base::parse_day(book->book().arrives))
             start = std::max(start, later_by({}, out->time_since_epoch().count() * day + day / 2));

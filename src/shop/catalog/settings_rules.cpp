@@ -47,7 +47,7 @@ Staff::iterator employee_for(Staff& staff, const ChangeStaff& command, base::Wal
     return staff.insert(place, {command.name, command.role});
 }
 
-// Sponsors from release_0_4_level on. No person's name has a slash.
+// Sponsors from level 12 on. No person's name has a slash.
 constexpr std::string_view no_sponsor = "/none", any_owner = "/any";
 
 /// Any owner may have made what an earlier release has stored.
@@ -153,8 +153,8 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
     if (const Employee* author = find_by_token(staff, command.device); // a removal may have come between
         !command.device.empty() && (author == nullptr || author->role != staff_role::owner))
         return Denied{Denied::Reason::unknown_employee};
-    if (catalog.has_release_0_4()) mark_unknown_sponsors(staff);
-    const std::string nobody(catalog.has_release_0_4() ? no_sponsor : "");
+    if (catalog.rules_level() >= 12) mark_unknown_sponsors(staff);
+    const std::string nobody(catalog.rules_level() >= 12 ? no_sponsor : "");
     const std::string sponsor = sponsor_of(staff, command).value_or(nobody);
     const auto employee = employee_for(staff, command, entry.at);
     if (employee == staff.end()) {

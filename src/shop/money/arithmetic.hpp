@@ -27,7 +27,7 @@ inline Charges part_of(std::int64_t amount, const Charges& limits) {
 
 /// The charges that follow from the order's totals, in whatever order its entries came.
 Charges charges_by_totals(const OrderView& order);
-/// Whether an order from below release_0_3_level can follow its totals from now on, and keep its sums.
+/// Whether an order from below level 11 can follow its totals from now on, and keep its sums.
 bool agrees_with_totals(const OrderView& order);
 /// The amount by which refunds have lowered those charges.
 std::int64_t reduction_by_totals(const OrderView& order);
@@ -68,7 +68,7 @@ std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund);
 // ---- invoices.cpp ----
 
 /// The figures of the change between two states of an order that have the same rates, as below
-/// release_0_3_level.
+/// level 11.
 Invoice invoice_between(const OrderView& before, const OrderView& after);
 /// The figures that the order's papers lack to show its charges.
 Invoice missing_figures(const OrderView& order);

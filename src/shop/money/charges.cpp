@@ -38,7 +38,7 @@ Charges prices_without(const OrderView& order, const Copies& gone) {
 
 /// The copies that had come back when the order was paid in full. Nothing: no payment has done that.
 std::optional<Copies> removed_before_payment(const OrderView& order) {
-    std::int64_t unnoted = order.received(); // from Stripe, or from below release_0_3_level
+    std::int64_t unnoted = order.received(); // from Stripe, or from below level 11
     std::optional<Copies> removed;
     for (const Payment& payment : order.payments) {
         if (payment.at != base::WallTime{}) unnoted -= payment.amount.value_or(0);

@@ -256,7 +256,7 @@ std::vector<std::string> flags_of(const OrderView& order) {
     };
     const auto waits = [](const Refund& refund) { return refund.pending && !refund.failed; };
     const bool owes = balance_of(order) < 0, failed = std::ranges::any_of(order.refunds, &Refund::failed);
-    // Below release_0_2_level, a failed refund raised the charges again.
+    // Below level 10, a failed refund raised the charges again.
     const bool failed_earlier =
         failed && !order.country && order.refunds.back().failed && order.refundable() > 0;
 

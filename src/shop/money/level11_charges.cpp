@@ -1,4 +1,4 @@
-// The charges at release_0_3_level, for its logs and its stored orders. They are a function of the order's
+// The charges at level 11, for its logs and its stored orders. They are a function of the order's
 // totals, and no refund has a purpose. charges.cpp has the present rule.
 
 #include <bookstore/base/mutant.hpp>

@@ -48,8 +48,8 @@ CustomerRow CustomerRow::of(const base::Row& stored) {
 }
 
 Customers::Rows::Rows(record::Tables& tables, std::uint64_t& digest)
-    : AnyArchive(tables, {OrderState::customers_table, "customers", checkout_level},
-                 record::columns_of<CustomerRow>, &digest) {
+    : AnyArchive(tables, {OrderState::customers_table, "customers", 8}, record::columns_of<CustomerRow>,
+                 &digest) {
     layout_.erasable = true;
 }
 
@@ -75,12 +75,10 @@ std::vector<std::uint64_t> Customers::Rows::emptied() const {
 }
 
 Customers::Customers(record::Tables& tables)
-    : counter_rows_(tables, {OrderState::customer_counters_table, "customer_counters", checkout_level},
-                    counters_),
+    : counter_rows_(tables, {OrderState::customer_counters_table, "customer_counters", 8}, counters_),
       rows_(tables, counters_.customers_digest),
-      orders_(tables, {OrderState::customer_orders_table, "customer_orders", checkout_level},
-              &counters_.orders_digest),
-      keys_(tables, {OrderState::customer_keys_table, "customer_keys", checkout_level},
+      orders_(tables, {OrderState::customer_orders_table, "customer_orders", 8}, &counters_.orders_digest),
+      keys_(tables, {OrderState::customer_keys_table, "customer_keys", 8},
             [this](const Key& key) { index(key); }) {}
 
 OrderOutcome Customers::apply(const StoreCustomer& command) {

@@ -27,12 +27,12 @@ std::string_view image_type(std::string_view bytes) {
 }
 
 ImageStore::ImageStore(record::Tables& tables)
-    : images_(tables, {OrderState::images_table, "images", release_0_2_level},
+    : images_(tables, {OrderState::images_table, "images", 10},
               [this](const ImageRow& image) {
                   index(image);
                   files_digest_ += image.file_digest;
               }),
-      files_(tables, {OrderState::image_files_table, "image_files", release_0_2_level}, &files_digest_) {}
+      files_(tables, {OrderState::image_files_table, "image_files", 10}, &files_digest_) {}
 
 OrderOutcome ImageStore::apply(const StoreImage& command) {
     const std::string& file = command.bytes;

@@ -316,23 +316,19 @@ struct OrderState::Impl {
     RecordedNumbers recorded{tables};
     record::Archive<SaleRow> orders{tables, {orders_table, "orders"}, &recorded.orders_digest};
     CursorRow cursor;
-    record::Numbers<CursorRow> cursor_rows{tables, {cursor_table, "cursor", journal_level}, cursor};
-    record::Archive<EntryRow> journal{
-        tables, {journal_table, "journal", journal_level}, &cursor.journal_digest};
-    record::Archive<Movement> movements{
-        tables, {movements_table, "movements", journal_level}, &cursor.movements_digest};
-    record::Table<StockRow, std::unordered_map> stock{tables, {stock_table, "stock", journal_level}};
-    record::Table<OpenOrder> open_orders{tables, {open_orders_table, "open_orders", checkout_level}};
-    record::Archive<PaymentRow> payments{
-        tables, {payments_table, "payments", checkout_level}, &cursor.payments_digest};
+    record::Numbers<CursorRow> cursor_rows{tables, {cursor_table, "cursor", 6}, cursor};
+    record::Archive<EntryRow> journal{tables, {journal_table, "journal", 6}, &cursor.journal_digest};
+    record::Archive<Movement> movements{tables, {movements_table, "movements", 6}, &cursor.movements_digest};
+    record::Table<StockRow, std::unordered_map> stock{tables, {stock_table, "stock", 6}};
+    record::Table<OpenOrder> open_orders{tables, {open_orders_table, "open_orders", 8}};
+    record::Archive<PaymentRow> payments{tables, {payments_table, "payments", 8}, &cursor.payments_digest};
     record::Archive<OrderChangeRow> order_changes{
-        tables, {order_changes_table, "order_changes", checkout_level}, &cursor.changes_digest};
-    record::Table<FollowerRow> followers{tables, {followers_table, "followers", checkout_level}};
+        tables, {order_changes_table, "order_changes", 8}, &cursor.changes_digest};
+    record::Table<FollowerRow> followers{tables, {followers_table, "followers", 8}};
     Customers customers{tables};
     Outbox outbox{tables};
     ImageStore images{tables};
-    record::Table<Versioned<Settings>> settings{tables,
-                                                {settings_table, "latest_settings", release_0_2_level}};
+    record::Table<Versioned<Settings>> settings{tables, {settings_table, "latest_settings", 10}};
     std::vector<StoredEntry> followed; ///< the present page; entries are large, so its memory is used again
 };
 

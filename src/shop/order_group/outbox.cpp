@@ -12,10 +12,10 @@ UnsentMail UnsentMail::of(EntryNumber entry, OrderNumber order, std::string abou
 }
 
 Outbox::Outbox(record::Tables& tables)
-    : mails_(tables, {OrderState::outbox_table, "outbox", release_0_2_level},
+    : mails_(tables, {OrderState::outbox_table, "outbox", 10},
              [this](const UnsentMail& mail) { index(mail); }),
-      account_(tables, {OrderState::stripe_account_table, "stripe_account", release_0_2_level}),
-      keys_(tables, {OrderState::outbox_keys_table, "outbox_keys", release_0_2_level}) {}
+      account_(tables, {OrderState::stripe_account_table, "stripe_account", 10}),
+      keys_(tables, {OrderState::outbox_keys_table, "outbox_keys", 10}) {}
 
 OrderOutcome Outbox::apply(const ChangeMails& command) {
     using Action = ChangeMails::Action;

@@ -153,7 +153,7 @@ private:
         std::set<std::uint64_t> withdrawn; ///< see ImportRules
         std::map<std::uint64_t, std::int64_t> sold, staying;
         std::map<std::uint64_t, std::uint64_t> counts; ///< the entry of each book's last one
-        bool is_0_3 = false; ///< an entry has shown these rules; they may have begun earlier
+        bool has_rules_11 = false; ///< an entry has shown these rules; they may have begun earlier
     };
 
     /// `step` has the books after `entry`.
@@ -176,8 +176,8 @@ private:
         for (const shop::StepLine& line : wrong.lines)
             if (line.shelf != 0 && step.counts[number(line.item)] > number(wrong.entry))
                 ++step.counts[number(line.item)];
-        if (entry.count && !entry.import) step.is_0_3 = true;
-        if (entry.type == shop::entry_type::shop_restored) step.is_0_3 = false;
+        if (entry.count && !entry.import) step.has_rules_11 = true;
+        if (entry.type == shop::entry_type::shop_restored) step.has_rules_11 = false;
         if (!entry.import) return;
         const std::uint64_t item = number(entry.items().at(0));
         Step& former = steps_.back();
@@ -212,7 +212,8 @@ private:
                 other.status == 200 && other.returned && *other.returned < change.call && !seen_.may_forget();
             for (const ImportedRow& row : imports_[other.item])
                 undone[row.entry] = {
-                    row, is_done && std::ranges::lower_bound(steps_, row.entry, {}, &Step::number)->is_0_3};
+                    row,
+                    is_done && std::ranges::lower_bound(steps_, row.entry, {}, &Step::number)->has_rules_11};
         }
         return (!change.returned || seen_.may_forget() ||
                 (change.status == 200 && change.answer.at("undone") == true)) &&
@@ -259,7 +260,7 @@ private:
                                 ? change.body.contains("stock")
                                 : sent.find(R"("counted":)") != std::string::npos ||
                                       sent.find(R"("count")") != std::string::npos;
-        if (counts && steps_.back().is_0_3)
+        if (counts && steps_.back().has_rules_11)
             require(entry.count.has_value(), entry, "is not noted as a count");
         const json::value* reason = change.body.if_contains("reason");
         if (prediction.status >= 400 || !same_books(prediction.books, after) ||

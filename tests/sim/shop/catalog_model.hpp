@@ -37,7 +37,7 @@ struct Prediction {
 };
 /// The inputs of an import, besides the books.
 struct ImportRules {
-    bool planned = false;                            ///< the shop has shop::release_0_2_level
+    bool planned = false;                            ///< the shop has level 10
     std::set<std::uint64_t> withdrawn;               ///< books that an undoing has unlisted
     std::map<std::uint64_t, std::int64_t> sold = {}; ///< or reserved, by id
     const BookSet* after_gap =

@@ -68,7 +68,7 @@ void Simulation::upgrade_next_host() {
 
 void Simulation::note_upgrades() {
     seen_.catalog_upgraded = std::ranges::none_of(former_hosts_, [this](const Host* host) {
-        return host->config().role == Role::catalog && scenario_.upgrade->from_level < shop::details_level;
+        return host->config().role == Role::catalog && scenario_.upgrade->from_level < 7;
     });
 }
 

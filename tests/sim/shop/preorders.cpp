@@ -299,7 +299,7 @@ void Simulation::start_preorder_clients() {
     const auto finish = [this] {
         run_until([this] { return clients_running_ == 0; }, base::seconds(60), "the first pre-orders");
     };
-    if (scenario_.begins_with(shop::release_0_3_level)) { // a queue that takes several steps
+    if (scenario_.begins_with(11)) { // a queue that takes several steps
         start_client([](PreorderClient& client) { return client.announce(); });
         finish();
         for (int i = 0; i < 32; ++i)

@@ -139,7 +139,7 @@ void set_payments(Scenario& s, base::Random& random) {
     s.short_retention = false; // nobody can tell what became of the payments in a gap of the journal
     if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7, 9, 9, 10, 11, 11, 11, 11});
     if (s.upgrade) s.upgrade->stalls = false;
-    if (s.begins_with(shop::release_0_3_level) && one_in(random, 3)) s.config.settings.prices = "without-tax";
+    if (s.begins_with(11) && one_in(random, 3)) s.config.settings.prices = "without-tax";
     // The other clients change prices and stock, and read the books.
     s.clients = 3;
     s.readers = std::min(s.readers, 1u);

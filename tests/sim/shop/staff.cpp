@@ -276,8 +276,8 @@ awaitable<std::vector<Client::ShownBook>> Client::send_change(SentChange& change
         // A frontend that still works below the journal's level changes stock and cost as an earlier release
         // does, and gets only the original members. Such an answer is recorded like one of /lookup.
         const auto& upgrade = context_.scenario.upgrade;
-        if (upgrade && upgrade->from_level < shop::journal_level && change.in_history &&
-            change.status == 200 && change.answer.size() == bookstore::record::original_count<shop::Book>)
+        if (upgrade && upgrade->from_level < 6 && change.in_history && change.status == 200 &&
+            change.answer.size() == bookstore::record::original_count<shop::Book>)
             change.answer = json::object{{"books", json::array(1, change.answer)}};
         break;
     }

@@ -164,7 +164,7 @@ TEST_CASE("a provisional price is for a new book only", "[api][import]") {
         row.values.keeps_cost = true;
     CHECK(summary_of(catalog.import(feed)) == "same 1; added 2");
     CHECK(catalog.state.find(ItemId{2})->cost == 800);
-    shop::fit_before_release_0_2(feed.books[0], true);
+    shop::fit_below_level_10(feed.books[0], true);
     CHECK_FALSE(feed.books[0].has("cost"));
 }
 
@@ -277,7 +277,7 @@ ImportBooks file(std::string_view csv, const std::string& purpose = "") {
 
 struct PresentCatalog : Catalog {
     explicit PresentCatalog(std::string_view csv) {
-        state.apply(shop::PackOrders{});
+        state.apply(shop::SwitchRules{});
         import(file(csv));
     }
     shop::Book book(std::uint64_t id) const { return state.find(ItemId{id})->book(); }
@@ -362,7 +362,7 @@ TEST_CASE("a row finds a book that was stored with the condition New", "[api][im
         shop::EditBook edit{ItemId{1}, {{}, {"condition"}}};
         edit.patch.values.condition = "New";
         catalog.state.apply(edit);
-        catalog.state.apply(shop::PackOrders{.release_0_4 = true});
+        catalog.state.apply(shop::SwitchRules{.level_12 = true});
         CHECK(summary_of(catalog.import(file(csv))) == "same 1");
     }
 }
@@ -587,7 +587,7 @@ TEST_CASE("a delivery has the checksum of one with the same copies, in any rows"
 TEST_CASE("a file that release 0.2.0 took without conditions and volumes finds its books", "[api][import]") {
     Catalog catalog;
     catalog.import(file("isbn,title,price\n#,Tides,18\n,Annals,40\n%,Odes,9"));
-    catalog.state.apply(shop::PackOrders{});
+    catalog.state.apply(shop::SwitchRules{});
     ImportBooks again =
         file("sku,isbn,title,condition,volume,price\nA1,#,Tides,Fine,,18\nA2,#,Tides,Poor,,18\n"
              ",,Annals,,1,40\n,,Annals,,2,40\nA3,%,Odes,Good,,4");
@@ -602,7 +602,7 @@ TEST_CASE("a file that release 0.2.0 took without conditions and volumes finds i
 TEST_CASE("a later volume or a used copy does not replace a book of release 0.2.0", "[api][import]") {
     Catalog catalog;
     catalog.import(file("isbn,title,price,stock\n#,Tides,18,10\n,Annals,40,1"));
-    catalog.state.apply(shop::PackOrders{});
+    catalog.state.apply(shop::SwitchRules{});
     const auto results =
         catalog.import(file("isbn,title,condition,volume,price\n#,Tides,Fine,,18\n,Annals,,2,40")).results;
     CHECK(results.at(0).reason == "ambiguous");

@@ -129,7 +129,7 @@ TEST_CASE("a shop of an earlier release gets a delivery or a count as one stock 
 
 TEST_CASE("a delivery does not wait for the end of an upgrade", "[ctl][catalogue]") {
     const FakeShop shop([](const http::Request& request) {
-        return request.path == "/v1/book-batches" ? roles::feature_level_response(shop::release_0_3_level)
+        return request.path == "/v1/book-batches" ? roles::feature_level_response(11)
                                                   : three_editions(request);
     });
     const TempFile file("id,quantity\n3,1\n");

@@ -202,7 +202,7 @@ TEST_CASE("a file that cannot be read to its end imports nothing", "[ctl][import
 
 TEST_CASE("a shop that is not upgraded gets no import, and a dry run only checks the file", "[ctl][import]") {
     const http::Response refusal =
-        GENERATE(http::problem(404, "No such route."), roles::feature_level_response(shop::details_level));
+        GENERATE(http::problem(404, "No such route."), roles::feature_level_response(7));
     ctl::FakeShop shop([&](const http::Request&) { return refusal; });
     const ctl::TempFile file(".jsonl", three_books);
     const auto ran = ctl::at(shop.address(), {"import", file.path(), "--timeout=1"});

@@ -43,7 +43,7 @@ std::optional<shop::Order> find(ShopCluster& shop, unsigned replica, std::uint64
     return answer->order;
 }
 
-constexpr std::uint64_t without_journal = shop::journal_level - 1;
+constexpr std::uint64_t without_journal = 5;
 
 TEST_CASE("a new shop without a journal opens, sells, and both sides agree", "[roles][shop]") {
     ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);

@@ -69,7 +69,7 @@ Sale random_sale(base::Random& random, bool on_top) {
 /// A catalog of level 11 with the sale as order 1, which is paid, shipped and invoiced.
 struct Sold : test::CheckoutShop {
     explicit Sold(const Sale& sale) {
-        state.apply(PackOrders{});
+        state.apply(SwitchRules{});
         Reserve wanted = checkout("k", "later");
         wanted.lines.clear();
         for (const SoldLine& line : sale.lines) {

@@ -39,7 +39,7 @@ const std::vector<CatalogCommand> catalog_commands{
     SellAtTotal{{"key", {{ItemId{1}, 2}}, base::WallTime{9}}, int_max},
     MatchQuotedKeys{},
     CountInvoicesByYear{},
-    PackOrders{},
+    SwitchRules{},
     ServeQueues{{ItemId{1}, ItemId{2}}, base::WallTime{9}},
     LimitMemory{id_max},
     RenumberChanges{17, id_max},

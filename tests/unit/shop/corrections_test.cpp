@@ -35,8 +35,8 @@ const ChangeOrder writing_off{.action = Action::adjust, .adjustment = Adjustment
 
 /// The book costs 10.70 and the awaited novel 21.40, both at 7 %; the map costs 11.90 at 19 %.
 struct Shop : test::CheckoutShop {
-    explicit Shop(bool release_0_4 = true) {
-        state.apply(PackOrders{{}, release_0_4});
+    explicit Shop(bool level_12 = true) {
+        state.apply(SwitchRules{{}, level_12});
         Book awaited{novel, "Novel", "sea", 2'140, 0}, goods{map, "Map", "sea", 1'190, 50};
         awaited.orderable = 5'000;
         goods.tax_class = "goods";
@@ -196,7 +196,7 @@ TEST_CASE_METHOD(Shop, "a shortfall of a book without a queue is not forgotten",
 TEST_CASE("adjustments and refunds keep their purpose, also those from before the upgrade",
           "[shop][corrections]") {
     Shop shop(GENERATE(true, false));
-    const auto upgrade = [&] { shop.state.apply(PackOrders{{}, true}); };
+    const auto upgrade = [&] { shop.state.apply(SwitchRules{{}, true}); };
     SECTION("a returned copy takes its discount along") {
         const OrderNumber owed = shop.place({{book, 30}}), paid = shop.place({{book, 10}});
         shop.take(owed, {lowering(book, 3'210), shipping, invoicing});
@@ -247,7 +247,7 @@ TEST_CASE("an order of level 11 keeps the sum that its customer was told", "[sho
     const OrderNumber school = shop.place({{book, 30}});
     CHECK(shop.take(school, {lowering(book, 3'210), shipping, returning({{book, 10}})}).balance == 18'190);
     CHECK(shop.attempt(school, undoing) == CatalogOutcome(NotReady{}));
-    shop.state.apply(PackOrders{{}, true});
+    shop.state.apply(SwitchRules{{}, true});
     CHECK(shop.attempt(school, undoing) == refused(Reason::no_step));
     CHECK(shop.take(school, {paying(18'190)}).balance == 0);
 }

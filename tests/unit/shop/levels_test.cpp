@@ -42,13 +42,13 @@ TEST_CASE("no group accepts a payment method, a status or an entry type without 
     const auto level = [&](const CatalogCommand& command) {
         return shop.state.feature_level_of(encode(command));
     };
-    CHECK(level(test::CheckoutShop::checkout("k", "stripe")) == checkout_level);
+    CHECK(level(test::CheckoutShop::checkout("k", "stripe")) == 8);
     CHECK(level(test::CheckoutShop::checkout("k", "shells")) > feature_level);
 
     const OrderNumber order = shop.reserved(test::CheckoutShop::checkout("k", "later")).order;
     for (const auto member : {&OrderView::status, &OrderView::payment, &OrderView::method}) {
         ChangeOrder change = shop.command(ChangeOrder::Action::ship, order);
-        CHECK(level(change) == checkout_level);
+        CHECK(level(change) == 8);
         change.known.*member = "unheard-of";
         CHECK(level(change) > feature_level);
     }
@@ -58,8 +58,8 @@ TEST_CASE("no group accepts a payment method, a status or an entry type without 
         entry.type = type;
         return OrderState().feature_level_of(encode(FollowJournal{{{}, {record::encode(entry)}}}));
     };
-    CHECK(level_of_type(entry_type::stock_changed) == journal_level);
-    CHECK(level_of_type(entry_type::order_shipped) == checkout_level);
+    CHECK(level_of_type(entry_type::stock_changed) == 6);
+    CHECK(level_of_type(entry_type::order_shipped) == 8);
     CHECK(level_of_type("order.wrapped") > feature_level);
 }
 

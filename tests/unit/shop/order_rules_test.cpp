@@ -167,7 +167,7 @@ TEST_CASE("a recovered catalog takes over the business of the order group", "[sh
     OrderNumber unpaid{};
     const bool packs = GENERATE(false, true);
     for (CheckoutShop* shop : {&ahead, &recovered}) {
-        if (packs) shop->state.apply(PackOrders{});
+        if (packs) shop->state.apply(SwitchRules{});
         open_one = shop->payable("first");
         unpaid = shop->reserved(CheckoutShop::checkout("second", "later")).order;
         shop->entries();

@@ -22,7 +22,7 @@ TEST_CASE("the outbox refuses further mails, and forgets only the oldest failed 
     for (std::uint64_t entry = 1; entry <= Outbox::waiting_max; ++entry)
         state.apply(ChangeMails{add, {mail_of(entry)}});
     const ChangeMails another{add, {mail_of(Outbox::waiting_max + 1)}};
-    CHECK(state.feature_level_of(encode(OrderCommand{another})) == release_0_2_level);
+    CHECK(state.feature_level_of(encode(OrderCommand{another})) == 10);
     CHECK(std::holds_alternative<InvalidCommand>(state.apply(another)));
     for (std::uint64_t entry = 2; entry <= Outbox::failed_max + 2; ++entry)
         state.apply(ChangeMails{update, {mail_of(entry, true)}});

@@ -36,7 +36,7 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(SellAtTotal{{"key", {{ItemId{300}, 2}}, pinned_time}, 2500}, "0c036b657901ac0204f6c1e285e3688827");
     pin(MatchQuotedKeys{}, "0d");
     pin(CountInvoicesByYear{}, "21");
-    pin(PackOrders{}, "2200");
+    pin(SwitchRules{}, "2200");
     pin(ServeQueues{{ItemId{300}}, pinned_time}, "2301ac02f6c1e285e368");
     pin(Update{ItemId{300}, -2, std::nullopt}, "03ac02010300");
     pin(Update{ItemId{300}, std::nullopt, 1250}, "03ac0202c41300");

@@ -129,7 +129,7 @@ TEST_CASE_METHOD(CheckoutShop, "the memory for reservations has a limit", "[shop
 
 TEST_CASE_METHOD(CheckoutShop, "the leader agrees to a checkout exactly when the log would",
                  "[shop][checkout]") {
-    state.apply(PackOrders{});
+    state.apply(SwitchRules{});
     const auto agrees = [&](const std::string& key, std::int64_t copies, std::int64_t total,
                             Quota quota = {}) {
         Reserve trial = checkout(key, "later", copies);
@@ -153,7 +153,7 @@ TEST_CASE_METHOD(CheckoutShop, "the leader agrees to a checkout exactly when the
 
 TEST_CASE_METHOD(CheckoutShop, "an order leaves only the key of its reservation", "[shop][checkout]") {
     const Reservation earlier = reserved(checkout("earlier", "later"));
-    state.apply(PackOrders{});
+    state.apply(SwitchRules{});
     const Reservation later = reserved(checkout("later", "later"));
     const Reservation paid = reserved(payment_for(payable("paid")));
     CHECK(state.find_reservation("later") == nullptr);
@@ -182,7 +182,7 @@ TEST_CASE_METHOD(CheckoutShop, "an order leaves only the key of its reservation"
 }
 
 TEST_CASE_METHOD(CheckoutShop, "the default memory holds a million open orders", "[shop][checkout]") {
-    state.apply(PackOrders{});
+    state.apply(SwitchRules{});
     state.apply(AddBook{
         {.id = ItemId{100}, .title = std::string(60, 't'), .topic = "ds", .cost = 1'999, .stock = 1}});
     Reserve command = checkout(std::string(36, 'k'), "later");

@@ -91,9 +91,9 @@ TEST_CASE("a takeover brings the owner's pages, also across a gap, and undoes ot
 TEST_CASE("an uploaded cover needs its feature level", "[shop][settings]") {
     EditBook edit{ItemId{1}, {{}, {"cover"}}};
     edit.patch.values.cover = "https://covers.example/1.jpg";
-    CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == details_level);
+    CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == 7);
     edit.patch.values.cover = "images/" + image_hash("");
-    CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == release_0_2_level);
+    CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == 10);
 }
 
 TEST_CASE("the catalog refuses a checkout that was priced under other settings", "[shop][settings]") {
@@ -116,7 +116,7 @@ TEST_CASE("a former owner keeps no access that an earlier release has stored", "
     use("ann");
     use("second");
     change({Action::remove, "gone"}); // the log of an earlier release keeps its effect
-    shop.state.apply(PackOrders{.release_0_4 = true});
+    shop.state.apply(SwitchRules{.level_12 = true});
     change({.name = "packer", .role = "staff", .code = "packer"});
     change({Action::remove, "packer"});
     change({.action = Action::mail_link, .code = "mailed", .email = "ann"});

@@ -111,8 +111,7 @@ Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& step, base:
 
 /// Does not wait for the order group's level, because the catalog alone can answer.
 Checking<FoundImports> find_imports(ShopLink& link, base::TimePoint deadline) {
-    if (link.feature_level() < shop::release_0_2_level)
-        co_return feature_level_response(shop::release_0_2_level);
+    if (link.feature_level() < 10) co_return feature_level_response(10);
     const FindImports wanted{};
     CO_TRY(found, co_await link.ask(method::find_imports, wanted, deadline));
     co_return std::move(found);

@@ -112,8 +112,7 @@ Call<std::string> ImageRoutes::read_anywhere(std::string hash, base::TimePoint d
 }
 
 Handling ImageRoutes::read(http::Request& request, ImagePath path) {
-    if (has_order_replica())
-        CO_CHECK(co_await context_.levels.require(shop::release_0_2_level, request.deadline));
+    if (has_order_replica()) CO_CHECK(co_await context_.levels.require(10, request.deadline));
     const std::string& hash = path.hash;
     base::result<std::string> file = std::string();
     if (shop::is_image_url(std::string(shop::image_url_prefix) + hash))
@@ -215,7 +214,7 @@ Handling ImageRoutes::remove_unused(http::Request& request, ImageAge age) {
 void image_routes(Routes& routes, const RouteContext& context) {
     using enum http::Verb;
     using enum http::Access;
-    constexpr std::uint64_t level = shop::release_0_2_level;
+    constexpr std::uint64_t level = 10;
     const auto route = routes.of(std::make_shared<ImageRoutes>(context));
     route(get, "/images/{hash}", {.access = open, .any_query = true}, &ImageRoutes::read);
     route(post, "/v1/images", {administrator, level, BodyType::any, shop::image_bytes_max},

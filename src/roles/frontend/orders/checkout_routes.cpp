@@ -63,7 +63,7 @@ Checked<void> check_waits(const RouteContext& context, const http::Request& requ
                           const shop::Waits& waits) {
     if (waits.special && !is_staff(context.config, request))
         return http::problem(400, "only the staff may place a special_order");
-    return waits == shop::Waits() ? Checked<void>() : context.levels.check(shop::release_0_3_level);
+    return waits == shop::Waits() ? Checked<void>() : context.levels.check(11);
 }
 
 /// The reply under one version of the settings.
@@ -200,7 +200,7 @@ Checking<std::uint64_t> store_customer(const RouteContext& context, shop::StoreC
     CO_TRY(outcome, co_await context.link.store(command, deadline));
     // Another frontend may have heard of the level sooner. A wrong refusal would make the client order again.
     if (std::holds_alternative<shop::KeyReused>(outcome)) {
-        const bool is_certain = co_await context.levels.wait_until_certain(shop::release_0_2_level, deadline);
+        const bool is_certain = co_await context.levels.wait_until_certain(10, deadline);
         if (!is_certain) co_return base::Errc::not_ready;
     }
     const shop::Billing copy{command.customer.name, command.customer.address};
@@ -300,7 +300,7 @@ struct KnownCustomer {
 /// keeps counting for the e-mail address, as after a checkout with an unknown outcome.
 boost::asio::awaitable<void> mark_refused(const RouteContext& context, shop::StoreCustomer customer,
                                           std::uint64_t id, base::TimePoint deadline) {
-    if (id == 0 || !context.levels.has(shop::release_0_4_level)) co_return;
+    if (id == 0 || !context.levels.has(12)) co_return;
     customer.refused = id;
     const base::TimePoint halfway = deadline - (deadline - context.node.scheduler.now()) / 2;
     [[maybe_unused]] const auto outcome = co_await context.link.store(customer, halfway);
@@ -326,7 +326,7 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     else if (id != 0)
         co_await mark_refused(context, known.command, id, deadline);
     if (allowance > 0 && !terms.anonymous && terms.customer == 0 && customer.per_address_max != 1 &&
-        context.levels.has(shop::release_0_4_level) &&
+        context.levels.has(12) &&
         std::ranges::all_of(command.lines, std::bind_front(&ReadHandler::shows_copies, &context.reads))) {
         --allowance;
         // It may be refused, so it leaves the address's last checkout to a simultaneous request.
@@ -390,8 +390,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
     const bool staff = is_staff(node.config, request);
     const bool trusted = staff && !node.config.credentials.administrators.empty();
     const Caller caller{trusted ? 0 : client_number(node.config, request), staff,
-                        context.levels.has_accounts(), node.scheduler.wall_now(),
-                        context.levels.has(shop::release_0_3_level)};
+                        context.levels.has_accounts(), node.scheduler.wall_now(), context.levels.has(11)};
     auto command = checkout_command(node.config, settings, *body, caller);
     std::optional<http::Response> refusal;
     if (!command.value) refusal = http::problem(400, command.problem);

@@ -59,7 +59,7 @@ Handling confirm_again(const RouteContext& context, http::Request& request, OrEm
 void mail_routes(Routes& routes, const RouteContext& context) {
     using enum http::Verb;
     const auto route = routes.of(context);
-    route(post, "/v1/orders/{number}/confirmation", {for_staff.access, shop::release_0_3_level},
+    route(post, "/v1/orders/{number}/confirmation", {.access = for_staff.access, .level = 11},
           &confirm_again);
     route(get, "/v1/mails", for_staff, &handle_mails);
     route(post, "/v1/mails/retry", for_staff, &handle_mails);

@@ -178,7 +178,7 @@ Handling suggest_refund(const RouteContext& context, http::Request& request, Pla
     if (!order) co_return unknown_order();
     const std::vector<shop::SoldLine> all(order->lines.begin(), order->lines.end());
     co_return json::SuggestedRefund{shop::suggested_refund(
-        *order, planned.lines.value_or(shop::lines_asked(all)), context.levels.has(shop::release_0_4_level))};
+        *order, planned.lines.value_or(shop::lines_asked(all)), context.levels.has(12))};
 }
 
 struct PaymentsAfter : FindStrayPayments {

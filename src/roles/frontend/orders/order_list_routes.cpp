@@ -58,7 +58,7 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
     const base::Scheduler& clock = context.node.scheduler;
     const base::TimePoint stop = request.deadline - (request.deadline - clock.now()) / 2;
     const bool searches = !filter.sought.empty();
-    if (searches) CO_CHECK(co_await context.levels.require(shop::release_0_3_level, request.deadline));
+    if (searches) CO_CHECK(co_await context.levels.require(11, request.deadline));
     ListOrders wanted = context.levels.fitted(filter);
     OrderList found;
     do {
@@ -172,7 +172,7 @@ void start_report(const RouteContext& context, http::Request&, http::Responder r
 }
 
 Handling answer_ledger(const RouteContext& context, http::Request& request, LedgerRequest wanted) {
-    CO_CHECK(context.levels.check(shop::release_0_2_level));
+    CO_CHECK(context.levels.check(10));
     CO_TRY(view, co_await context.settings.read(request.deadline));
     const std::string& time_zone = view->settings.time_zone;
     const ReadLedger read = wanted.in(time_zone);
@@ -211,7 +211,7 @@ void order_list_routes(Routes& routes, const RouteContext& context) {
     route(get, "/v1/orders", for_staff, &answer_order_list);
     route(get, "/v1/overdue", for_staff, &answer_overdue);
     route(get, "/v1/ledger", for_owners, &answer_ledger);
-    route(get, "/v1/invoices", {http::Access::owner, shop::release_0_3_level}, &answer_invoices);
+    route(get, "/v1/invoices", {.access = http::Access::owner, .level = 11}, &answer_invoices);
     route(get, "/v1/reports/sales", {http::Access::owner}, &start_report);
 }
 

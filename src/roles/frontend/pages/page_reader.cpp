@@ -12,12 +12,12 @@ Checked<BookListQuery> list_query(const PageAddress& address, std::uint64_t leve
     const auto add = [&](const char* name, const std::string& value) {
         if (!value.empty()) parameters.emplace_back(name, value);
     };
-    const bool knows_authors = level >= shop::release_0_2_level;
+    const bool knows_authors = level >= 10;
     add("limit", std::to_string(list_page_books));
     add("topic", address.topic);
     add("after", address.after);
     add("q", knows_authors || !address.words.empty() ? address.words : address.author);
-    if (level >= shop::details_level) {
+    if (level >= 7) {
         add("sort", address.sort.empty() && !address.words.empty() ? "relevance" : address.sort);
         add("in_stock", address.in_stock ? "true" : "");
     }
@@ -71,8 +71,8 @@ boost::asio::awaitable<void> PageReader::read_list(const PageAddress& address) {
         contents_.has_main = false;
         co_return;
     }
-    contents_.unsorted = level_ < shop::details_level;
-    contents_.has_index = level_ >= shop::release_0_2_level;
+    contents_.unsorted = level_ < 7;
+    contents_.has_index = level_ >= 10;
     Query topics = Query::of(Query::Shape::topics, 0, list_page_topics);
     if (!address.topics_after.empty()) topics.topic = address.topics_after;
     co_await read(topics, contents_.topics);

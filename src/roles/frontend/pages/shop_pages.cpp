@@ -176,8 +176,7 @@ boost::asio::awaitable<SettingsCache::View> ShopPages::prepare(base::TimePoint d
     const auto settings = co_await settings_.read(deadline);
     if (!settings) co_return nullptr;
     // The heartbeats may not have told of the level yet.
-    const std::uint64_t level_min =
-        (*settings)->settings.is_saved() || (*settings)->has_pages ? shop::release_0_2_level : 1;
+    const std::uint64_t level_min = (*settings)->settings.is_saved() || (*settings)->has_pages ? 10 : 1;
     const std::function<bool()> is_known = [this, level_min] {
         return selector_.levels.of(cluster::Role::catalog) >= level_min;
     };
@@ -319,7 +318,7 @@ Handling ShopPages::sitemap(const http::Request& request, SitemapPart wanted) {
     if (const CachedResponse* cached = lease_.live() ? cache_.find(key) : nullptr)
         co_return document_response(*cached, request);
     follow_heartbeats();
-    if (level_ < shop::release_0_2_level) co_return selector_.levels.refusal(shop::release_0_2_level);
+    if (level_ < 10) co_return selector_.levels.refusal(10);
     PageReader reader(reads_, context_.scheduler, level_, request.deadline);
     co_await reader.read_sitemap(books_part);
     const PageContents& contents = reader.contents();

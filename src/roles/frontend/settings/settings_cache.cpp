@@ -110,8 +110,7 @@ boost::asio::awaitable<void> SettingsCache::fetch() {
 
 bool SettingsCache::may_have_saved() const {
     const auto has_level = [](const cluster::ReplicaView& replica) {
-        return replica.role == cluster::Role::catalog &&
-               replica.last.group_feature_level >= shop::release_0_2_level;
+        return replica.role == cluster::Role::catalog && replica.last.group_feature_level >= 10;
     };
     return view_->settings.is_saved() || !view_->staff.empty() ||
            std::ranges::any_of(monitor_.views(), has_level);

@@ -149,7 +149,7 @@ Handling save_settings(const RouteContext& context, http::Request& request, shop
         if (const auto level = context.link.missing_level(shop::encode(proposed)))
             CO_CHECK(context.levels.check(*level));
         // An earlier release can read a region, but would ignore it.
-        if (has_regional_tax(command.settings)) CO_CHECK(context.levels.check(shop::release_0_3_level));
+        if (has_regional_tax(command.settings)) CO_CHECK(context.levels.check(11));
         const auto outcome = co_await context.link.propose(std::move(proposed), request.deadline);
         if (!outcome && refusal && outcome.error() == base::Errc::invalid_argument)
             co_return std::move(*refusal);

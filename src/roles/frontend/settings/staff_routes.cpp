@@ -58,15 +58,15 @@ std::string invitation_link(const cluster::Config& config, const std::string& co
 
 Checking<void> change_staff(const RouteContext& context, const http::Request& request,
                             shop::ChangeStaff change) {
-    CO_CHECK(co_await context.levels.require(
-        change.email ? shop::release_0_3_level : shop::ChangeStaff::feature_level, request.deadline));
+    CO_CHECK(co_await context.levels.require(change.email ? 11 : shop::ChangeStaff::feature_level,
+                                             request.deadline));
     CO_TRY(terms, read_change_terms(request));
     if (terms.expected) co_return http::problem(412, "The staff has no versions; send no condition.");
     const bool has_key = !terms.key.empty();
     // The key of a sign-in is not stored: with the used link, it would yield the token.
     if (change.action == StaffAction::sign_in) terms.key = "sign-in-" + change.token;
     change.terms = keyed_terms(context.node, request, std::move(terms));
-    if (request.person && !change.name.empty() && context.levels.has(shop::release_0_4_level))
+    if (request.person && !change.name.empty() && context.levels.has(12))
         change.device = stored_hash_of(http::bearer(request.headers).value_or(""));
 
     shop::CatalogCommand command = std::move(change);
@@ -271,7 +271,7 @@ void staff_routes(Routes& routes, const RouteContext& context) {
     route(post, "/v1/sign-ins", {http::Access::invited, for_staff.level}, &sign_in_employee);
     route(post, "/v1/sign-ins/preview", {http::Access::invited, for_staff.level}, &preview_sign_in);
     routes.of(std::make_shared<LinkMailer>(context))(
-        post, "/v1/sign-in-links", {http::Access::invited, shop::release_0_3_level}, &LinkMailer::ask);
+        post, "/v1/sign-in-links", {.access = http::Access::invited, .level = 11}, &LinkMailer::ask);
     route(get, "/v1/sign-ins/current", {http::Access::administrator}, &show_sign_in);
     route(delete_, "/v1/sign-ins/current", for_staff, &sign_out_employee);
 }

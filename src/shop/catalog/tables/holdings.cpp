@@ -63,21 +63,18 @@ void Holdings::OrderCounts::add(const HeldOrder& row, std::int64_t sign) {
 
 Holdings::Holdings(record::Tables& tables, ShopRow& shop)
     : shop_(shop),
-      reservations_(tables, {reservations_table, "reservations", checkout_level},
+      reservations_(tables, {reservations_table, "reservations", 8},
                     [this](const Reservation& row) {
                         if (reservation(row.key) != nullptr) throw std::runtime_error("key is a duplicate");
                         index(row, 1);
                     }),
-      orders_(tables, {held_orders_table, "held_orders", checkout_level},
-              [this](const HeldOrder& row) { index(row, 1); }),
-      packed_(tables, {packed_orders_table, "packed_orders", release_0_3_level},
+      orders_(tables, {held_orders_table, "held_orders", 8}, [this](const HeldOrder& row) { index(row, 1); }),
+      packed_(tables, {packed_orders_table, "packed_orders", 11},
               [this](const PackedOrder& row) { index(unpacked(row), 1, &row); }),
-      payments_(tables, {stray_payments_table, "stray_payments", checkout_level},
-                [this](const StrayPayment& row) {
-                    if (payment(row.payment_id) != nullptr)
-                        throw std::runtime_error("payment_id is a duplicate");
-                    index(row, 1);
-                }) {}
+      payments_(tables, {stray_payments_table, "stray_payments", 8}, [this](const StrayPayment& row) {
+          if (payment(row.payment_id) != nullptr) throw std::runtime_error("payment_id is a duplicate");
+          index(row, 1);
+      }) {}
 
 const Reservation* Holdings::reservation(std::string_view key) const {
     if (by_key_.empty()) return nullptr;
@@ -296,7 +293,7 @@ std::vector<CatalogCommand> Holdings::expiries(base::WallTime now, std::size_t l
         cancel(number);
     }
     for (const OrderNumber number : without_money_) {
-        if (!shop_.release_0_4 || due.size() == limit) break;
+        if (!shop_.level_12 || due.size() == limit) break;
         cancel(number);
     }
     return due;

@@ -91,7 +91,7 @@ public:
     /// Drops another reservation with the key of `id`. The catalog whose entries are taken over had forgotten
     /// it.
     void free_key(std::string_view key, EntryNumber id);
-    /// Drops the reservations that have become orders up to this entry, and after PackOrders.
+    /// Drops the reservations that have become orders up to this entry, and after SwitchRules.
     void forget_ordered(EntryNumber last);
     /// Drops the reservations and orders that were closed up to this entry.
     void forget(EntryNumber last);
@@ -108,10 +108,10 @@ public:
     }
     std::int64_t needed_bytes() const { return bytes_ - released_bytes_; } ///< make_room() frees the rest
     const Count& open_checkouts() const { return open_checkouts_; }
-    // From release_0_4_level on, orders that wait do not count.
-    const Count& unpaid_orders() const { return (shop_.release_0_4 ? due_ : all_).unpaid; }
+    // From level 12 on, orders that wait do not count.
+    const Count& unpaid_orders() const { return (shop_.level_12 ? due_ : all_).unpaid; }
     const Count& free_orders() const {
-        return (shop_.release_0_4 ? due_ : all_).free;
+        return (shop_.level_12 ? due_ : all_).free;
     } ///< open ones of strangers
     /// Copies of open orders, which still stand on the shelf.
     std::int64_t ordered_copies(ItemId item) const;

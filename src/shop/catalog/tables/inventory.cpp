@@ -39,7 +39,7 @@ std::uint64_t name_key(const Book& book, bool has_isbn) {
 
 /// For a change of a book's copies alone.
 void raise_version(StoredBook& book, ShopRow& shop) {
-    if (shop.release_0_4 && book.details_version == 0) book.details_version = book.change_number;
+    if (shop.level_12 && book.details_version == 0) book.details_version = book.change_number;
     book.change_number = ++shop.changes;
 }
 
@@ -55,7 +55,7 @@ Inventory::Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* o
                  index(stored, book);
                  shop_.changes = std::max(shop_.changes, book.change_number);
              }),
-      descriptions_(tables, {descriptions_table, "descriptions", details_level}, &shop.descriptions_digest) {}
+      descriptions_(tables, {descriptions_table, "descriptions", 7}, &shop.descriptions_digest) {}
 
 Inventory::Books Inventory::books_after(const ById& books, ItemId after, std::size_t limit) {
     Books page;

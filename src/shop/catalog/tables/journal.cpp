@@ -75,13 +75,13 @@ base::result<Entry> decode_entry(std::string_view bytes) {
 
 Journal::Journal(record::Tables& tables, ShopRow& shop)
     : shop_(shop),
-      waiting_(tables, {waiting_entries_table, "waiting_entries", journal_level},
+      waiting_(tables, {waiting_entries_table, "waiting_entries", 6},
                [this](const WaitingEntry& row) {
                    const auto entry = decode_entry(row.entry);
                    if (!entry || entry->number != row.number) throw std::runtime_error("entry is invalid");
                    note(row, *entry);
                }),
-      pages_(tables, {confirmed_entries_table, "confirmed_entries", journal_level}, nullptr) {}
+      pages_(tables, {confirmed_entries_table, "confirmed_entries", 6}, nullptr) {}
 
 Cursor Journal::head() const {
     return waiting_.empty() ? confirmed() : Cursor{waiting_.back().number, waiting_.back().hash};

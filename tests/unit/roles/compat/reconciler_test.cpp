@@ -12,7 +12,7 @@ namespace {
 
 using cluster::Role;
 
-constexpr std::uint64_t without_journal = shop::journal_level - 1;
+constexpr std::uint64_t without_journal = 5;
 
 std::string key_of(std::size_t sale) {
     return "left" + std::to_string(sale);
@@ -113,7 +113,7 @@ TEST_CASE("a recovered catalog never answers a purchase with the number of anoth
 
 TEST_CASE("a recovered catalog continues above all numbers that the clock has reached",
           "[roles][reconciler]") {
-    ShopCluster shop(1, 1, std::chrono::hours(24), GENERATE(+without_journal, +shop::journal_level));
+    ShopCluster shop(1, 1, std::chrono::hours(24), GENERATE(+without_journal, 6));
     REQUIRE(shop.run_until_ready());
     const std::vector<shop::Line> lines{{shop::ItemId{1}, 1}};
     CHECK(shop.buy(0, "first", lines).value().order.number == shop::OrderNumber{1});

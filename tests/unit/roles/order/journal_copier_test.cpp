@@ -3,7 +3,7 @@
 #include "roles/link/change_route.hpp"
 #include "support/catch_result.hpp"
 
-namespace bookstore::roles::follower_test {
+namespace bookstore::roles::journal_copier_test {
 namespace {
 
 using base::Errc;
@@ -166,7 +166,7 @@ TEST_CASE("a catalog takes nothing over from a disk that has lost a row", "[role
 }
 
 TEST_CASE("a leader refuses what its group cannot decode", "[roles][levels]") {
-    ShopCluster shop(1, 1, std::chrono::hours(24), shop::journal_level - 1);
+    ShopCluster shop(1, 1, std::chrono::hours(24), 5);
     REQUIRE(shop.run_until_ready());
     shop::Update signed_update{shop::ItemId{1}, 1, std::nullopt};
     signed_update.terms.author.name = "alice";
@@ -204,7 +204,7 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
                               shop.client};
     // The change gets its author, which needs the journal's level. Then the level turns out to be lower.
     int asked = 0;
-    ShopLink link(context, nullptr, [&] { return shop::journal_level - (++asked > 2 ? 1 : 0); });
+    ShopLink link(context, nullptr, [&] { return 6 - (++asked > 2 ? 1 : 0); });
     const ChangeContext path{link, nullptr};
     const shop::CatalogCommand command = shop::Update{shop::ItemId{1}, 1, std::nullopt};
     http::Request request;
@@ -215,4 +215,4 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
 }
 
 } // namespace
-} // namespace bookstore::roles::follower_test
+} // namespace bookstore::roles::journal_copier_test

@@ -16,7 +16,7 @@ namespace {
 
 using boost::asio::awaitable;
 using cluster::Role;
-using order::JournalFollower;
+using order::JournalConsumer;
 using Numbers = std::vector<std::uint64_t>;
 using Texts = std::vector<std::string>;
 
@@ -211,10 +211,10 @@ TEST_CASE("a follower waits for an entry that the disk has lost", "[roles][notif
 TEST_CASE("the cursor is rarely stored for entries that need no mail", "[roles][notifier][limits]") {
     NotifyingShop shop(with_mail());
     REQUIRE(shop.buy(0, "plain", {{shop::ItemId{1}, 1}}));
-    shop.restock(JournalFollower::passed_entries_max - 9);
+    shop.restock(JournalConsumer::passed_entries_max - 9);
     CHECK(shop.stored_cursor() == 0);
     shop.restock(2);
-    CHECK(shop.stored_cursor() == JournalFollower::passed_entries_max + 1); // the end of that page
+    CHECK(shop.stored_cursor() == JournalConsumer::passed_entries_max + 1); // the end of that page
     CHECK(shop.mails.empty());
 }
 
@@ -225,7 +225,7 @@ TEST_CASE("a shop without the settings has no follower", "[roles][notifier]") {
 }
 
 TEST_CASE("without an outbox, misspelt domains stop the mail only for a while", "[roles][notifier][limits]") {
-    NotifyingShop shop(with_mail(), 1, shop::release_0_2_level - 1);
+    NotifyingShop shop(with_mail(), 1, 9);
     shop.refusals["a@typo.example"] = {.status = 450, .body = "450 4.1.2 Domain not found"};
     shop.check_out("a@typo.example");
     shop.check_out("a@typo.example");
