@@ -253,6 +253,37 @@ void OrderView::derive() {
                       : payment_status::paid;
 }
 
+std::vector<std::int64_t> basis_of(const OrderView& order, const StaffStep& step) {
+    if (step.kind == step_kind::shipment) return {}; // it moves no money, and a later return is a later step
+    std::int64_t other_refunds = order.refunded.value_or(0);
+    for (const Refund& own : refunds_of(order, step))
+        other_refunds -= own.amount;
+    return {order.is_cancelled() ? 0 : copies_left(order), order.received(), other_refunds,
+            order.charged_back(), sum_of(ordered_prices(order))};
+}
+
+std::vector<Refund> refunds_of(const OrderView& order, const StaffStep& step) {
+    std::vector<Refund> refunds;
+    for (std::size_t i = 0; i < step.methods.size(); ++i)
+        if (const auto own =
+                std::ranges::find(order.refunds, std::to_string(number(step.entry) + i), &Refund::id);
+            own != order.refunds.end())
+            refunds.emplace_back(*own).method = step.methods[i];
+    return refunds;
+}
+
+void follow_steps(OrderView& order, const Entry& entry, bool forwards) {
+    if (!entry.step) return;
+    StaffStep step = *entry.step;
+    if (!entry.undone) {
+        step.entry = entry.number;
+        step.basis = basis_of(order, step);
+    }
+    std::erase_if(order.steps, [&](const StaffStep& one) { return one.entry >= step.entry; });
+    if (forwards != entry.undone.has_value()) order.steps.push_back(std::move(step));
+    if (order.steps.size() > StaffStep::count_max) order.steps.erase(order.steps.begin());
+}
+
 void open_account(OrderView& order) {
     if (order.received() > 0)
         order.payments = {

@@ -65,16 +65,6 @@ std::string method_of(const OrderView& order, const Refund& refund);
 /// Divides a refund among the methods by which the money came, beginning with the last payment.
 std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund);
 
-// ---- invoices.cpp ----
-
-/// The figures of the change between two states of an order that have the same rates, as below
-/// level 11.
-Invoice invoice_between(const OrderView& before, const OrderView& after);
-/// The figures that the order's papers lack to show its charges.
-Invoice missing_figures(const OrderView& order);
-/// Adds the day of supply and the state of the payment.
-void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base::WallTime> shipped_at);
-
 // ---- ledger.cpp ----
 
 /// The largest debt that corrected addresses can explain.
@@ -82,15 +72,14 @@ std::int64_t further_tax(const OrderView& order);
 /// Whether the order waits, although a dispute or a refund in Stripe's dashboard has taken all its money.
 bool waits_without_money(const OrderView& order);
 
-// ---- order_undo.cpp ----
+// ---- order_view.cpp ----
 
+/// See StaffStep::basis. Orders store these sums, so their list must stay as it is.
+std::vector<std::int64_t> basis_of(const OrderView& order, const StaffStep& step);
 /// The refunds that `step` has made, and that are not taken back.
 std::vector<Refund> refunds_of(const OrderView& order, const StaffStep& step);
 /// For an entry that begins or undoes a step: changes OrderView::steps. Call it after all other changes.
 void follow_steps(OrderView& order, const Entry& entry, bool forwards);
-
-// ---- order_view.cpp ----
-
 /// Records the charges and the payment of a checkout that has no account.
 void open_account(OrderView& order);
 /// The opposite of advance(), for an entry that was never committed. A later `pay_by` stays, and so does

@@ -5,19 +5,10 @@
 
 #include <bookstore/base/mutant.hpp>
 
-#include "shop/money/arithmetic.hpp"
+#include "shop/money/purposes.hpp"
 
 namespace bookstore::shop {
 namespace {
-
-using Copies = std::vector<std::int64_t>; ///< for each line
-
-Copies returned_copies(const OrderView& order) {
-    Copies copies(order.lines.size());
-    std::ranges::transform(order.lines, copies.begin(),
-                           [](const OrderLine& line) { return line.returned.value_or(0); });
-    return copies;
-}
 
 /// They have left the order while it waited, so they are never charged.
 Copies unsupplied_copies(const OrderView& order) {
@@ -47,28 +38,11 @@ std::optional<Copies> removed_before_payment(const OrderView& order) {
     return unnoted >= order.total ? Copies(order.lines.size()) : removed;
 }
 
-/// The position of its charge; without an item, that of the shipping.
-std::size_t charge_of(ItemId item, const OrderView& order) {
-    return static_cast<std::size_t>(std::ranges::find(order.lines, item, &SoldLine::item) -
-                                    order.lines.begin());
-}
-
-/// As the order shows it: without the tax on top.
-std::int64_t shown_price(const OrderView& order, std::size_t i) {
-    return i < order.lines.size() ? order.lines[i].quantity * order.lines[i].cost
-                                  : order.shipping.value_or(0);
-}
-
 Charges named_adjustments(const OrderView& order) {
     Charges sums(order.lines.size() + 1);
     for (const Adjustment& one : order.adjustments)
         sums[charge_of(one.item, order)] -= one.write_off ? 0 : one.amount;
     return sums;
-}
-
-/// The share `part` / `whole` of `amount`, and at most all of it.
-std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole) {
-    return part <= 0 ? 0 : apportion(amount, {part, std::max<std::int64_t>(whole - part, 0)}).front();
 }
 
 /// Adds the tax on top, at the present rates, to a part of each shown price.
@@ -86,62 +60,11 @@ Charges shown_prices_of_rest(const OrderView& order) {
     return prices;
 }
 
-/// The prices of the copies that are left, and of the shipping, after their discounts.
-Charges agreed_prices(const OrderView& order, const Purposes& purposes) {
-    // The shipping stays if copies came back after the bill was settled.
-    const auto is_for_copies = [](const RefundPart& part) { return part.item != ItemId{}; };
-    const bool was_settled =
-        sum_of(purposes.kept) > 0 || std::ranges::any_of(purposes.refunds, is_for_copies);
-    Charges prices = prices_of_rest(order);
-    if (!was_settled && !has_copies(order)) prices.back() = billed_prices(order).back();
-    return plus(prices, lesser(with_tax(order, purposes.discounts), prices), -1);
-}
-
-/// The money for returned copies that stays charged for them.
-Charges free_kept(const Purposes& purposes) {
-    Charges amounts = plus(purposes.kept, purposes.kept_for_tax, -1);
-    for (std::int64_t& amount : amounts)
-        amount = std::max<std::int64_t>(amount, 0);
-    return amounts;
-}
-
-std::int64_t bill_of(const OrderView& order, const Purposes& purposes) {
-    return sum_of(agreed_prices(order, purposes)) + sum_of(free_kept(purposes));
-}
-
 std::int64_t written_off(const OrderView& order) {
     std::int64_t sum = 0;
     for (const Adjustment& one : order.adjustments)
         sum -= one.write_off ? one.amount : 0;
     return sum;
-}
-
-/// The refunded money whose purpose is unknown.
-std::int64_t goodwill_of(const OrderView& order, const Purposes& purposes) {
-    std::int64_t rest = granted_refunds(order) - purposes.goodwill_for_tax;
-    for (const RefundPart& part : purposes.refunds)
-        rest -= part.amount;
-    return rest;
-}
-
-/// The part of the bill that the customer has not paid, whatever was written off. Below 0: the shop's debt.
-std::int64_t unpaid_part(const OrderView& order, const Purposes& purposes) {
-    return bill_of(order, purposes) - goodwill_of(order, purposes) - order.received() +
-           granted_refunds(order);
-}
-
-/// The sum of `bill` with the order's present tax.
-std::int64_t price_of(const ForgivenBill& bill, const OrderView& order) {
-    const Charges prices = prices_without(order, bill.returned);
-    const Charges discounts = with_tax(order, plus(Charges(prices.size()), bill.discounts));
-    return sum_of(prices) - sum_of(lesser(discounts, prices));
-}
-
-/// The write-offs, less the tax that corrected addresses have taken from their bill since.
-std::int64_t write_offs_left(const OrderView& order, const Purposes& purposes) {
-    const std::optional<ForgivenBill>& bill = purposes.forgiven_bill;
-    if (!bill) return written_off(order);
-    return std::max<std::int64_t>(std::min(price_of(*bill, order) - bill->rest, written_off(order)), 0);
 }
 
 /// A write-off or a waived tax forgives only what is still unpaid.
@@ -151,60 +74,7 @@ std::int64_t forgiven(const OrderView& order, const Purposes& purposes) {
         std::min(unpaid_part(order, purposes), write_offs_left(order, purposes) + purposes.waived_tax), 0);
 }
 
-// ---- Money for returned copies under another tax ----
-
-/// The charge at another price of its line, whose price without tax is `shown`.
-std::int64_t repriced(const EarlierCharge& charge, std::int64_t price, std::int64_t shown) {
-    if (price == charge.price) return charge.amount;
-    return fraction(price, fraction(shown, charge.amount, charge.price), shown);
-}
-
-/// The money for returned copies in `charge` under the order's present tax. `i` is its position.
-std::int64_t kept_in(const EarlierCharge& charge, const OrderView& order, const Purposes& purposes,
-                     std::size_t i) {
-    const std::int64_t amount = repriced(charge, ordered_prices(order)[i], shown_price(order, i));
-    return std::max<std::int64_t>(amount - agreed_prices(order, purposes)[i], 0);
-}
-
-/// The charge before the corrections, unless money has changed it since. Each correction starts from there,
-/// so that roundings do not add up.
-EarlierCharge uncorrected_charge(const OrderView& order, const Purposes& purposes, std::size_t i) {
-    if (i < purposes.uncorrected.size() && purposes.uncorrected[i].price > 0 &&
-        kept_in(purposes.uncorrected[i], order, purposes, i) == purposes.kept[i])
-        return purposes.uncorrected[i];
-    if (purposes.kept[i] == 0) return {};
-    return {agreed_prices(order, purposes)[i] + purposes.kept[i], ordered_prices(order)[i]};
-}
-
-void set_kept(Purposes& purposes, const OrderView& order, std::size_t i, const EarlierCharge& charge) {
-    purposes.uncorrected.resize(purposes.kept.size());
-    purposes.uncorrected[i] = charge;
-    purposes.kept[i] = kept_in(charge, order, purposes, i);
-}
-
-/// Charges the copies again that `part` has refunded. Its `amount` has the tax of its own time.
-void keep_again(Purposes& purposes, const OrderView& order, const RefundPart& part, std::int64_t amount) {
-    const std::size_t i = charge_of(part.item, order);
-    const std::int64_t price = ordered_prices(order)[i];
-    if (part.price == 0 || part.price == price) {
-        purposes.kept[i] += amount;
-        return;
-    }
-    EarlierCharge charge = uncorrected_charge(order, purposes, i);
-    if (charge.price == 0) charge = {agreed_prices(order, purposes)[i], price};
-    set_kept(purposes, order, i, {repriced(charge, part.price, shown_price(order, i)) + amount, part.price});
-}
-
 // ---- The purposes of refunds ----
-
-/// Adds it if it is missing under the present tax.
-RefundPart& part_for(Purposes& purposes, const Refund& refund, ItemId item) {
-    const auto same = std::ranges::find_if(purposes.refunds, [&](const RefundPart& part) {
-        return part.refund == refund.id && part.item == item && part.price == 0;
-    });
-    return same != purposes.refunds.end() ? *same
-                                          : purposes.refunds.emplace_back(RefundPart{refund.id, item});
-}
 
 /// Gives `amount` of the newest refunds a purpose: see RefundPart::item.
 void earmark(Purposes& purposes, const OrderView& order, ItemId item, std::int64_t amount) {
@@ -217,18 +87,6 @@ void earmark(Purposes& purposes, const OrderView& order, ItemId item, std::int64
         part_for(purposes, refund, item).amount += std::min(free, amount);
         amount -= free;
     }
-}
-
-void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts) {
-    if (MUTANT("refunds-at-average-rate")) return;
-    for (std::size_t i = 0; i < order.lines.size(); ++i)
-        earmark(purposes, order, order.lines[i].item, amounts[i]);
-    purposes.kept = plus(purposes.kept, amounts, -1);
-}
-
-/// Up to `most` of the goodwill that has repaid a lower tax is goodwill again.
-void free_goodwill(Purposes& purposes, std::int64_t most) {
-    purposes.goodwill_for_tax -= std::min(std::max<std::int64_t>(most, 0), purposes.goodwill_for_tax);
 }
 
 /// Removes the purposes of a refund that was taken back. After a failed one, they may be under another id.
@@ -287,98 +145,92 @@ void add_discount(Purposes& purposes, const OrderView& order, const Adjustment& 
     purposes.kept = plus(purposes.kept, lesser(beyond, free_kept(purposes)), -1);
 }
 
-// ---- Corrected addresses ----
-
-/// `order` does not have the write-off yet.
-void note_write_off(Purposes& purposes, const OrderView& order, const Adjustment& write_off) {
-    if (order.added_tax.empty()) return;
-    ForgivenBill bill{returned_copies(order), purposes.discounts};
-    bill.rest = price_of(bill, order) - write_offs_left(order, purposes) + write_off.amount;
-    purposes.forgiven_bill = std::move(bill);
-}
-
-/// A paid order may owe the tax of a corrected address. The money for returned copies pays that first.
-void pay_debt_from_kept(Purposes& purposes, const OrderView& order) {
-    const Charges used = part_of(unpaid_part(order, purposes), free_kept(purposes));
-    if (!order.is_cancelled() && sum_of(used) > 0) purposes.kept_for_tax = plus(used, purposes.kept_for_tax);
-}
-
-/// Lets `refund` pay for the copies that it comes with, whose unrefunded prices are `returned`. Returns that
-/// part. The last copies pay a tax that is owed first, so that refunding all the money leaves no debt.
-std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund,
-                           Charges& returned) {
-    returned.resize(purposes.kept.size());
-    const Charges amounts =
-        part_of(refund, lesser(returned, has_copies(order) ? purposes.kept : free_kept(purposes)));
-    pay_for_copies(purposes, order, amounts);
-    returned = plus(returned, amounts, -1);
-    if (sum_of(amounts) > 0 && !purposes.kept_for_tax.empty()) {
-        purposes.kept_for_tax = lesser(purposes.kept_for_tax, purposes.kept);
-        pay_debt_from_kept(purposes, order);
-    }
-    return sum_of(amounts);
-}
-
-/// The tax was deducted from a full refund, so the customer has paid it, unless that refund is taken back.
-void deduct_tax_from_refund(Purposes& purposes, const OrderView& order) {
-    if (sum_of(free_kept(purposes)) > 0 || order.refunds.empty()) return;
-    for (std::size_t i = 0; i < order.lines.size(); ++i)
-        if (purposes.kept[i] > 0)
-            part_for(purposes, order.refunds.back(), order.lines[i].item).deducted +=
-                std::exchange(purposes.kept[i], 0);
-    purposes.kept_for_tax.clear();
-}
-
-/// The last refund of `order` goes on by another method, so its deduction came too early.
-void undo_deduction(Purposes& purposes, const OrderView& order) {
-    for (RefundPart& part : purposes.refunds)
-        if (part.deducted > 0 && part.refund == order.refunds.back().id)
-            purposes.kept[charge_of(part.item, order)] += std::exchange(part.deducted, 0);
-}
-
-/// Kept money pays for a higher tax, and goodwill repays a lower one. The next change of money stores that.
-Purposes with_tax_paid(Purposes purposes, const OrderView& order) {
-    const std::int64_t fall = std::exchange(purposes.tax_fall, std::nullopt).value_or(0);
-    if (fall > 0) purposes.kept_for_tax.clear();
-    const bool frees_goodwill = fall < 0 && purposes.goodwill_for_tax > 0;
-    free_goodwill(purposes, -fall);
-    pay_debt_from_kept(purposes, order);
-    if (frees_goodwill)
-        pay_for_copies(purposes, order, part_of(goodwill_of(order, purposes), free_kept(purposes)));
-    const std::int64_t debt = -unpaid_part(order, purposes); // no later dispute changes it
-    purposes.goodwill_for_tax +=
-        std::max<std::int64_t>(std::min({fall, debt, goodwill_of(order, purposes)}), 0);
-    return purposes;
-}
-
-/// The purposes that give the order's present charges.
-Purposes present_purposes(const OrderView& order) {
-    return order.purposes ? with_tax_paid(*order.purposes, order) : purposes_of(order);
-}
-
-/// Gives no money a new purpose, because the address may be corrected back. with_tax_paid() does that.
-Purposes after_correction(const Purposes& former, const OrderView& before, const OrderView& after) {
-    if (before.added_tax.empty()) return former; // the prices stay
-    Purposes purposes = former;
-    // A return or an adjustment can settle the rest of a bill. An earlier correction cannot: it may be wrong.
-    const bool was_settled = !former.tax_fall && before.received() > 0 && !before.is_unpaid();
-    if (was_settled || was_paid_in_full(after)) purposes.corrected_after_payment = true;
-    for (std::size_t i = 0; i < purposes.kept.size(); ++i)
-        set_kept(purposes, after, i, uncorrected_charge(before, former, i));
-    for (RefundPart& part : purposes.refunds)
-        if (part.price == 0 && part.item != ItemId{})
-            part.price = ordered_prices(before)[charge_of(part.item, before)];
-    // A bill that was refunded or written off in full before the corrections has no tax.
-    if (!former.tax_fall && sum_of(before.charges) == 0) {
-        purposes.waived_tax = 0;
-        purposes.waived_tax = sum_of(charges_by_purposes(after, purposes));
-    } else {
-        purposes.tax_fall = former.tax_fall.value_or(0) + bill_of(before, former) - bill_of(after, purposes);
-    }
-    return purposes;
-}
-
 } // namespace
+
+Copies returned_copies(const OrderView& order) {
+    Copies copies(order.lines.size());
+    std::ranges::transform(order.lines, copies.begin(),
+                           [](const OrderLine& line) { return line.returned.value_or(0); });
+    return copies;
+}
+
+std::size_t charge_of(ItemId item, const OrderView& order) {
+    return static_cast<std::size_t>(std::ranges::find(order.lines, item, &SoldLine::item) -
+                                    order.lines.begin());
+}
+
+std::int64_t shown_price(const OrderView& order, std::size_t i) {
+    return i < order.lines.size() ? order.lines[i].quantity * order.lines[i].cost
+                                  : order.shipping.value_or(0);
+}
+
+Charges agreed_prices(const OrderView& order, const Purposes& purposes) {
+    // The shipping stays if copies came back after the bill was settled.
+    const auto is_for_copies = [](const RefundPart& part) { return part.item != ItemId{}; };
+    const bool was_settled =
+        sum_of(purposes.kept) > 0 || std::ranges::any_of(purposes.refunds, is_for_copies);
+    Charges prices = prices_of_rest(order);
+    if (!was_settled && !has_copies(order)) prices.back() = billed_prices(order).back();
+    return plus(prices, lesser(with_tax(order, purposes.discounts), prices), -1);
+}
+
+Charges free_kept(const Purposes& purposes) {
+    Charges amounts = plus(purposes.kept, purposes.kept_for_tax, -1);
+    for (std::int64_t& amount : amounts)
+        amount = std::max<std::int64_t>(amount, 0);
+    return amounts;
+}
+
+std::int64_t bill_of(const OrderView& order, const Purposes& purposes) {
+    return sum_of(agreed_prices(order, purposes)) + sum_of(free_kept(purposes));
+}
+
+std::int64_t goodwill_of(const OrderView& order, const Purposes& purposes) {
+    std::int64_t rest = granted_refunds(order) - purposes.goodwill_for_tax;
+    for (const RefundPart& part : purposes.refunds)
+        rest -= part.amount;
+    return rest;
+}
+
+std::int64_t unpaid_part(const OrderView& order, const Purposes& purposes) {
+    return bill_of(order, purposes) - goodwill_of(order, purposes) - order.received() +
+           granted_refunds(order);
+}
+
+std::int64_t price_of(const ForgivenBill& bill, const OrderView& order) {
+    const Charges prices = prices_without(order, bill.returned);
+    const Charges discounts = with_tax(order, plus(Charges(prices.size()), bill.discounts));
+    return sum_of(prices) - sum_of(lesser(discounts, prices));
+}
+
+std::int64_t write_offs_left(const OrderView& order, const Purposes& purposes) {
+    const std::optional<ForgivenBill>& bill = purposes.forgiven_bill;
+    if (!bill) return written_off(order);
+    return std::max<std::int64_t>(std::min(price_of(*bill, order) - bill->rest, written_off(order)), 0);
+}
+
+std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole) {
+    return part <= 0 ? 0 : apportion(amount, {part, std::max<std::int64_t>(whole - part, 0)}).front();
+}
+
+RefundPart& part_for(Purposes& purposes, const Refund& refund, ItemId item) {
+    const auto same = std::ranges::find_if(purposes.refunds, [&](const RefundPart& part) {
+        return part.refund == refund.id && part.item == item && part.price == 0;
+    });
+    return same != purposes.refunds.end() ? *same
+                                          : purposes.refunds.emplace_back(RefundPart{refund.id, item});
+}
+
+void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts) {
+    if (MUTANT("refunds-at-average-rate")) return;
+    for (std::size_t i = 0; i < order.lines.size(); ++i)
+        earmark(purposes, order, order.lines[i].item, amounts[i]);
+    purposes.kept = plus(purposes.kept, amounts, -1);
+}
+
+void free_goodwill(Purposes& purposes, std::int64_t most) {
+    purposes.goodwill_for_tax -= std::min(std::max<std::int64_t>(most, 0), purposes.goodwill_for_tax);
+}
 
 /// A failed refund counts, because the shop still owes it. A lost one waits for the repetition of its return.
 std::int64_t granted_refunds(const OrderView& order) {

@@ -133,7 +133,7 @@ TEST_CASE("the journal is read in pages, and bad parameters reach no replica", "
 TEST_CASE("below its feature level the journal answers 503 with the reason", "[frontend][journal]") {
     JournalShop shop;
     for (auto& [endpoint, report] : shop.reports)
-        report->group_feature_level = 6 - 1;
+        report->group_feature_level = 5;
     shop.scheduler.run_for(seconds(2));
     const auto response = shop.finish(shop.ask("wait=30"));
     CHECK(response.status == 503);

@@ -204,7 +204,7 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
                               shop.client};
     // The change gets its author, which needs the journal's level. Then the level turns out to be lower.
     int asked = 0;
-    ShopLink link(context, nullptr, [&] { return 6 - (++asked > 2 ? 1 : 0); });
+    ShopLink link(context, nullptr, [&] { return ++asked > 2 ? 5u : 6u; });
     const ChangeContext path{link, nullptr};
     const shop::CatalogCommand command = shop::Update{shop::ItemId{1}, 1, std::nullopt};
     http::Request request;

@@ -1,0 +1,111 @@
+// The actions that an order's state allows (docs/design/checkout.md).
+
+#include "shop/catalog/order_decision.hpp"
+
+namespace bookstore::shop {
+
+bool has_room_for_refund(const OrderView& order) {
+    return std::cmp_less(order.refunds.size() + 1, Refund::count_max);
+}
+
+std::optional<Reason> refuse_if(bool condition, Reason reason) {
+    return condition ? std::optional(reason) : std::nullopt;
+}
+
+std::int64_t shop_debt(const OrderView& order) {
+    return std::max<std::int64_t>(order.unexplained - balance_of(order), 0);
+}
+
+std::int64_t customer_debt(const OrderView& order) {
+    return std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
+}
+
+std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bool names_amount,
+                                  bool in_any_state) {
+    using enum OrderAction;
+    if (action == OrderAction::undo) return obstacle_to_undo(order);
+    if (action >= undo_payment && !order.has_account()) return Reason::no_checkout;
+    if ((action == ship || action == ready) && order.waits()) return Reason::waiting;
+    const bool is_full = order.issued().size() >= Invoice::count_max;
+    switch (action) {
+    case pay:
+        if (names_amount && in_any_state && order.has_account())
+            return refuse_if(order.payments.size() >= Payment::count_max, Reason::too_many_records);
+        if (order.is_cancelled() && !(order.has_account() && order.lapsed)) return Reason::not_unpaid;
+        if (!order.is_unpaid() &&
+            !(names_amount && order.has_account() && order.method == payment_method::later))
+            return Reason::not_unpaid;
+        return refuse_if(order.payments.size() >= Payment::count_max || (order.is_cancelled() && is_full),
+                         Reason::too_many_records);
+    case undo_payment:
+        if (order.payments.empty() || order.payments.back().method == money_method::stripe)
+            return Reason::no_payment;
+        return refuse_if(order.payments.back().amount > order.refundable(), Reason::payment_refunded);
+    case ship:
+    case cancel:
+        return refuse_if(!order.is_open(), Reason::not_open);
+    case correct_tracking:
+        return refuse_if(order.status != order_status::completed, Reason::not_shipped);
+    case ready:
+        if (!order.is_open()) return Reason::not_open;
+        if (!order.country.value_or("").empty()) return Reason::no_collection;
+        return refuse_if(order.ready_at.has_value(), Reason::ready_already);
+    case withdraw:
+        return refuse_if(order.is_cancelled() && !order.withdrawn_at, Reason::cancelled);
+    case invoice:
+        return refuse_if(order.is_cancelled() && order.invoice() == nullptr, Reason::cancelled);
+    case adjust:
+    case replace_invoice:
+        if (order.is_cancelled()) return Reason::cancelled;
+        return refuse_if(is_full || (action == adjust && order.adjustments.size() >= Adjustment::count_max),
+                         Reason::too_many_records);
+    case take_back:
+    case change_tax:
+    case undo_refund:
+        return refuse_if(is_full && !order.is_cancelled(), Reason::too_many_records);
+    default:
+        return std::nullopt;
+    }
+}
+
+std::int64_t refund_max(const OrderView& order) {
+    return std::max<std::int64_t>(order.refundable() + order.unexplained, 0);
+}
+
+std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool totals) {
+    using enum OrderAction;
+    if (accounts && order.is_checkout() && !order.has_account()) {
+        OrderView opened = order;
+        open_account(opened);
+        return actions_of(opened, accounts, totals);
+    }
+    const bool takes_returns = order.has_account() || !order.is_open();
+    std::vector<std::string> actions;
+    const auto offer = [&](const char* name, OrderAction action, bool useful = true) {
+        if (useful && !obstacle_to(action, order)) actions.emplace_back(name);
+    };
+    offer("pay", pay);
+    if (obstacle_to(pay, order) && !obstacle_to(pay, order, true, totals)) actions.emplace_back("pay_more");
+    offer("undo_payment", undo_payment);
+    offer("ship", ship);
+    offer("correct_tracking", correct_tracking);
+    offer("ready", ready);
+    offer("cancel", cancel);
+    offer("return", take_back,
+          takes_returns && !order.is_cancelled() && copies_left(order) > (order.is_open() ? 1 : 0));
+    offer("refund", take_back, takes_returns && refund_max(order) > 0 && has_room_for_refund(order));
+    offer("invoice", invoice, order.invoice() == nullptr);
+    offer("withdraw", withdraw, !order.withdrawn_at);
+    if (!totals) return actions;
+    const auto by_staff = [](const Refund& refund) {
+        return !refund.method.empty() && refund.method != money_method::stripe;
+    };
+    offer("adjust", adjust, sum_of(order.charges) > 0);
+    offer("write_off", adjust, customer_debt(order) > 0);
+    offer("undo_refund", undo_refund, std::ranges::any_of(order.refunds, by_staff));
+    offer("replace_invoice", replace_invoice, order.invoice() != nullptr);
+    offer("undo", OrderAction::undo);
+    return actions;
+}
+
+} // namespace bookstore::shop

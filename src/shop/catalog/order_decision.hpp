@@ -1,0 +1,132 @@
+#pragma once
+
+/// \file
+/// The decisions about an order that exists (docs/design/checkout.md). order_view.cpp makes their changes.
+/// Logs have commands of earlier releases. So an order without an account keeps the rules from below level
+/// 10, and one without OrderView::by_totals keeps the charges from below level 11.
+
+#include "shop/catalog/catalog.hpp"
+#include "shop/money/arithmetic.hpp"
+
+namespace bookstore::shop {
+
+using Reason = Refused::Reason;
+using OrderAction = ChangeOrder::Action;
+
+// ---- order_conditions.cpp ----
+
+/// The last refund is kept for a cancellation.
+bool has_room_for_refund(const OrderView& order);
+std::optional<Reason> refuse_if(bool condition, Reason reason);
+/// The money that the shop owes, apart from lost refunds.
+std::int64_t shop_debt(const OrderView& order);
+/// The money that the customer owes, apart from lost refunds.
+std::int64_t customer_debt(const OrderView& order);
+/// `names_amount`: money that has really arrived is booked even when the order is paid, and with
+/// `in_any_state` also when it is cancelled or was paid at Stripe.
+std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bool names_amount = false,
+                                  bool in_any_state = false);
+
+inline OrderView without_charges(OrderView order) {
+    order.status = order_status::cancelled;
+    std::ranges::fill(order.charges, 0);
+    return order;
+}
+
+/// Decides one command. It may publish several entries, but none before a refusal.
+class OrderDecision {
+public:
+    /// `terms` has the author and the key for all entries.
+    OrderDecision(Catalog& catalog, OrderView order, Entry terms, bool opens_account);
+
+    CatalogOutcome decide(const ChangeOrder& command);
+    /// See serve_order().
+    CatalogOutcome serve(const StoredBook& book);
+    /// The order's papers add up to 0.
+    CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing);
+
+private:
+    CatalogOutcome done() const { return outcome_; }
+
+    bool by_purposes() const { return by_totals_ && (catalog_.rules_level() >= 12 || order_.purposes); }
+
+    // ---- order_rules.cpp ----
+
+    CatalogOutcome with_credit_note(const auto& action);
+    CatalogOutcome act(const ChangeOrder& command);
+    /// An order that becomes unpaid near or after its deadline gets a day, so that the staff can correct it.
+    std::optional<base::WallTime> later_deadline() const;
+    /// Completes an entry that opens the order again, and returns its Booking::former.
+    std::string describe_reopening(Entry& made) const;
+    /// Changes nothing when copies are missing.
+    OutOfStock reopen();
+    CatalogOutcome track(std::string_view type, const std::string& tracking);
+    CatalogOutcome cancel(const std::string& reason, bool restock, std::int64_t refund, bool later);
+    /// Enters the copies of a return into `made`.
+    std::optional<Reason> take_copies_back(const Return& wanted, Entry& made) const;
+    /// With a `method` the staff has paid the money back, so Stripe is not asked.
+    CatalogOutcome take_back(const Return& wanted, const std::string& method, bool unavailable = false);
+    /// For a book that never arrives. Money that the staff has to send stays a debt.
+    CatalogOutcome remove_waiting(const OrderLine& line);
+    CatalogOutcome take_away(const OrderLine& line, const StoredBook& book, const ShortBook& missing);
+    /// Such an order must not get copies before one that is paid. Returns `outcome` if the order stays.
+    CatalogOutcome cancel_without_money(CatalogOutcome outcome);
+    /// Each refund of the step has its own method, and so its own entry.
+    CatalogOutcome undo();
+    CatalogOutcome note_correction(const std::string& members);
+
+    // ---- order_money_rules.cpp ----
+
+    CatalogOutcome pay(Payment payment);
+    /// Copies that came back without a refund leave the debt, as in an order that was never paid.
+    CatalogOutcome undo_payment();
+    CatalogOutcome adjust(Adjustment adjustment);
+    CatalogOutcome undo_refund(const std::string& id);
+    CatalogOutcome remove_refund(const Refund& refund, std::string_view reason);
+    Entry refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const;
+    /// A refund that is new and has failed gets order.refunded first, so that a late event cannot add it.
+    CatalogOutcome note_refund(const Refund& refund);
+    CatalogOutcome cover_refund(const std::string& id);
+    CatalogOutcome note_dispute(const std::string& status, const std::optional<Dispute>& dispute);
+    /// The order keeps the way in which it was priced. So only tax on top changes its charges.
+    CatalogOutcome change_tax(const ChangeOrder& command);
+    /// The charges after a return, without OrderView::by_totals.
+    Charges charges_after(const std::vector<Line>& returned, std::int64_t refund) const;
+
+    // ---- order_entries.cpp ----
+
+    Entry entry(std::string_view type) const;
+    /// The change from the present charges.
+    Charges change_to(const Charges& charges) const;
+    void book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const;
+    /// Replaces the change of the charges in `booking` by the one of charges.cpp or level11_charges.cpp.
+    void book_charges(const Entry& made, Booking& booking, OrderView& after);
+    /// Completes `step`, which begins with `made`.
+    StaffStep recorded(StaffStep step, const Entry& made, const Booking& booking,
+                       const OrderView& after) const;
+    /// Adds all that follows from the order's state after `made`.
+    void complete(Entry& made, Booking& booking);
+    /// Publishes the entry. Below level 11, its credit note follows at once.
+    CatalogOutcome commit(Entry made, Booking booking = {});
+    /// Each method by which the refund of `made` goes back has an entry. `only_stripe`: the rest stays a
+    /// debt.
+    CatalogOutcome commit_refund(Entry made, Booking booking, bool only_stripe = false);
+    void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing);
+    void credit(Invoice note);
+    /// After a credit note for the whole invoice. Without `billing` the recipient stays.
+    void invoice_again(std::uint64_t billing = 0);
+
+    Catalog& catalog_;
+    OrderView order_; ///< after the entries that are published so far
+    const Entry terms_;
+    std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
+    std::optional<Issuer> issuer_;             ///< of a new invoice
+    std::optional<base::WallTime> shipped_at_;
+    bool has_rules_11_ = false;     ///< the rules of level 11 apply
+    bool by_totals_ = false;        ///< the order has OrderView::by_totals, or gets it with the next entry
+    std::optional<StaffStep> step_; ///< that the next entry begins
+    Charges returned_;              ///< see purposes_after()
+    OrderChanged outcome_;
+};
+
+} // namespace bookstore::shop

@@ -1,0 +1,143 @@
+// Completes and publishes the entries and papers of a decision about an order (docs/design/checkout.md).
+
+#include "shop/catalog/order_decision.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+bool may_change_charges(const Entry& entry) {
+    using namespace entry_type;
+    constexpr std::array types{order_paid,     order_unpaid,  order_cancelled, order_reopened, order_returned,
+                               order_refunded, refund_undone, order_adjusted,  tax_changed};
+    return std::ranges::count(types, entry.type) > 0;
+}
+
+} // namespace
+
+Entry OrderDecision::entry(std::string_view type) const {
+    Entry made = terms_;
+    made.type = type;
+    made.order = order_.number;
+    return made;
+}
+
+Charges OrderDecision::change_to(const Charges& charges) const {
+    return charges == order_.charges ? Charges() : plus(charges, order_.charges, -1);
+}
+
+void OrderDecision::book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const {
+    if (!purposes || purposes == order_.purposes) return;
+    booking.purposes = purposes;
+    booking.former_purposes = order_.purposes;
+}
+
+void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView& after) {
+    after.unsent =
+        unsent_after(order_, after, by_purposes() ? refund_for_copies(order_, after, made, returned_) : 0);
+    booking.unsent = after.unsent - order_.unsent;
+    if (!by_purposes()) {
+        booking.charges = change_to(charges_by_totals(after));
+    } else if (may_change_charges(made)) {
+        after.charges = order_.charges;
+        after.derive();
+        const Purposes purposes = purposes_after(order_, after, made, returned_);
+        booking.charges = change_to(charges_by_purposes(after, purposes));
+        book_purposes(booking, purposes);
+    }
+}
+
+StaffStep OrderDecision::recorded(StaffStep step, const Entry& made, const Booking& booking,
+                                  const OrderView& after) const {
+    note_copies(catalog_, step, made, order_, after);
+    if (step.kind == step_kind::shipment) return step;
+    if (step.kind == step_kind::take_back && made.returned.empty()) step.kind = step_kind::refund;
+    if (step.methods.empty() && made.refund > 0) step.methods = {booking.method};
+    if (booking.unexplained != 0) step.methods = {std::string(money_method::stripe)}; // before a restore
+    step.charges = order_.charges;
+    if (by_purposes()) step.purposes = purposes_of(order_);
+    step.unsent = order_.unsent;
+    step.prepays = order_.prepays;
+    return step;
+}
+
+void OrderDecision::complete(Entry& made, Booking& booking) {
+    booking.by_totals = by_totals_ && !order_.by_totals;
+    if (by_totals_ && made.type == entry_type::order_returned && made.refund > 0)
+        booking.gives_back = order_.is_unpaid();
+    if (order_.has_account()) made.booking = booking;
+    made.number = coming_number(catalog_, made); // the id of its refund
+    OrderView after = order_;
+    advance(after, made);
+    if (by_totals_ && !made.undone) book_charges(made, booking, after);
+    if (order_.prepays && after.is_open() && !after.waits()) booking.prepays = false;
+    if (auto step = std::exchange(step_, std::nullopt))
+        made.step = recorded(std::move(*step), made, booking, after);
+}
+
+CatalogOutcome OrderDecision::commit(Entry made, Booking booking) {
+    const OrderView before = order_;
+    if (!catalog_.holdings.has_order(order_.number))
+        catalog_.holdings.put(
+            HeldOrder{order_.number, catalog_.journal.head().number, 0, without_account_.value_or(order_)});
+    if (made.refund > 0 && booking.method.empty()) {
+        made.payment_id = order_.payment_id;
+        booking.method = method_of(order_, made);
+    }
+    booking.opens = std::exchange(without_account_, {}).has_value();
+    if (order_.waits()) queue_change(catalog_, made, order_);
+    complete(made, booking);
+    if (order_.has_account()) made.booking = std::move(booking);
+    publish(catalog_, made);
+    advance(order_, made);
+    outcome_.entry = made.number;
+    if (!has_rules_11_ && sum_of(order_.charges) < sum_of(before.charges))
+        credit(invoice_between(before, order_));
+    return done();
+}
+
+CatalogOutcome OrderDecision::commit_refund(Entry made, Booking booking, bool only_stripe) {
+    if (only_stripe && order_.payment_id.empty()) made.refund = 0;
+    if (!by_totals_ || made.refund == 0 || !booking.method.empty())
+        return commit(std::move(made), std::move(booking));
+    std::vector<Payment> ways = ways_back(order_, std::exchange(made.refund, 0));
+    if (only_stripe)
+        std::erase_if(ways, [](const Payment& way) { return way.method != money_method::stripe; });
+    if (step_) std::ranges::transform(ways, std::back_inserter(step_->methods), &Payment::method);
+    if (ways.empty()) ways.emplace_back();
+    for (const Payment& way : ways) {
+        made.refund = way.amount.value_or(0);
+        if (way.method != money_method::stripe) booking.method = way.method;
+        commit(std::exchange(made, entry(entry_type::order_returned)), std::exchange(booking, {}));
+        if (!has_room_for_refund(order_)) break;
+    }
+    return done();
+}
+
+void OrderDecision::issue(Invoice paper, const Issuer& issuer, std::uint64_t billing) {
+    const bool is_test = order_.issued().empty() ? has_rules_11_ && order_.test.value_or(false)
+                                                 : order_.issued().front().number.starts_with(test_series);
+    paper.number = next_invoice_number(catalog_, later_by(terms_.at, issuer.utc_offset_seconds), is_test);
+    paper.at = terms_.at;
+    paper.issuer = issuer;
+    paper.billing = billing;
+    if (order_.status != order_status::completed && catalog_.rules_level() >= 12)
+        shipped_at_.reset(); // undone
+    if (has_rules_11_) complete_invoice(paper, order_, shipped_at_);
+    Entry made = entry(entry_type::invoice_issued);
+    made.invoice = std::move(paper);
+    commit(std::move(made));
+}
+
+void OrderDecision::credit(Invoice note) {
+    const Invoice* corrected = order_.invoice();
+    if (corrected == nullptr) return;
+    note.corrects = corrected->number;
+    issue(std::move(note), corrected->issuer, corrected->billing);
+}
+
+void OrderDecision::invoice_again(std::uint64_t billing) {
+    if (const Invoice* former = order_.invoice())
+        invoice(issuer_.value_or(former->issuer), billing != 0 ? billing : former->billing);
+}
+
+} // namespace bookstore::shop

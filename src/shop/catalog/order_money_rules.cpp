@@ -1,0 +1,185 @@
+// The decisions about an order's payments, adjustments, refunds, disputes and tax (docs/design/checkout.md).
+
+#include "shop/catalog/order_decision.hpp"
+
+namespace bookstore::shop {
+
+CatalogOutcome OrderDecision::pay(Payment payment) {
+    if (payment.method == money_method::stripe) return InvalidCommand{};
+    if (payment.amount > order_.total + amount_max - order_.received())
+        return Refused{Reason::too_many_records};
+    const bool was_cancelled = order_.is_cancelled();
+    if (was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max)
+        if (OutOfStock missing = reopen(); !missing.items.empty() && !(has_rules_11_ && payment.amount))
+            return missing;
+    Entry made = entry(entry_type::order_paid);
+    made.total = order_.has_account() ? payment.amount.value_or(std::max<std::int64_t>(balance_of(order_), 0))
+                                      : order_.total;
+    Booking booking{.method = payment.method.empty() ? std::string(money_method::bank) : payment.method};
+    if (has_rules_11_) {
+        payment = {made.total, booking.method, payment.date, payment.date.empty() ? terms_.at : payment.at};
+        note_state_before(payment, order_);
+        booking.payment = std::move(payment);
+    }
+    commit(std::move(made), std::move(booking));
+    if (has_rules_11_ && was_cancelled && order_.is_open()) invoice_again(); // it says that the order is paid
+    return done();
+}
+
+CatalogOutcome OrderDecision::undo_payment() {
+    Entry made = entry(entry_type::order_unpaid);
+    made.total = order_.payments.back().amount;
+    Charges charges = order_.charges;
+    if (made.total > -balance_of(order_)) {
+        std::ranges::transform(charges, prices_of_rest(order_), charges.begin(), std::ranges::min);
+        if (copies_left(order_) == 0) charges.back() = 0;
+        if (order_.is_open()) made.expires_at = later_deadline();
+    }
+    Booking booking{change_to(charges), order_.payments.back().method};
+    if (has_rules_11_) booking.payment = order_.payments.back();
+    return commit(std::move(made), std::move(booking));
+}
+
+CatalogOutcome OrderDecision::adjust(Adjustment adjustment) {
+    if (adjustment.write_off) adjustment.amount = -std::min(customer_debt(order_), sum_of(order_.charges));
+    if (adjustment.amount == 0) return Refused{Reason::nothing_owed};
+    if (!adjustment.write_off && !adjustment.shipping &&
+        std::ranges::count(order_.lines, adjustment.item, &SoldLine::item) == 0)
+        return Refused{Reason::not_in_order};
+    adjustment.lowers = lowered_by(adjustment, order_);
+    const Charges charges = plus(order_.charges, adjustment.lowers, -1);
+    if (adjustment.lowers.empty() || (!by_totals_ && std::ranges::min(charges) < 0))
+        return Refused{Reason::above_price};
+    Entry made = entry(entry_type::order_adjusted);
+    made.adjustment = std::move(adjustment);
+    return commit(std::move(made), {.charges = change_to(charges)});
+}
+
+CatalogOutcome OrderDecision::undo_refund(const std::string& id) {
+    const auto known = std::ranges::find(order_.refunds, id, &Refund::id);
+    if (known == order_.refunds.end()) return Refused{Reason::no_refund};
+    if (known->method.empty() || known->method == money_method::stripe)
+        return Refused{Reason::refund_at_stripe};
+    return remove_refund(*known, "");
+}
+
+CatalogOutcome OrderDecision::remove_refund(const Refund& refund, std::string_view reason) {
+    Entry made = refund_entry(entry_type::refund_undone, refund.id, refund.amount);
+    made.reason = reason;
+    return commit(std::move(made), {.method = refund.method, .gives_back = refund.gives_back});
+}
+
+Entry OrderDecision::refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const {
+    Entry made = entry(type);
+    made.refund_id = id;
+    made.refund = amount;
+    return made;
+}
+
+CatalogOutcome OrderDecision::note_refund(const Refund& refund) {
+    if (std::ranges::count(order_.refunds, refund.id, &Refund::id) == 0) {
+        // The shop may have decided on a refund that Stripe will refuse, so the sum may exceed the
+        // payments.
+        const std::int64_t paid = catalog_.rules_level() >= 12 ? order_.received() : 0;
+        if (refund.amount > order_.total || order_.refunded > order_.total + std::max(paid, order_.total))
+            return Refused{Reason::too_much_money};
+        if (!has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
+        Booking booking{.unexplained = refund.lost ? refund.amount : 0};
+        if (order_.has_account() && !refund.lost)
+            booking.charges = change_to(charges_after({}, refund.amount));
+        commit(refund_entry(entry_type::order_refunded, refund.id, refund.amount), std::move(booking));
+    }
+    const Refund known = *std::ranges::find(order_.refunds, refund.id, &Refund::id);
+    if (known.failed) return done();
+    if (refund.failed)
+        return commit(refund_entry(entry_type::refund_failed, known.id, known.amount),
+                      {.unexplained = known.lost ? -std::min(known.amount, order_.unexplained) : 0});
+    if (refund.pending == known.pending || !order_.has_account()) return done();
+    return commit(refund_entry(refund.pending ? entry_type::refund_pending : entry_type::refund_succeeded,
+                               known.id, 0));
+}
+
+CatalogOutcome OrderDecision::cover_refund(const std::string& id) {
+    const auto known = std::ranges::find(order_.refunds, id, &Refund::id);
+    if (known == order_.refunds.end() || known->failed || order_.unexplained <= 0) return done();
+    const std::int64_t covered = std::min(known->amount, order_.unexplained);
+    return commit(refund_entry(entry_type::refund_covered, id, covered), {.unexplained = -covered});
+}
+
+CatalogOutcome OrderDecision::note_dispute(const std::string& status, const std::optional<Dispute>& dispute) {
+    Entry made = entry(entry_type::order_disputed);
+    made.dispute = status;
+    std::string former = order_.dispute;
+    if (dispute && order_.has_account()) {
+        const auto known = std::ranges::find(order_.disputes, dispute->id, &Dispute::id);
+        const bool is_new = known == order_.disputes.end();
+        if (is_new && order_.disputes.size() >= Dispute::count_max) return Refused{Reason::too_many_records};
+        if (dispute->amount > order_.total + amount_max - (is_new ? order_.charged_back() : 0))
+            return Refused{Reason::too_many_records};
+        former = is_new ? "" : known->status;
+        made.disputed = {dispute->id, status, dispute->amount};
+    }
+    if (status == former || (is_closed_dispute(former) && !is_closed_dispute(status))) return done();
+    return commit(std::move(made), {.former = std::move(former)});
+}
+
+CatalogOutcome OrderDecision::change_tax(const ChangeOrder& command) {
+    const Tariff given = command.tariff.value_or(Tariff{.rates = command.rates, .area = order_.tax_area});
+    const bool stays = order_.country == command.text && order_.tax_area == given.area;
+    if ((stays && order_.unrated == command.unrated) || order_.country == "") return done();
+    const std::vector<SoldLine> lines(order_.lines.begin(), order_.lines.end());
+    for (const SoldLine& line : lines)
+        if (catalog_.inventory.find(line.item) == nullptr) return UnknownItem{line.item};
+    const Tariff tariff{order_.shipping.value_or(0), given.rates, 0, 0,
+                        !order_.added_tax.empty(),   given.area};
+    TaxChange change{{order_.country.value_or(""),
+                      {},
+                      order_.tax.value_or(std::vector<TaxPart>()),
+                      order_.tax_area,
+                      order_.added_tax,
+                      order_.unrated},
+                     taxation_of(catalog_, lines, tariff)};
+    change.to.country = command.text;
+    change.to.unrated = command.unrated;
+    for (const OrderLine& line : order_.lines)
+        change.from.rates.push_back(line.tax_rate);
+    Entry made = entry(entry_type::tax_changed);
+    made.tax_change = std::move(change);
+    const OrderView before = order_;
+    commit(std::move(made));
+    if (sum_of(before.charges) == 0 && sum_of(order_.charges) == 0) return done();
+    credit(has_rules_11_ ? missing_figures(without_charges(before))
+                         : invoice_between(before, without_charges(before)));
+    invoice_again(command.billing);
+    return done();
+}
+
+/// In a paid order the charges fall by the refund: first those of the returned copies, then the shipping,
+/// then all in proportion. Money that the shop owed already lowers none.
+Charges OrderDecision::charges_after(const std::vector<Line>& returned, std::int64_t refund) const {
+    Charges charges = order_.charges, prices(charges.size()), shipping(charges.size());
+    for (std::size_t i = 0; i < order_.lines.size(); ++i)
+        if (const auto back = std::ranges::find(returned, order_.lines[i].item, &Line::item);
+            back != returned.end())
+            prices[i] = std::min(back->quantity * order_.lines[i].cost, charges[i]);
+    std::int64_t kept = copies_left(order_);
+    for (const Line& back : returned)
+        kept -= back.quantity;
+    // Nothing else could end a debt for the shipping alone.
+    if (order_.is_unpaid())
+        return kept == 0 && !returned.empty() ? Charges(charges.size()) : plus(charges, prices, -1);
+
+    const auto lower = [&](const Charges& limits) {
+        const std::int64_t part = std::min(refund, sum_of(limits));
+        charges = plus(charges, apportion(part, limits), -1);
+        refund -= part;
+    };
+    lower(prices);
+    refund -= std::min(refund, shop_debt(order_));
+    shipping.back() = returned.empty() ? 0 : charges.back();
+    lower(shipping);
+    lower(charges);
+    return charges;
+}
+
+} // namespace bookstore::shop

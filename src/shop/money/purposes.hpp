@@ -1,0 +1,63 @@
+#pragma once
+
+/// \file
+/// The parts of an order's bill, and the purposes of its money, which two files of this folder share.
+
+#include "shop/money/arithmetic.hpp"
+
+namespace bookstore::shop {
+
+using Copies = std::vector<std::int64_t>; ///< for each line
+
+// ---- charges.cpp ----
+
+Copies returned_copies(const OrderView& order);
+/// The position of its charge; without an item, that of the shipping.
+std::size_t charge_of(ItemId item, const OrderView& order);
+/// As the order shows it: without the tax on top.
+std::int64_t shown_price(const OrderView& order, std::size_t i);
+/// The prices of the copies that are left, and of the shipping, after their discounts.
+Charges agreed_prices(const OrderView& order, const Purposes& purposes);
+/// The money for returned copies that stays charged for them.
+Charges free_kept(const Purposes& purposes);
+std::int64_t bill_of(const OrderView& order, const Purposes& purposes);
+/// The refunded money whose purpose is unknown.
+std::int64_t goodwill_of(const OrderView& order, const Purposes& purposes);
+/// The part of the bill that the customer has not paid, whatever was written off. Below 0: the shop's debt.
+std::int64_t unpaid_part(const OrderView& order, const Purposes& purposes);
+/// The sum of `bill` with the order's present tax.
+std::int64_t price_of(const ForgivenBill& bill, const OrderView& order);
+/// The write-offs, less the tax that corrected addresses have taken from their bill since.
+std::int64_t write_offs_left(const OrderView& order, const Purposes& purposes);
+/// The share `part` / `whole` of `amount`, and at most all of it.
+std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole);
+/// Adds it if it is missing under the present tax.
+RefundPart& part_for(Purposes& purposes, const Refund& refund, ItemId item);
+void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts);
+/// Up to `most` of the goodwill that has repaid a lower tax is goodwill again.
+void free_goodwill(Purposes& purposes, std::int64_t most);
+
+// ---- corrected_addresses.cpp ----
+
+/// Charges the copies again that `part` has refunded. Its `amount` has the tax of its own time.
+void keep_again(Purposes& purposes, const OrderView& order, const RefundPart& part, std::int64_t amount);
+/// `order` does not have the write-off yet.
+void note_write_off(Purposes& purposes, const OrderView& order, const Adjustment& write_off);
+/// A paid order may owe the tax of a corrected address. The money for returned copies pays that first.
+void pay_debt_from_kept(Purposes& purposes, const OrderView& order);
+/// Lets `refund` pay for the copies that it comes with, whose unrefunded prices are `returned`. Returns that
+/// part. The last copies pay a tax that is owed first, so that refunding all the money leaves no debt.
+std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund,
+                           Charges& returned);
+/// The tax was deducted from a full refund, so the customer has paid it, unless that refund is taken back.
+void deduct_tax_from_refund(Purposes& purposes, const OrderView& order);
+/// The last refund of `order` goes on by another method, so its deduction came too early.
+void undo_deduction(Purposes& purposes, const OrderView& order);
+/// Kept money pays for a higher tax, and goodwill repays a lower one. The next change of money stores that.
+Purposes with_tax_paid(Purposes purposes, const OrderView& order);
+/// The purposes that give the order's present charges.
+Purposes present_purposes(const OrderView& order);
+/// Gives no money a new purpose, because the address may be corrected back. with_tax_paid() does that.
+Purposes after_correction(const Purposes& former, const OrderView& before, const OrderView& after);
+
+} // namespace bookstore::shop
