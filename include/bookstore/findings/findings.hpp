@@ -68,6 +68,8 @@ struct Facts {
 double last_backup(const Facts& facts);
 /// The same for the last report of a following backup.
 double last_followed(const Facts& facts);
+/// The same for the last backup that an off-site repository has stored.
+double last_offsite(const Facts& facts);
 
 enum class Severity : std::uint8_t {
     error,   ///< something does not work, or data is at risk now
@@ -121,6 +123,7 @@ struct Check {
     std::string name;
     std::string summary; ///< when there are no findings
     std::vector<Finding> findings{};
+    std::string hint{}; ///< advice that is no finding: it causes no mail, and changes no exit status
 
     void warning(const std::string& code, const std::string& where, const std::string& problem,
                  const std::string& remedy) {
