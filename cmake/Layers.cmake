@@ -1,9 +1,10 @@
-# bookstore_layer(<name> [NEEDS <layer>...] [LIBRARIES <target>...] [PRECOMPILES <header>])
+# bookstore_layer(<name> [NEEDS <layer>...] [LIBRARIES <target>...] [PRECOMPILES <header>] [UNITS <prefix>...])
 #
 # A layer is the folder pair include/bookstore/<name> and src/<name>, built as the static library
 # bookstore_<name>, with _ for a /. NEEDS are the layers whose headers it may include. Each call also appends a line
 # "<name>: <needs>" to layers.txt in the build folder, which tests/checks/check-layers reads.
 # PRECOMPILES names a file in cmake/pch, which the layers above reuse.
+# With BOOKSTORE_SMALL_UNITS, the sources whose paths begin with one of UNITS are a translation unit of their own.
 
 set(BOOKSTORE_LAYERS_FILE ${CMAKE_BINARY_DIR}/layers.txt)
 file(WRITE ${BOOKSTORE_LAYERS_FILE} "")
@@ -37,7 +38,7 @@ function(bookstore_part part)
 endfunction()
 
 function(bookstore_layer name)
-  cmake_parse_arguments(ARG "" "PRECOMPILES" "NEEDS;LIBRARIES" ${ARGN})
+  cmake_parse_arguments(ARG "" "PRECOMPILES" "NEEDS;LIBRARIES;UNITS" ${ARGN})
   list(JOIN ARG_NEEDS " " needs)
   file(APPEND ${BOOKSTORE_LAYERS_FILE} "${name}: ${needs}\n")
 
@@ -58,6 +59,16 @@ function(bookstore_layer name)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
   if(name IN_LIST BOOKSTORE_FILE_BY_FILE)
     set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  endif()
+
+  if(ARG_UNITS AND BOOKSTORE_SMALL_UNITS AND NOT BOOKSTORE_JOIN)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+    foreach(prefix "" ${ARG_UNITS}) # the last one that fits counts
+      file(GLOB_RECURSE unit RELATIVE ${CMAKE_SOURCE_DIR} src/${name}/*.cpp)
+      list(FILTER unit INCLUDE REGEX "^src/${name}/${prefix}")
+      string(MAKE_C_IDENTIFIER "${name}_${prefix}" group)
+      set_source_files_properties(${unit} PROPERTIES UNITY_GROUP ${group})
+    endforeach()
   endif()
 
   if(BOOKSTORE_JOIN)

@@ -33,7 +33,8 @@ endif()
 
 # A clean build is faster this way, a build after a small change is slower.
 option(BOOKSTORE_UNITY "Compile each layer as one translation unit" ON)
-option(BOOKSTORE_JOIN "Join the layers into three translation units (cmake/Layers.cmake)" OFF)
+option(BOOKSTORE_SMALL_UNITS "Divide the layers that change most often (cmake/Layers.cmake)" OFF)
+option(BOOKSTORE_JOIN "Join the layers into a few translation units (cmake/Layers.cmake)" OFF)
 set(BOOKSTORE_FILE_BY_FILE "" CACHE STRING "Layers that are compiled file by file, even with BOOKSTORE_UNITY")
 
 set(BOOKSTORE_SANITIZE "" CACHE STRING "Sanitizers for every target, e.g. address,undefined or thread")
