@@ -19,10 +19,12 @@ endif()
 include(Dependencies)
 include(Layers)
 
-# The largest part comes first, so that it starts first. It should take about as long as the other two together.
-bookstore_part(service record shop protocol papers findings
+# The largest part comes first, so that it starts first. It should take no longer than the others together.
+# The rules change most often, so they are a part of their own.
+bookstore_part(service protocol papers findings
                roles/group roles/link roles/catalog roles/compat roles/order roles/frontend server)
 bookstore_part(platform base verify consensus storage net http rpc cluster replication import outside)
+bookstore_part(rules record shop)
 bookstore_part(commands offline legacy ctl lab)
 
 # Folders are layers. NEEDS are the layers that a layer may include; the test `layering` refuses any other include.

@@ -32,11 +32,6 @@ need_programs() {
     [ -x "$bin/bookstored" ] || fail "the programs are not built; run: scripts/build dev bookstored bookstorectl"
 }
 
-# quick_preset: the build that the demo and the first tests share.
-quick_preset() {
-    if [ -x "$top/build/release/bookstored" ] && [ -f "$top/build/release/configure.log" ]; then echo release; else echo dev; fi
-}
-
 for argument; do
     case $argument in -h | --help) show_help && exit 0 ;; esac
 done
