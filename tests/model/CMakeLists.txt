@@ -2,7 +2,8 @@
 file(GLOB models CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.pml)
 foreach(model ${models})
   get_filename_component(name ${model} NAME_WE)
-  add_test(NAME model_${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${model}
+  add_test(NAME model_${name} COMMAND ${CMAKE_SOURCE_DIR}/tests/checks/reuse model_${name} ${models} spin cc --
+                                      ${CMAKE_CURRENT_SOURCE_DIR}/check ${model}
            WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(model_${name} PROPERTIES LABELS model TIMEOUT 2400 SKIP_RETURN_CODE 77 PROCESSORS 4)
 endforeach()

@@ -18,18 +18,34 @@ OLD = {'src/old.cpp': '// A source.\nint* none() { return 0; }\n', 'include/book
        'tests/bench/lib/old.py': ''.join(f'def old_{n}(x): return x\n' for n in range(9)),
        'src/web/old.ts': 'export let old: any;\n'}
 COPIED = ('.clang-tidy', 'tests/.clang-tidy', '.gitignore', 'setup.cfg', 'tests/checks/check-new-code',
-          'CMakeLists.txt', 'src/web/eslint.config.js', 'src/web/package.json', 'src/web/package-lock.json')
+          'tests/checks/reuse', 'CMakeLists.txt', 'src/web/eslint.config.js', 'src/web/package.json',
+          'src/web/package-lock.json')
 
 
 def needs(program, *alternatives):
     return unittest.skipUnless(any(map(shutil.which, (program, *alternatives))), f'{program} is not installed')
 
 
+def empty_caches(test):
+    folder = odd_folder(test)
+    return {'BOOKSTORE_CACHE': str(folder), 'BOOKSTORE_REUSED': str(folder / 'reused')}
+
+
+def reused_in(environment):
+    """The checks that were reused since the last call."""
+    with open(environment['BOOKSTORE_REUSED'], 'a+') as names:
+        names.seek(0)
+        found = names.read().split()
+        names.truncate(0)
+    return found
+
+
 class NewCode(unittest.TestCase):
     def setUp(self):
         self.top = odd_folder(self)
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith('GIT_')}
-        self.environment.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CEILING_DIRECTORIES=str(self.top.parent))
+        self.environment.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CEILING_DIRECTORIES=str(self.top.parent),
+                                **empty_caches(self))
         self.write({**OLD, **{name: (TOP / name).read_text() for name in COPIED},
                     'build/release/compile_commands.json':
                         json.dumps([{'command': 'c++ -Iinclude -std=c++20 -c x.cpp'}])})
@@ -103,6 +119,23 @@ class NewCode(unittest.TestCase):
         found = re.findall(r'(\w+)\.cpp:3:\d+: error: Division by zero', self.check('clang-tidy', status=1))
         self.assertEqual(['one', 'two'], sorted(found))
 
+    @needs('clang-tidy-22', 'clang-tidy-19')
+    def test_clang_tidy_runs_again_when_a_header_or_its_settings_change(self):
+        self.write({'src/new.cpp': '#include <bookstore/outer.hpp>\n', 'tests/other_test.cpp': '// Nothing.\n',
+                    'include/bookstore/outer.hpp': '#include "inner.hpp"\n',
+                    'include/bookstore/inner.hpp': '#pragma once\n'})
+        self.check('clang-tidy', status=0)
+        self.assertEqual([], reused_in(self.environment))
+        self.check('clang-tidy', status=0)
+        self.assertIn('clang-tidy:src', reused_in(self.environment))
+        self.write({'include/bookstore/inner.hpp': '#pragma once\n' + BAD_CPP})
+        for _ in range(2):
+            self.assertRegex(self.check('clang-tidy', status=1), r'inner.hpp:2:\d+: error: use nullptr')
+            self.assertEqual(['clang-tidy:tests'], reused_in(self.environment))
+        self.write({'include/bookstore/inner.hpp': '#pragma once\n', '.clang-tidy': 'Checks: bugprone-*\n'})
+        self.check('clang-tidy', status=0)
+        self.assertNotIn('clang-tidy:src', reused_in(self.environment))
+
     @needs('flake8')
     def test_flake8_checks_modules_scripts_and_tests(self):
         self.write({'scripts/good.py': f'# {"x " * 58}xx\n'})
@@ -128,6 +161,91 @@ class NewCode(unittest.TestCase):
         self.assertRegex(said, r'new\.tsx\n.*no-explicit-any')
         self.assertRegex(said, r'new\.mjs\n.*no-undef')
         self.assertIn('2 problems', said)
+
+
+class Reuse(unittest.TestCase):
+    def setUp(self):
+        self.folder = odd_folder(self)
+        self.environment = {**os.environ, **empty_caches(self)}
+
+    def status_of(self, *arguments):
+        return subprocess.run([TOP / 'tests/checks/reuse', 'it', *arguments], cwd=self.folder, env=self.environment,
+                              capture_output=True, timeout=10 * TIMEOUT_S).returncode
+
+    @needs('spin')
+    def test_a_defect_in_a_model_fails_after_the_model_has_passed(self):
+        model = '/*\n *   -DBUG_A fails\n */\ninit {\n#ifdef BUG_A\nassert(false);\n#endif\nassert(%s) }\n'
+        check = ('a.pml', 'spin', 'cc', '--', TOP / 'tests/model/check', 'a.pml')
+        for claim, status, reused in (('true', 0, []), ('true', 0, ['it']), ('false', 1, []), ('true', 0, ['it'])):
+            (self.folder / 'a.pml').write_text(model % claim)
+            self.assertEqual((status, reused), (self.status_of(*check), reused_in(self.environment)))
+
+    def test_a_check_runs_again_with_another_tool_or_command(self):
+        tool = self.folder / 'tool'
+        for body, argument, status in (('exit $1', '0', 0), ('exit $1', '77', 77), ('exit 1', '0', 1)):
+            tool.write_text(f'#!/bin/sh\n{body}\n')
+            tool.chmod(0o755)
+            self.assertEqual(status, self.status_of('--', tool, argument))
+
+    def test_a_pass_does_not_count_for_an_input_that_changed_meanwhile(self):
+        for _ in range(2):
+            (self.folder / 'input').write_text('before')
+            self.assertEqual(0, self.status_of('input', '--', 'sh', '-c', 'echo after >input'))
+        self.assertEqual([], reused_in(self.environment))
+
+
+class Stages(unittest.TestCase):
+    """.ci/run with stand-ins for its commands. A stand-in fails if its call matches $FAILING."""
+    STAND_IN = """#!/bin/sh
+        call="${0##*/} $*"
+        echo "$call" >>calls
+        echo "$call" | grep -qE -e "$FAILING" || exit 0
+        mkdir -p build/release/Testing/Temporary
+        printf '3:system_a\\n9:browser_b\\n' >build/release/Testing/Temporary/LastTestsFailed.log
+        exit 1"""
+
+    def setUp(self):
+        self.top = odd_folder(self)
+        for name in ('.ci/run', 'scripts/lib/script.sh', 'scripts/setup', 'scripts/build', 'scripts/test',
+                     'tests/checks/check-new-code', 'tests/checks/check-skipped'):
+            file = self.top / name
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text((TOP / name).read_text() if name.endswith(('/run', '.sh')) else self.STAND_IN)
+            file.chmod(0o755)
+
+    def run_ci(self, *arguments, failing='^$', status):
+        """The result of each stage, and the calls."""
+        (self.top / 'calls').write_text('')
+        environment = {name: value for name, value in os.environ.items() if name != 'SHOP_TOP'}
+        done = subprocess.run([self.top / '.ci/run', *arguments], env={**environment, 'FAILING': failing},
+                              capture_output=True, text=True, timeout=TIMEOUT_S)
+        self.assertEqual(status, done.returncode, done.stdout + done.stderr)
+        results = dict(re.findall(r'^(\S+) +(passed|FAILED|blocked) +\d+:\d\d$', done.stdout, re.M))
+        return results, (self.top / 'calls').read_text().splitlines()
+
+    def test_it_goes_on_after_a_failure_and_repeats_only_what_has_failed(self):
+        results, calls = self.run_ci(failing='flake8|--full|clang-tidy$', status=1)
+        self.assertEqual({'setup': 'passed', 'lint': 'FAILED', 'build': 'passed', 'quick': 'passed', 'full': 'FAILED',
+                          'asan-build': 'passed', 'asan': 'passed', 'tidy': 'FAILED'}, results)
+        self.assertIn('test ', calls)
+        results, calls = self.run_ci('--failed', status=0)
+        self.assertEqual({'lint': 'passed', 'full': 'passed', 'tidy': 'passed'}, results)
+        self.assertIn('test --full -LE unit|scenario|quick -R ^(system_a|browser_b)$', calls)
+        self.assertEqual(({}, []), self.run_ci('--failed', status=0))
+
+    def test_a_failed_build_blocks_its_tests_until_it_is_repeated(self):
+        results, _ = self.run_ci(failing='build release', status=1)
+        self.assertEqual(['FAILED', 'blocked', 'blocked', 'passed'],
+                         [results[stage] for stage in ('build', 'quick', 'full', 'asan')])
+        self.assertEqual(['build', 'quick', 'full'], list(self.run_ci('--failed', status=0)[0]))
+
+    def test_a_skipped_test_repeats_the_whole_stage(self):
+        self.run_ci(failing='--full|skipped build/release', status=1)
+        self.assertIn('test --full -LE unit|scenario|quick', self.run_ci('--failed', status=0)[1])
+
+    def test_named_stages(self):
+        self.assertEqual(({'lint': 'passed'}, ['check-new-code flake8 mypy eslint']), self.run_ci('lint', status=0))
+        self.assertEqual(({}, []), self.run_ci('lnit', status=2))
 
 
 class Skipped(unittest.TestCase):
