@@ -31,7 +31,7 @@ bookstore_part(commands offline legacy ctl lab)
 bookstore_layer(base        LIBRARIES Boost::json OpenSSL::Crypto ICU::i18n ICU::uc absl::time spdlog::spdlog prometheus-cpp::core PkgConfig::xxhash PRECOMPILES standard)
 bookstore_layer(record      NEEDS base LIBRARIES Boost::json)
 bookstore_layer(shop        NEEDS record base LIBRARIES absl::btree PRECOMPILES shop
-                            UNITS catalog/ catalog/order_ catalog/import_ money/)
+                            UNITS catalog/ catalog/order_ catalog/import_ "catalog/(tables/|catalog_state)" money/)
 bookstore_layer(import      NEEDS shop record base LIBRARIES Boost::json ICU::i18n EXPAT::EXPAT PkgConfig::zip)
 bookstore_layer(verify      NEEDS base LIBRARIES Boost::json)
 bookstore_layer(consensus   NEEDS base)

@@ -1,10 +1,10 @@
-# bookstore_layer(<name> [NEEDS <layer>...] [LIBRARIES <target>...] [PRECOMPILES <header>] [UNITS <prefix>...])
+# bookstore_layer(<name> [NEEDS <layer>...] [LIBRARIES <target>...] [PRECOMPILES <header>] [UNITS <pattern>...])
 #
 # A layer is the folder pair include/bookstore/<name> and src/<name>, built as the static library
 # bookstore_<name>, with _ for a /. NEEDS are the layers whose headers it may include. Each call also appends a line
 # "<name>: <needs>" to layers.txt in the build folder, which tests/checks/check-layers reads.
 # PRECOMPILES names a file in cmake/pch, which the layers above reuse.
-# With BOOKSTORE_SMALL_UNITS, the sources whose paths begin with one of UNITS are a translation unit of their own.
+# With BOOKSTORE_SMALL_UNITS, the sources whose paths begin with a pattern of UNITS are a translation unit of their own.
 
 set(BOOKSTORE_LAYERS_FILE ${CMAKE_BINARY_DIR}/layers.txt)
 file(WRITE ${BOOKSTORE_LAYERS_FILE} "")
