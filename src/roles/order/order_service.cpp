@@ -147,7 +147,7 @@ awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
                                      std::move(sale_of->lines), sale_of->total);
         if (sale_of->entry != shop::EntryNumber{}) {
             batch.answers[i] = bought(std::move(order));
-        } else {
+        } else { // below level 6 there is no journal, so this server records the order itself
             sold.push_back(i);
             records.push_back({std::move(order)});
         }
