@@ -71,8 +71,14 @@ pid_of() {
     # lock and its port until its other threads have ended; field 20 counts the threads.
     case $(cut -d' ' -f2,3,20 "/proc/$pid/stat" 2>/dev/null) in
     "(bookstored) "[ZX]" "[01]) ;;
-    "(bookstored) "*) echo "$pid" ;;
+    "(bookstored) "*) ! is_ours "$1" "$pid" || echo "$pid" ;;
     esac
+}
+
+# is_ours NAME PID: it has that process's data, or writes its log if the folder was renamed. One that is ending has no arguments.
+is_ours() {
+    [ "$(readlink "/proc/$2/fd/1")" = "$run/$1/log" ] || grep -qszxF -e "--data-dir=$run/$1/data" "/proc/$2/cmdline" ||
+        ! grep -qsaz . "/proc/$2/cmdline"
 }
 
 # wait_gone NAME SECONDS: until that process has ended; 1 when it does not in time.

@@ -1,6 +1,8 @@
 # shellcheck shell=sh
 # Shared by all scripts: --help, errors, and where the programs are. A script's help is the comment at its top.
 
+unset CDPATH # with it, cd prints the folder and may choose another
+
 # Scripts in a folder below scripts/ say where the checkout is: SHOP_TOP.
 top=${SHOP_TOP:-$(cd "$(dirname "$0")/.." && pwd)}
 script=$(cd "$(dirname "$0")" && pwd)/${0##*/}

@@ -76,6 +76,21 @@ class Scripts(LocalShopTest):
         self.assertEqual('stopped\n', self.script('run-local', '--stop'))
         self.assertFalse(self.shop.frontend().ready())
 
+    def test_cdpath_does_not_mislead_a_script(self):
+        done = run('sh', '-c', '. scripts/lib/script.sh; echo "$top"', 'scripts/demo', cwd=TOP,
+                   env=self.environment | {'CDPATH': '.:/usr'})
+        self.assertEqual(f'{TOP}\n', done.stdout)
+
+    def test_an_old_pid_file_ends_no_other_shop(self):
+        other = self.enterContext(Shop(catalogs=1, orders=1))['catalog', 0]
+        other.start()
+        wait_until(other.readiness, what='an answer')
+        (self.folder / 'run/catalog-0').mkdir(parents=True)
+        for arguments in (['--stop'], [self.shop.config]):
+            (self.folder / 'run/catalog-0/pid').write_text(f'{other.popen.pid}\n')
+            self.script('run-local', *arguments)
+            self.assertTrue(other.running())
+
     def test_a_taken_port_ends_the_start_and_leaves_no_process(self):
         with socket.create_server(('127.0.0.1', self.shop.frontend().port)):
             self.assertRegex(self.script('run-local', self.shop.config, status=1), 'frontend-0 has ended: .*in use')

@@ -20,7 +20,7 @@
 #   FAULT_SECRET_FILE, FAULT_ADMIN_SECRET_FILE   the secrets, if the shop has any
 #   FAULT_TABLE=FILE      adds the drill's line of the table of scripts/fault/all to it
 
-SHOP_TOP=${SHOP_TOP:-$(cd "$(dirname "$0")/../.." && pwd)}
+SHOP_TOP=${SHOP_TOP:-$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)}
 export SHOP_TOP
 more_help="docs/design/testing.md says on which cluster a fault drill runs.
 $(sed -n '/^# Exit status/,/^$/s/^# \{0,1\}//p' "$SHOP_TOP/scripts/fault/lib/drill.sh")"

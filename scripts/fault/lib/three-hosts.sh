@@ -14,7 +14,7 @@
 #
 #   FAULT_CUSTOMERS_TABLE=FILE   adds the rows of the drill's table to it
 
-SHOP_TOP=${SHOP_TOP:-$(cd "$(dirname "$0")/../.." && pwd)}
+SHOP_TOP=${SHOP_TOP:-$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)}
 export FAULT_HOSTS=local FAULT_ITEM=1
 # shellcheck source=scripts/fault/lib/drill.sh
 . "$SHOP_TOP/scripts/fault/lib/drill.sh"
