@@ -212,6 +212,8 @@ class Stages(unittest.TestCase):
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_text((TOP / name).read_text() if name.endswith(('/run', '.sh')) else self.STAND_IN)
             file.chmod(0o755)
+        (self.top / '.gitignore').write_text('/build/\n/calls\n')
+        subprocess.run(['git', 'init'], cwd=self.top, check=True, capture_output=True)
 
     def run_ci(self, *arguments, failing='^$', status):
         """The result of each stage, and the calls."""
@@ -220,6 +222,7 @@ class Stages(unittest.TestCase):
         done = subprocess.run([self.top / '.ci/run', *arguments], env={**environment, 'FAILING': failing},
                               capture_output=True, text=True, timeout=TIMEOUT_S)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
+        self.outdated = ''.join(re.findall(r'since the last edit: (.*)', done.stdout)).split()
         results = dict(re.findall(r'^(\S+) +(passed|FAILED|blocked) +\d+:\d\d$', done.stdout, re.M))
         return results, (self.top / 'calls').read_text().splitlines()
 
@@ -242,6 +245,13 @@ class Stages(unittest.TestCase):
     def test_a_skipped_test_repeats_the_whole_stage(self):
         self.run_ci(failing='--full|skipped build/release', status=1)
         self.assertIn('test --full -LE unit|scenario|quick', self.run_ci('--failed', status=0)[1])
+
+    def test_it_names_the_stages_that_have_not_seen_an_edit(self):
+        self.run_ci(failing='flake8|--full', status=1)
+        self.assertEqual([], self.outdated)
+        (self.top / 'mend.cpp').write_text('')
+        self.run_ci('--failed', status=0)
+        self.assertEqual(['setup', 'build', 'quick', 'full', 'asan-build', 'asan', 'tidy'], self.outdated)
 
     def test_named_stages(self):
         self.assertEqual(({'lint': 'passed'}, ['check-new-code flake8 mypy eslint']), self.run_ci('lint', status=0))
