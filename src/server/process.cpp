@@ -15,6 +15,7 @@
 #include <fcntl.h>
 #include <malloc.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <prometheus/gauge.h>
 
@@ -113,7 +114,21 @@ http::Limits within_descriptors(const cluster::Config& config) {
 /// A rehearsal has no way to the outside. Its fingerprint differs, too: a process without the mark could get
 /// its orders and mail the customers, and the live shop must not hear of it.
 bool is_rehearsal(const cluster::Config& config) {
-    return std::filesystem::exists(config.data_dir / storage::rehearsal_mark);
+    std::error_code failure;
+    const bool is_marked = std::filesystem::exists(config.data_dir / storage::rehearsal_mark, failure);
+    if (failure)
+        throw std::runtime_error("data directory " + config.data_dir.string() + ": " + failure.message() +
+                                 "; name another folder with --data-dir");
+    return is_marked;
+}
+
+/// False under nohup. Call before SIGHUP gets a handler.
+bool belongs_to_terminal() {
+    struct sigaction hangup{};
+    if (::sigaction(SIGHUP, nullptr, &hangup) != 0 || hangup.sa_handler == SIG_IGN) return false;
+    const int terminal = ::open("/dev/tty", O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (terminal >= 0) ::close(terminal);
+    return terminal >= 0;
 }
 
 constexpr std::string_view numbers_begin = ", catalog replicas: ", unsafe_begin = ", unsafe ";
@@ -274,6 +289,7 @@ private:
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last is the role's own
     http::Router router_, public_router_;
     http::Server server_, public_server_;
+    const bool ends_at_hangup_ = config_.is_sample && belongs_to_terminal();
     boost::asio::signal_set signals_;
     ReloadSocket reload_socket_;
     bool reload_refused_ = false; ///< the last one
@@ -477,7 +493,8 @@ boost::asio::awaitable<void> Process::name_missing_processes() {
 void Process::wait_for_signal() {
     signals_.async_wait([this](boost::system::error_code error, int signal) {
         if (error) return;
-        if (signal == SIGHUP)
+        // A terminal and its shell may both send SIGHUP, and the second one must not cut the stop short.
+        if (signal == SIGHUP && (!ends_at_hangup_ || stopping_))
             reload();
         else
             on_stop_signal();

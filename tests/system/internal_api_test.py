@@ -48,6 +48,12 @@ class InternalApi(unittest.TestCase):
             after = self.update(0, 4, delta=1).json()['books'][0]
             self.assertEqual([after], self.shop.get('/lookup?item=4').json()['books'])
 
+    def test_order_may_be_a_bool(self):
+        for replica in (0, 1):
+            before = self.shop.get('/lookup?item=4').json()['books'][0]['stock']
+            self.assertEqual(before + 1, self.update(replica, 4, delta=1, order=True).json()['books'][0]['stock'])
+        self.assertEqual([200, 503], sorted(self.update(replica, 4, delta=1, order=False).status for replica in (0, 1)))
+
     def test_updates_that_are_refused(self):
         self.assertProblem(self.update(0, 99, delta=1), 404)
         before = self.shop.get('/lookup?item=5').json()

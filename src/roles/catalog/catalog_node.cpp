@@ -2,6 +2,9 @@
 #include <functional>
 #include <utility>
 
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
@@ -111,7 +114,7 @@ private:
 
     // HTTP.
     Handling query(const http::Request& request, ItemOrTopic wanted);
-    Handling update(http::Request& request, UpdatedItem wanted, json::ForwardedUpdate body);
+    Handling update(http::Request& request, UpdatedItem wanted);
     Reply resync(const http::Request& request, const catalog::ResyncPage& page) const;
 
     NodeContext context_;
@@ -281,7 +284,19 @@ Handling CatalogNode::query(const http::Request& request, ItemOrTopic wanted) {
     co_return read_at(std::move(response), context_.config.id, answer->version);
 }
 
-Handling CatalogNode::update(http::Request& request, UpdatedItem wanted, json::ForwardedUpdate body) {
+/// The original system sends `order` as 0 or 1, but its report calls it a bool.
+Checked<json::ForwardedUpdate> read_forwarded_update(http::Request& request) {
+    boost::system::error_code ignored;
+    boost::json::value body = boost::json::parse(request.body, ignored);
+    if (auto* order = body.find_pointer("/order", ignored); order != nullptr && order->is_bool()) {
+        *order = order->get_bool() ? 1 : 0;
+        request.body = boost::json::serialize(body);
+    }
+    return read_input<json::ForwardedUpdate>(request);
+}
+
+Handling CatalogNode::update(http::Request& request, UpdatedItem wanted) {
+    CO_TRY(body, read_forwarded_update(request));
     shop::Update& update = body;
     update.item = wanted.item;
     shop::CatalogCommand command = std::move(update);
