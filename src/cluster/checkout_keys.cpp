@@ -4,6 +4,7 @@
 #include <array>
 #include <sstream>
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/url/parse.hpp>
 
 #include <bookstore/base/money.hpp>
@@ -166,6 +167,21 @@ void set_mail_user(Config& config, const std::string& text) {
         throw ConfigError("allowed are at most " + std::to_string(text_bytes_max) + " bytes");
 }
 
+void set_mail_greeting(Config& config, const std::string& text) {
+    constexpr std::size_t bytes_max = 255; // RFC 5321, 4.5.3.1.2
+    const bool is_literal = text.starts_with('[') && text.ends_with(']') && text.size() > 2;
+    if (text.size() > bytes_max ||
+        !(is_literal ? has_only(text.substr(1, text.size() - 2), ".:") : has_only(text, ".-")))
+        throw std::invalid_argument(text);
+    config.mail.greeting = text;
+}
+
+void set_mail_login(Config& config, const std::string& text) {
+    constexpr std::array<std::string_view, 6> known{"", "PLAIN", "LOGIN", "CRAM-MD5", "DIGEST-MD5", "NTLM"};
+    config.mail.login = boost::to_upper_copy(text, std::locale::classic());
+    if (std::ranges::count(known, config.mail.login) == 0) throw std::invalid_argument(text);
+}
+
 template <std::string MailSettings::* member>
 void set_mail_address(Config& config, const std::string& text) {
     constexpr std::size_t bytes_max = 254; // RFC 5321, 4.5.3.1.3
@@ -290,6 +306,12 @@ const std::array checkout_table{
     Key{"mail", "alerts", "ADDRESS", "", "", {}, "none, or an address such as owner@example.org",
         "Gets a mail when something is wrong with the shop, and when all is well again. Without it, staff does. none: nobody.",
         &set_alerts},
+    Key{"mail", "greeting", "NAME", "", "", {}, "a host name such as shop-1.books.example, or an address such as [192.0.2.1]",
+        "The name in EHLO. Without it: the domain of from, or this host's address if the server refuses that.",
+        &set_mail_greeting},
+    Key{"mail", "login", "MECHANISM", "", "", {}, "plain, login, cram-md5, digest-md5 or ntlm",
+        "The only mechanism for the login. Without it the shop chooses among those that the server offers.",
+        &set_mail_login},
 
     Key{"webhook", "endpoint", "LINE", "", "", {}, "URL SECRET-FILE, e.g. https://erp.example/hook /etc/bookstored/erp-secret",
         "URL SECRET-FILE: gets each entry of the journal, signed as Standard Webhooks specifies. May be repeated.",

@@ -6,8 +6,10 @@
 #include <set>
 #include <thread>
 
+#include <boost/algorithm/string/split.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <curl/curl.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -39,12 +41,33 @@ bool names_loopback(const std::string& url) {
     return endpoint && net::is_loopback(*endpoint);
 }
 
-/// libcurl greets with the URL's path, or else with the host's short name, which strict servers refuse
-/// (RFC 5321, 2.3.5).
-std::string url_with_greeting(const cluster::MailSettings& settings) {
-    const std::string domain = settings.from.substr(settings.from.rfind('@') + 1);
-    return settings.server + (settings.server.ends_with('/') ? "" : "/") + http::percent_encode(domain);
+/// What a mail server wants beyond the usual. A thread keeps this for as long as its mails succeed.
+struct MailQuirks {
+    std::string greeting = {}; ///< in place of the sender's domain
+    bool second_login = false; ///< see CurlTransfer::choose_login()
+};
+
+/// Many servers refuse the greeting only when they see the sender or the recipient.
+bool names_greeting(const std::string& refusal) {
+    std::vector<std::string> words;
+    boost::split(words, base::lower_ascii(refusal), boost::is_any_of(" /:,()\r\n"));
+    return std::ranges::any_of(words, [](const std::string& word) {
+        return word == "helo" || word == "ehlo" || word == "impersonating" || word == "forged";
+    });
 }
+
+/// Those of one thread.
+struct MailConnections {
+    Sockets sockets;          ///< that are open
+    std::map<int, int> mails; ///< by local port
+    MailQuirks quirks;
+};
+
+enum class CallStage : std::uint8_t {
+    connecting,
+    accepted,  ///< by TCP
+    connected, ///< the request begins, or the mail server has greeted
+};
 
 /// One call. The loop prepares it; from then on it belongs to the thread of a TransferThread.
 class CurlTransfer {
@@ -72,6 +95,12 @@ public:
     CurlTransfer& operator=(const CurlTransfer&) = delete;
 
     void prepare(HttpCall request) {
+        // With HTTP/2, all calls would share a dead connection, and a time-out would not close it.
+        set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+        silence_ms_ = static_cast<int>(std::chrono::ceil<base::milliseconds>(request.connect_time).count());
+        set(CURLOPT_CONNECTTIMEOUT_MS, long{silence_ms_});
+        set(CURLOPT_SOCKOPTFUNCTION, &CurlTransfer::on_http_open);
+        set(CURLOPT_SOCKOPTDATA, this);
         append("Expect:");
         for (const auto& [name, value] : request.headers) {
             const std::string line = std::string(name).append(": ").append(value);
@@ -88,6 +117,7 @@ public:
 
     void prepare(const cluster::MailSettings& server, Mail mail) {
         is_mail_ = true;
+        server_ = server;
         upload_end_ = std::chrono::steady_clock::now() + mail_upload_time;
         set(CURLOPT_SERVER_RESPONSE_TIMEOUT, 3'600L); // libcurl's own limit would end before the deadline
         if ((server.from + mail.to).find_first_of("\r\n<>") != std::string::npos)
@@ -115,41 +145,64 @@ public:
     CURL* handle() const { return easy_.get(); }
     /// Why it must not be started; empty: it may.
     const std::string& problem() const { return problem_; }
-    /// True once the request begins, or the mail server has greeted. For any thread.
-    std::shared_ptr<const std::atomic<bool>> connected() const { return connected_; }
+    /// For any thread.
+    std::shared_ptr<const std::atomic<CallStage>> stage() const { return stage_; }
+    /// The likely reason why a server accepts the connection and then does not greet.
+    std::string hint() const {
+        if (!is_mail_) return "";
+        return is_smtps() ? "; for a port with STARTTLS, such as 587, write smtp:// in [mail] server"
+                          : "; for a port that begins with TLS, such as 465, write smtps:// in [mail] server";
+    }
+    std::chrono::steady_clock::time_point began() const { return began_; }
     void abort_when(const std::atomic<bool>& stopping) { stopping_ = &stopping; }
-    /// `sockets` has those of a mail's connections while they are open, and outlives them.
-    void list_sockets_in(Sockets& sockets) {
+
+    /// Takes no HTTP connection that is much older than `doubted_at`.
+    void avoid_connections_before(std::chrono::steady_clock::time_point doubted_at) {
+        const auto age = std::chrono::floor<base::seconds>(std::chrono::steady_clock::now() - doubted_at);
+        if (!is_mail_) set(CURLOPT_MAXLIFETIME_CONN, std::max<long>(1, age.count()));
+    }
+    /// `connections` outlives the mail's connections.
+    void begin_mail(MailConnections& connections) {
         if (!is_mail_) return;
+        connections_ = &connections;
+        may_reuse_ = !connections.sockets.empty();
+        quirks_ = connections.quirks;
+        choose_greeting();
+        choose_login();
         set(CURLOPT_SOCKOPTFUNCTION, &CurlTransfer::on_open);
-        set(CURLOPT_SOCKOPTDATA, &sockets);
+        set(CURLOPT_SOCKOPTDATA, &connections.sockets);
         set(CURLOPT_CLOSESOCKETFUNCTION, &CurlTransfer::on_close);
-        set(CURLOPT_CLOSESOCKETDATA, &sockets);
+        set(CURLOPT_CLOSESOCKETDATA, &connections.sockets);
     }
 
-    /// Servers limit the mails of a connection. True if this mail has failed on a used one, and the server
-    /// surely has not taken it; it is then ready for a new one.
+    /// True if this mail has failed, the server surely has not taken it, and a new connection may do better;
+    /// it is then ready for that. Servers limit the mails of a connection, and differ in their quirks.
     bool needs_new_connection(CURLcode code) {
-        if (code == CURLE_OK || !is_on_used_connection() || (uploaded_ > 0 && smtp_refusal_.empty()))
-            return false;
+        if (code == CURLE_OK || !is_mail_ || (uploaded_ > 0 && smtp_refusal_.empty())) return false;
+        if (!is_on_used_connection() && !takes_quirk(code)) return false;
         uploaded_ = 0;
         set(CURLOPT_FORBID_REUSE, 0L);
-        *connected_ = may_reuse_ = false;
+        *stage_ = CallStage::connecting;
+        may_reuse_ = refuses_greeting_ = false;
         connect_end_ = std::chrono::steady_clock::now() + connect_time;
         upload_end_ = std::chrono::steady_clock::now() + mail_upload_time;
         smtp_refusal_.clear();
         set(CURLOPT_FRESH_CONNECT, 1L);
         return true;
     }
-    void note_idle_connection(bool exists) { may_reuse_ = exists; }
 
     Reply finish(CURLcode code) {
+        if (is_mail_) connections_->quirks = code == CURLE_OK ? quirks_ : MailQuirks();
         long status = 0;
         curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &status);
         const std::string error = error_.front() != '\0' ? error_.data() : curl_easy_strerror(code);
-        if (code != CURLE_OK && !*connected_)
-            return {.problem = code == CURLE_ABORTED_BY_CALLBACK ? "cannot connect in time" : error,
+        if (code != CURLE_OK && *stage_ != CallStage::connected) {
+            const bool is_accepted = has_tcp_connection() || code == CURLE_SSL_CONNECT_ERROR;
+            const char* late = is_accepted ? "no answer in time" : "cannot connect in time";
+            return {.problem = (code == CURLE_ABORTED_BY_CALLBACK ? late : error) +
+                               (is_accepted && code != CURLE_PEER_FAILED_VERIFICATION ? hint() : ""),
                     .cannot_connect = true};
+        }
         if (is_mail_) return finish_mail(code, static_cast<int>(status), error);
         if (code != CURLE_OK) return {.problem = problem_.empty() ? error : problem_};
         curl_off_t wait_s = 0;
@@ -161,6 +214,7 @@ public:
 
 private:
     static constexpr std::size_t smtp_refusal_bytes_max = 2'048;
+    static constexpr int mails_per_connection_max = 10; ///< Exim holds further ones for its next queue run
     static constexpr base::Duration mail_upload_time = base::seconds(60);
     static constexpr base::Duration used_connection_time = base::seconds(3); ///< until it takes the message
     /// libcurl's own limit would include the greeting, which mail servers may delay.
@@ -169,7 +223,7 @@ private:
     bool has_tcp_connection() const {
         curl_off_t connected_us = 0;
         curl_easy_getinfo(handle(), CURLINFO_CONNECT_TIME_T, &connected_us);
-        return *connected_ || connected_us > 0;
+        return *stage_ != CallStage::connecting || connected_us > 0;
     }
     bool is_on_used_connection() const {
         long connects = 0;
@@ -177,9 +231,62 @@ private:
         return is_mail_ && may_reuse_ && connects == 0;
     }
 
+    bool is_smtps() const { return server_.server.starts_with("smtps:"); }
+    bool is_encrypted() const { return is_smtps() || requires_tls(server_); }
+
+    /// libcurl greets with the URL's path, or else with the host's short name, which strict servers refuse
+    /// (RFC 5321, 2.3.5).
+    void choose_greeting() {
+        std::string name = server_.greeting.empty() ? quirks_.greeting : server_.greeting;
+        if (name.empty()) name = server_.from.substr(server_.from.rfind('@') + 1);
+        const std::string& url = server_.server;
+        set(CURLOPT_URL, (url + (url.ends_with('/') ? "" : "/") + http::percent_encode(name)).c_str());
+    }
+
+    /// libcurl prefers mechanisms with a challenge, which many servers offer but cannot check. So with TLS
+    /// they come second. On loopback they come first, and the second login needs STARTTLS: a server that
+    /// offers a challenge never gets the password in plain text.
+    void choose_login() {
+        std::string options = is_encrypted() != quirks_.second_login ? "AUTH=PLAIN;AUTH=LOGIN" : "AUTH=*";
+        if (!server_.login.empty()) options = "AUTH=" + server_.login;
+        set(CURLOPT_LOGIN_OPTIONS, options.c_str());
+        if (is_encrypted() || !quirks_.second_login) return;
+        set(CURLOPT_USE_SSL, long{CURLUSESSL_ALL});
+        // It is the server that gets the mails without TLS, so no certificate is needed.
+        set(CURLOPT_SSL_VERIFYPEER, 0L);
+        set(CURLOPT_SSL_VERIFYHOST, 0L);
+    }
+
+    /// False if no quirk is left that explains the failure.
+    bool takes_quirk(CURLcode code) {
+        if (refuses_greeting_ && server_.greeting.empty() && quirks_.greeting.empty()) {
+            char* own = nullptr;
+            curl_easy_getinfo(handle(), CURLINFO_LOCAL_IP, &own);
+            const std::string address = own != nullptr && *own != '\0' ? own : "127.0.0.1";
+            quirks_.greeting = (address.find(':') == std::string::npos ? "[" : "[IPv6:") + address + "]";
+            choose_greeting();
+            return true;
+        }
+        const bool is_denied = code == CURLE_LOGIN_DENIED || code == CURLE_AUTH_ERROR;
+        if (!is_denied || !offers_challenge_ || !server_.login.empty() || quirks_.second_login) return false;
+        quirks_.second_login = true;
+        choose_login();
+        return true;
+    }
+
     /// The server's own words stay out of `problem`, because they may name the customer.
     Reply finish_mail(CURLcode code, int status, const std::string& error) {
         if (code == CURLE_OK) return {.status = 250};
+        if (refuses_greeting_)
+            return {.status = static_cast<int>(base::parse_unsigned(smtp_refusal_.substr(0, 3)).value_or(0)),
+                    .problem =
+                        "the mail server refuses the greeting; set [mail] greeting to this host's name"};
+        if (code == CURLE_USE_SSL_FAILED && !is_encrypted())
+            return {.problem =
+                        "the mail server refuses the login, and has no STARTTLS; check [mail] user and "
+                        "password-file, or allow plain text with login = plain"};
+        if ((code == CURLE_LOGIN_DENIED || code == CURLE_AUTH_ERROR) && status < 400)
+            return {.problem = "the mail server offers no login that the shop can use; check [mail] login"};
         if (status < 400) return {.problem = code == CURLE_ABORTED_BY_CALLBACK ? "no answer in time" : error};
         const bool has_message = uploaded_ == upload_.size();
         return {.status = status,
@@ -199,9 +306,22 @@ private:
         if (!list_) list_.reset(longer);
     }
 
-    static int on_request(void* transfer, char*, char*, int, int) {
-        *static_cast<CurlTransfer*>(transfer)->connected_ = true;
+    static int on_request(void* transfer, char*, char*, int, int local_port) {
+        auto& self = *static_cast<CurlTransfer*>(transfer);
+        *self.stage_ = CallStage::connected;
+        if (!self.is_mail_) return CURL_PREREQFUNC_OK;
+        int& mails = self.connections_->mails[local_port];
+        mails = self.is_on_used_connection() ? mails + 1 : 1;
+        if (mails >= mails_per_connection_max) self.set(CURLOPT_FORBID_REUSE, 1L);
         return CURL_PREREQFUNC_OK;
+    }
+    /// The kernel ends a connection whose data nobody acknowledges. If that was a used one, libcurl repeats
+    /// the request.
+    static int on_http_open(void* transfer, curl_socket_t socket, curlsocktype) {
+        auto& self = *static_cast<CurlTransfer*>(transfer);
+        *self.stage_ = CallStage::connecting;
+        ::setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &self.silence_ms_, sizeof self.silence_ms_);
+        return CURL_SOCKOPT_OK;
     }
     static int on_open(void* sockets, curl_socket_t socket, curlsocktype) {
         static_cast<Sockets*>(sockets)->insert(socket);
@@ -229,11 +349,20 @@ private:
     static std::size_t on_smtp_line(char* data, std::size_t /*one*/, std::size_t size, void* transfer) {
         auto& self = *static_cast<CurlTransfer*>(transfer);
         const std::string_view line(data, size);
-        *self.connected_ = true;
-        if (line.starts_with('4') || line.starts_with('5'))
+        *self.stage_ = CallStage::connected;
+        const bool answers_greeting = std::exchange(self.greets_next_, line.starts_with("220 "));
+        if (line.starts_with('4') || line.starts_with('5')) {
             self.smtp_refusal_ += line.substr(0, smtp_refusal_bytes_max - self.smtp_refusal_.size());
-        else if (line.starts_with("250"))
+            if (answers_greeting ? line.starts_with('5')
+                                 : self.uploaded_ == 0 && names_greeting(self.smtp_refusal_))
+                self.refuses_greeting_ = true;
+        } else if (line.starts_with("250")) {
             self.smtp_refusal_.clear();
+            self.refuses_greeting_ = false;
+            for (const char* mechanism : {"-MD5", " NTLM", " GSSAPI", " SCRAM-"})
+                if (line.find("AUTH ") == 4 && line.find(mechanism) != std::string_view::npos)
+                    self.offers_challenge_ = true;
+        }
         if (!self.smtp_refusal_.empty())
             self.set(CURLOPT_FORBID_REUSE, 1L); // it may refuse all further mails
         // The mail is taken. If libcurl now sends QUIT, a long wait for that answer would make it count as
@@ -246,7 +375,9 @@ private:
     static int on_progress(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
         const auto& self = *static_cast<CurlTransfer*>(transfer);
         const auto now = std::chrono::steady_clock::now();
-        if (now > self.connect_end_ && !self.has_tcp_connection()) return 1;
+        if (*self.stage_ == CallStage::connecting && self.has_tcp_connection())
+            *self.stage_ = CallStage::accepted;
+        if (self.is_mail_ && now > self.connect_end_ && *self.stage_ == CallStage::connecting) return 1;
         if (self.is_mail_ && self.uploaded_ < self.upload_.size() && now > self.upload_end_) return 1;
         const auto start = self.upload_end_ - mail_upload_time;
         if (self.uploaded_ == 0 && now > start + used_connection_time && self.is_on_used_connection())
@@ -254,11 +385,16 @@ private:
         return *self.stopping_ || now > self.end_ + base::seconds(1) ? 1 : 0;
     }
 
-    std::chrono::steady_clock::time_point end_, upload_end_;
+    std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now(), end_, upload_end_;
     std::chrono::steady_clock::time_point connect_end_ = std::chrono::steady_clock::now() + connect_time;
-    std::shared_ptr<std::atomic<bool>> connected_ = std::make_shared<std::atomic<bool>>();
+    std::shared_ptr<std::atomic<CallStage>> stage_ = std::make_shared<std::atomic<CallStage>>();
+    int silence_ms_ = 0;
     const std::atomic<bool>* stopping_ = nullptr;
+    cluster::MailSettings server_;
+    MailConnections* connections_ = nullptr;
+    MailQuirks quirks_;
     bool is_mail_ = false, may_reuse_ = false;
+    bool greets_next_ = false, refuses_greeting_ = false, offers_challenge_ = false;
     std::string upload_, body_, smtp_refusal_, problem_;
     std::size_t uploaded_ = 0;
     std::array<char, CURL_ERROR_SIZE> error_{};
@@ -307,6 +443,7 @@ private:
     using Multi = std::unique_ptr<CURLM, CurlDeleter<curl_multi_cleanup>>;
 
     static constexpr long idle_connections_max = 32;
+    static constexpr base::Duration usual_answer_time = base::seconds(1);
     static constexpr base::Duration mail_idle_time =
         base::milliseconds(900); ///< then its connection is closed
 
@@ -328,8 +465,9 @@ private:
 
     void submit(std::unique_ptr<CurlTransfer> transfer, const net::Promise<Reply>& reply,
                 base::TimePoint deadline) {
-        auto timer = scheduler_.at(deadline, [reply, connected = transfer->connected()] {
-            reply.set({.problem = "no answer in time", .cannot_connect = !*connected});
+        auto timer = scheduler_.at(deadline, [reply, stage = transfer->stage(), hint = transfer->hint()] {
+            reply.set({.problem = "no answer in time" + (*stage == CallStage::accepted ? hint : ""),
+                       .cannot_connect = *stage != CallStage::connected});
         });
         callers_->emplace(++last_id_, Caller{reply, std::move(timer)});
         transfer->abort_when(stopping_);
@@ -342,11 +480,15 @@ private:
 
     void work() {
         std::map<CURL*, Job> running;
-        std::chrono::steady_clock::time_point idle_at;
+        std::chrono::steady_clock::time_point idle_at, doubted_at = std::chrono::steady_clock::now();
         while (!stopping_) {
+            // A call that waits may have a dead connection, and then the idle ones are dead, too.
+            const auto now = std::chrono::steady_clock::now();
+            for (const auto& [handle, job] : running)
+                if (now - job.transfer->began() > usual_answer_time) doubted_at = now;
             for (Job& job : take_submitted()) {
-                job.transfer->note_idle_connection(!sockets_.empty());
-                job.transfer->list_sockets_in(sockets_);
+                job.transfer->avoid_connections_before(doubted_at);
+                job.transfer->begin_mail(mail_);
                 add(std::move(job), running);
             }
             int count = 0;
@@ -361,11 +503,11 @@ private:
                     answer(done.mapped().id, done.mapped().transfer->finish(code));
                 idle_at = std::chrono::steady_clock::now() + mail_idle_time;
             }
-            if (running.empty() && !sockets_.empty() && std::chrono::steady_clock::now() >= idle_at) {
+            if (running.empty() && !mail_.sockets.empty() && std::chrono::steady_clock::now() >= idle_at) {
                 close_mail_connections();
                 continue; // the former handle may have got a wake-up
             }
-            const bool waits = running.empty() && sockets_.empty();
+            const bool waits = running.empty() && mail_.sockets.empty();
             if (!stopping_) curl_multi_poll(multi_.get(), nullptr, 0, waits ? 60'000 : 1'000, nullptr);
         }
         for (const auto& [handle, job] : running)
@@ -384,8 +526,9 @@ private:
     /// Only a new handle closes them. libcurl sends QUIT, and its wait for the answer cannot be interrupted,
     /// so the sockets stop receiving first.
     void close_mail_connections() {
-        for (const curl_socket_t socket : sockets_)
+        for (const curl_socket_t socket : mail_.sockets)
             ::shutdown(socket, SHUT_RD);
+        mail_.mails.clear();
         Multi former = new_multi();
         const std::scoped_lock lock(mutex_);
         if (former) multi_.swap(former);
@@ -405,7 +548,7 @@ private:
     base::Scheduler& scheduler_;
     const std::shared_ptr<Callers> callers_ = std::make_shared<Callers>(); ///< only the loop looks inside
     std::uint64_t last_id_ = 0;
-    Sockets sockets_;
+    MailConnections mail_;
     Multi multi_;
     std::mutex mutex_; ///< for `submitted_`, and to replace or wake `multi_`
     std::vector<Job> submitted_;
@@ -436,8 +579,8 @@ public:
         auto thread = std::ranges::min_element(smtp_, {}, &TransferThread::pending);
         if (smtp_.empty() || (thread->pending() > 0 && smtp_.size() < mails_at_once_max))
             thread = smtp_.emplace(smtp_.end(), scheduler_);
-        auto transfer = std::make_unique<CurlTransfer>(url_with_greeting(server), "smtp,smtps",
-                                                       deadline - scheduler_.now());
+        auto transfer =
+            std::make_unique<CurlTransfer>(server.server, "smtp,smtps", deadline - scheduler_.now());
         transfer->prepare(server, std::move(mail));
         co_return co_await thread->run(std::move(transfer), deadline);
     }

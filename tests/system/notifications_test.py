@@ -165,6 +165,46 @@ class Mail(unittest.TestCase):
         for text in ('Summe: 23,88\xa0€', f'\nhttps://books.example/#/order/{checkout["order"]}/{checkout["key"]}\n'):
             self.assertIn(text, confirmation.get_content())
 
+    def test_ordinary_servers_need_no_special_key(self) -> None:
+        self.open_shop()
+        self.shop.start(*self.settings)
+        frontend = self.shop.frontend()
+
+        def use(*keys: str) -> None:
+            frontend.kill()
+            frontend.start(*keys)
+            wait_until(frontend.readiness)
+
+        def attempt(tls: str, *quirks: str) -> str:
+            """The greeting and whether it used TLS, or else the reason."""
+            self.server.start(tls, quirks=quirks)
+            answer = decided(self.shop, 'POST', '/v1/settings/test-mail', {'to': 'reader@mail.example'}).json()
+            if not answer['ok']:
+                return answer['detail']
+            envelope = self.server.mails()[-1].envelope
+            self.assertTrue(envelope['authenticated'])
+            return f'{envelope["ehlo"]} {"with" if envelope["tls"] else "without"} TLS'
+
+        self.assertEqual('books.example with TLS', attempt('starttls', 'offers=DIGEST-MD5 CRAM-MD5'))
+        self.assertEqual('books.example with TLS', attempt('starttls', 'offers=GSSAPI NTLM'))
+        self.assertIn('offers no login', attempt('starttls', 'only-offers=XOAUTH2'))
+        for step in ('EHLO', 'RCPT'):
+            use(*self.settings)
+            self.assertEqual('[127.0.0.1] with TLS', attempt('starttls', f'refuses={step}'))
+        use(*self.settings, '--mail.greeting=books.example')
+        self.assertIn('set [mail] greeting', attempt('starttls', 'refuses=RCPT'))
+        use(*(key.replace('smtp:', 'smtps:') for key in self.settings))
+        self.assertIn('write smtp://', attempt('starttls'))
+
+        # On loopback, a server that offers a challenge gets the password only with TLS, or if the owner says so.
+        plain = [key for key in self.settings if 'ca-file' not in key]
+        use(*plain)
+        self.assertEqual('books.example without TLS', attempt('optional'))
+        self.assertIn('login = plain', attempt('none', 'offers=DIGEST-MD5'))
+        self.assertEqual('books.example with TLS', attempt('optional', 'offers=DIGEST-MD5'))
+        use(*plain, '--mail.login=plain', '--mail.greeting=shop-1.example')
+        self.assertEqual('shop-1.example without TLS', attempt('none', 'offers=DIGEST-MD5'))
+
     def test_nothing_is_sent_without_tls_a_trusted_certificate_and_the_password(self):
         self.open_shop()
         self.server.start(tls='none')

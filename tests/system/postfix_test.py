@@ -105,7 +105,7 @@ class Postfix(unittest.TestCase):
         print(f'{MAILS} mails in {time.monotonic() - began:.0f} s: {connections} connections, {refusals} refusals')
         self.assertCountEqual(addresses, [mail['Delivered-To'] for mail in mailbox.Maildir(folder / 'mail/inbox')])
         self.assertGreater(refusals, 0)
-        self.assertLessEqual(connections, MAILS / 10)
+        self.assertLessEqual(connections, MAILS / 10 + MAILS / 10)      # ten mails on each, and the refused attempts
 
 
 if __name__ == '__main__':

@@ -3,6 +3,9 @@
 It knows the user `shop`. It refuses mail for nobody@..., and takes the first mail for slow@... without ever saying so.
 It answers typo@... as IONOS does, and defers grey@.... Like a strict Postfix, it refuses a short name in EHLO and the
 sender unknown@... when it sees the recipient. It confirms mail for late@... after more than two minutes.
+
+Quirks: `offers=MECHANISM` offers a login that always fails, and `only-offers=MECHANISM` no other. `refuses=EHLO` and
+`refuses=RCPT` say when it refuses a greeting with the name books.example.
 """
 import asyncio
 import email
@@ -19,7 +22,7 @@ LATE_S = 125
 
 
 class MailServer:
-    """`folder` has cert.pem and key.pem. `tls`: starttls, smtps or none."""
+    """`folder` has cert.pem and key.pem. `tls`: starttls, optional (STARTTLS), smtps or none."""
 
     def __init__(self, folder, port):
         self.folder, self.port, self.popen = folder, port, None
@@ -30,10 +33,10 @@ class MailServer:
     def installed():
         return subprocess.run([PYTHON, '-c', 'import aiosmtpd'], capture_output=True).returncode == 0
 
-    def start(self, tls='starttls', password=PASSWORD):
+    def start(self, tls='starttls', password=PASSWORD, quirks=()):
         self.stop()
         # -P: the modules of this folder must not hide those of the standard library.
-        self.popen = subprocess.Popen([PYTHON, '-P', __file__, self.folder, str(self.port), tls, password],
+        self.popen = subprocess.Popen([PYTHON, '-P', __file__, self.folder, str(self.port), tls, password, *quirks],
                                       stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         assert self.popen.stdout.readline() == b'listening\n'
 
@@ -55,10 +58,23 @@ class MailServer:
 
 
 class Handler:
-    def __init__(self, inbox):
-        self.inbox, self.was_slow = inbox, False
+    def __init__(self, inbox, quirks):
+        self.inbox, self.was_slow, self.quirks = inbox, False, quirks
+
+    async def handle_EHLO(self, server, session, envelope, name, answers):
+        if self.quirks.get('refuses') == 'EHLO' and name == 'books.example':
+            return ['550 You are not me']
+        session.host_name = name
+        if only := self.quirks.get('only-offers'):
+            return [f'250-AUTH {only}' if line.startswith('250-AUTH') else line for line in answers]
+        return [f'{line} {self.quirks.get("offers", "")}' if line.startswith('250-AUTH') else line for line in answers]
+
+    async def handle_HELO(self, server, session, envelope, name):
+        return '550 You are not me'
 
     async def handle_RCPT(self, server, session, envelope, address, options):
+        if self.quirks.get('refuses') == 'RCPT' and session.host_name == 'books.example':
+            return '554 5.7.1 <books.example>: Helo command rejected: Access denied'
         if '.' not in session.host_name:
             return f'504 5.5.2 <{session.host_name}>: Helo command rejected: need fully-qualified hostname'
         if envelope.mail_from.startswith('unknown@'):
@@ -88,7 +104,7 @@ class Handler:
         return '250 OK'
 
 
-async def serve(folder, port, tls, password):
+async def serve(folder, port, tls, password, *quirks):
     from aiosmtpd.smtp import SMTP, AuthResult
 
     def authenticate(server, session, envelope, mechanism, given):
@@ -96,10 +112,10 @@ async def serve(folder, port, tls, password):
 
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain(folder / 'cert.pem', folder / 'key.pem')
-    handler = Handler(folder / 'inbox.jsonl')
+    handler = Handler(folder / 'inbox.jsonl', dict(quirk.split('=') for quirk in quirks))
     starttls = tls == 'starttls'
     server = await asyncio.get_running_loop().create_server(
-        lambda: SMTP(handler, hostname='localhost', tls_context=context if starttls else None,
+        lambda: SMTP(handler, hostname='localhost', tls_context=context if starttls or tls == 'optional' else None,
                      auth_require_tls=starttls, authenticator=authenticate),
         '127.0.0.1', port, ssl=context if tls == 'smtps' else None)
     print('listening', flush=True)

@@ -129,10 +129,40 @@ TEST_CASE_METHOD(CurlFixture, "pending calls end with the network", "[outside][c
     CHECK(replies.empty());
 }
 
-enum class Third : std::uint8_t { refused_at_start, refused_at_end, ignored };
+TEST_CASE_METHOD(CurlFixture, "a port that waits for TLS is named as the cause", "[outside][curl]") {
+    CHECK_THAT(
+        wait(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(2)))).problem,
+        Contains("write smtps://"));
+}
 
-/// Takes two mails on each connection. A refusal at the end of the third leaves the connection open, and only
-/// after that is QUIT answered.
+/// Answers the first request of a connection, as soon as `together` are open, and then stays silent.
+awaitable<void> serve_once(boost::asio::ip::tcp::acceptor& acceptor, std::size_t together) {
+    namespace asio = boost::asio;
+    std::vector<asio::ip::tcp::socket> sockets;
+    for (std::size_t answered = 0;;) {
+        sockets.push_back(co_await acceptor.async_accept(asio::use_awaitable));
+        std::string in;
+        co_await asio::async_read_until(sockets.back(), asio::dynamic_buffer(in), "\r\n\r\n",
+                                        asio::use_awaitable);
+        for (; sockets.size() >= together && answered < sockets.size(); ++answered)
+            asio::write(sockets[answered], asio::buffer(std::string("HTTP/1.1 204 No Content\r\n\r\n")));
+    }
+}
+
+TEST_CASE_METHOD(CurlFixture, "only one call waits for connections that have died", "[outside][curl]") {
+    boost::asio::co_spawn(loop, serve_once(silent, 3), boost::asio::detached);
+    const HttpCall request{http::Verb::get, "http" + silent_server().server.substr(4)};
+    for (int i = 0; i < 3; ++i)
+        begin(network->call(request, in(base::seconds(50))));
+    run_until([this] { return replies.size() == 3; });
+    CHECK(call(request, base::milliseconds(2'100)).status == 0);
+    CHECK(call(request, base::seconds(10)).status == 204);
+}
+
+enum class Third : std::uint8_t { refused_at_start, refused_at_end, ignored, taken };
+
+/// Takes two mails on each connection, or all. A refusal at the end of the third leaves the connection open,
+/// and only after that is QUIT answered.
 awaitable<void> serve_mails(boost::asio::ip::tcp::acceptor& acceptor, std::vector<int>& mails, int& quits,
                             Third third) {
     namespace asio = boost::asio;
@@ -151,7 +181,7 @@ awaitable<void> serve_mails(boost::asio::ip::tcp::acceptor& acceptor, std::vecto
                 co_await asio::async_read_until(socket, asio::dynamic_buffer(in), end, token);
             const std::string word = in.substr(0, 4);
             in.erase(0, size);
-            const bool refuses = is_message && mails.back() == 2;
+            const bool refuses = is_message && mails.back() == 2 && third != Third::taken;
             mails.back() += is_message && !refuses ? 1 : 0;
             quits += word == "QUIT" ? 1 : 0;
             answer = word == "QUIT" ? "" : word == "DATA" ? "354 go on\r\n" : "250 ok\r\n";
@@ -182,6 +212,19 @@ TEST_CASE_METHOD(CurlFixture, "mails share a connection for as long as the serve
     run_until([&] { return quits > before; }); // the idle connection
     CHECK(wait(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(50)))).status ==
           250);
+}
+
+TEST_CASE_METHOD(CurlFixture, "a connection takes ten mails at most", "[outside][curl][limits]") {
+    std::vector<int> mails;
+    int quits = 0;
+    boost::asio::co_spawn(loop, serve_mails(silent, mails, quits, Third::taken), boost::asio::detached);
+    for (int mail = 0; mail < 12; ++mail)
+        CHECK(
+            wait(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(50)))).status ==
+            250);
+    CHECK(std::reduce(mails.begin(), mails.end()) == 12);
+    CHECK(std::ranges::max(mails) <= 10);
+    CHECK(std::ranges::max(mails) > 2); // ten, unless this machine stood still for a second
 }
 
 TEST_CASE("mail is plain text only on loopback", "[outside][curl]") {
