@@ -1,6 +1,9 @@
 // Writes books as CSV. The reader recognises such a file by its columns: see System::own.
 #include "import/book_csv.hpp"
 
+#include <algorithm>
+#include <array>
+
 #include <bookstore/import/catalog_file.hpp>
 
 #include "import/cells.hpp"
@@ -8,11 +11,40 @@
 
 namespace bookstore::shop {
 
-/// Also quotes semicolons and tabs: a spreadsheet that takes them for separators must not find a formula.
-std::string csv_text(std::string text) {
-    if (files::needs_apostrophe(text)) text.insert(0, 1, '\'');
+namespace {
+
+/// A spreadsheet that takes another separator than the comma ignores our quotes, and begins a cell after each
+/// of these. src/web/office/csv.ts has the same rule for the browser.
+bool may_begin_cell(std::string_view text, std::size_t at) {
+    return at == 0 || std::string_view(";\t\r\n").find(text[at - 1]) != std::string_view::npos;
+}
+
+/// Skips apostrophes, too, so that a reader can tell those of the text from an added one.
+bool begins_formula(std::string_view text) {
+    text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \"'")));
+    constexpr std::array<std::string_view, 8> signs{"=", "+", "-", "@", "＝", "＋", "－", "＠"};
+    return std::ranges::any_of(signs, [&](std::string_view sign) { return text.starts_with(sign); });
+}
+
+std::string quoted_cell(std::string text) {
     if (text.find_first_of(",;\t\"\r\n") == std::string::npos) return text;
     return '"' + files::replaced(text, "\"", "\"\"") + '"';
+}
+
+/// For a file that is read back: the reader removes only an apostrophe at the start.
+std::string book_text(const std::string& text) {
+    return quoted_cell(files::needs_apostrophe(text) ? '\'' + text : text);
+}
+
+} // namespace
+
+std::string csv_text(std::string_view text) {
+    std::string guarded = files::needs_apostrophe(text) && !begins_formula(text) ? "'" : "";
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (may_begin_cell(text, at) && begins_formula(text.substr(at))) guarded += '\'';
+        guarded += text[at];
+    }
+    return quoted_cell(std::move(guarded));
 }
 
 std::string csv_price(std::int64_t amount, int decimals) {
@@ -35,15 +67,15 @@ std::string csv_cell(const Book& book, int decimals) {
     else if constexpr (F::name == "isbn") // with a hyphen it is no number, which a spreadsheet would round
         return value.size() > 3 ? value.substr(0, 3) + '-' + value.substr(3) : value;
     else if constexpr (F::name == "published") // a year may be a number
-        return value.size() == 4 && !value.starts_with('0') ? value : csv_text(value);
+        return value.size() == 4 && !value.starts_with('0') ? value : book_text(value);
     else if constexpr (F::name == "authors")
-        return csv_text(files::join_exported_authors(value));
+        return book_text(files::join_exported_authors(value));
     else if constexpr (std::is_same_v<typename F::Type, bool>)
         return value ? "true" : "false";
     else if constexpr (record::Number<typename F::Type>)
         return std::to_string(value);
     else
-        return csv_text(value);
+        return book_text(value);
 }
 
 } // namespace

@@ -12,8 +12,8 @@ namespace bookstore::shop {
 /// Excel reads a file as UTF-8 only if it begins with this.
 inline constexpr std::string_view csv_byte_order_mark = "\xef\xbb\xbf";
 
-/// A cell that a spreadsheet shows as text and does not evaluate.
-std::string csv_text(std::string text);
+/// A cell that a spreadsheet shows as text and does not evaluate, whichever separator it assumes.
+std::string csv_text(std::string_view text);
 /// 1250 with two `decimals` is 12.50.
 std::string csv_price(std::int64_t amount, int decimals);
 
