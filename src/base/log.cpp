@@ -15,6 +15,8 @@
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
+#include <bookstore/base/text.hpp>
+
 namespace bookstore::base::log {
 namespace {
 
@@ -70,32 +72,34 @@ std::shared_ptr<spdlog::logger>& current() {
     return logger;
 }
 
-bool is_control(char c) {
-    return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
+/// A terminal obeys these, or they break or reorder the line.
+bool is_control(char32_t c) {
+    return c < 0x20 || (c >= 0x7f && c < 0xa0) || (c >= 0x2028 && c <= 0x202e) ||
+           (c >= 0x2066 && c <= 0x2069);
 }
 
-void append_escaped(std::string& line, char c) {
-    if (!is_control(c)) return line.push_back(c);
-    const std::size_t named = std::string_view("\n\r\t").find(c);
-    line += '\\';
-    if (named != std::string_view::npos) return line.push_back("nrt"[named]);
-    line += 'x' + boost::algorithm::hex_lower(std::string(1, c));
+/// Writes control characters and invalid UTF-8 as their bytes. `marked` get a backslash before them.
+void append_escaped(std::string& line, std::string_view text, std::string_view marked = "") {
+    while (!text.empty()) {
+        const std::string_view before = text;
+        const auto code = take_code_point(text);
+        if (!code) text.remove_prefix(1);
+        const std::string_view bytes = before.substr(0, before.size() - text.size());
+        if (const auto named = std::string_view("\n\r\t").find(bytes); named != std::string_view::npos)
+            (line += '\\') += "nrt"[named];
+        else if (code && !is_control(*code))
+            line.append(marked.find(bytes) == std::string_view::npos ? "" : "\\").append(bytes);
+        else
+            for (const char byte : bytes)
+                line += "\\x" + boost::algorithm::hex_lower(std::string(1, byte));
+    }
 }
 
 void append_value(std::string& line, std::string_view value) {
-    const bool plain = !value.empty() && std::none_of(value.begin(), value.end(), [](char c) {
-        return c == ' ' || c == '"' || c == '\\' || c == '=' || is_control(c);
-    });
-    if (plain) {
-        line += value;
-        return;
-    }
-    line += '"';
-    for (const char c : value) {
-        if (c == '"' || c == '\\') line += '\\';
-        append_escaped(line, c);
-    }
-    line += '"';
+    const std::size_t start = line.size();
+    append_escaped(line, value, "\"\\");
+    if (!value.empty() && line.find_first_of(" =\\", start) == std::string::npos) return;
+    line.insert(start, 1, '"') += '"';
 }
 
 } // namespace
@@ -128,8 +132,7 @@ void write(Level level, std::string_view message, Fields fields) {
         if (!enabled(level)) return;
         std::string line;
         line.reserve(256);
-        for (const char c : message)
-            append_escaped(line, c);
+        append_escaped(line, message);
         for (const Field& field : fields) {
             line += ' ';
             line += field.key;

@@ -34,6 +34,17 @@ TEST_CASE("values with special characters are quoted and escaped", "[base][log]"
                         "\n"));
 }
 
+TEST_CASE("no control character and no invalid byte reaches the log", "[base][log]") {
+    CapturedStderr captured;
+    log::start("test", log::Level::info);
+    log::info("\u009b",
+              {{"topic", "Ü\u009b2J"}, {"bytes", "\x9b\xc2"}, {"line", "\u2028"}, {"plain", "Łódź"}});
+    CHECK_THAT(
+        captured.text(),
+        Catch::EndsWith(R"(\xc2\x9b topic="Ü\xc2\x9b2J" bytes="\x9b\xc2" line="\xe2\x80\xa8" plain=Łódź)"
+                        "\n"));
+}
+
 TEST_CASE("braces in a message are not format placeholders", "[base][log]") {
     CapturedStderr captured;
     log::start("test", log::Level::info);
