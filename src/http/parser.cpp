@@ -175,8 +175,9 @@ public:
     /// Consumes from the front of `in`.
     ParseState feed(std::string_view& in, error_code& ec) {
         ec = {};
-        // Beast's parser asserts that a final chunk is not looked at again with less than its smallest size.
-        constexpr std::size_t final_chunk_bytes = 5;
+        // Before 1.87, Beast asserts that a final chunk is not looked at again with less than its smallest
+        // size. Later versions consume its first line, so only the last CRLF may be left.
+        constexpr std::size_t final_chunk_bytes = BOOST_VERSION < 108700 ? 5 : 1;
         if (in.empty() || (this->is_header_done() && this->chunked() && in.size() < final_chunk_bytes))
             return ParseState::need_more;
         in.remove_prefix(this->put(boost::asio::buffer(in), ec));
