@@ -73,7 +73,7 @@ groups:
         expr: code:bookstored_finding:max{code=~"backlog-near-limit|backlog-at-limit"}
         annotations: *finding
       - alert: BookstoredWorkStuck
-        expr: code:bookstored_finding:max{code=~"mail-stuck|stripe-refuses|work-stuck"}
+        expr: code:bookstored_finding:max{code=~"mail-stuck|stripe-refuses|stripe-unreachable|work-stuck"}
         annotations: *finding
       - alert: BookstoredMailNotSent
         expr: code:bookstored_finding:max{code=~"mails-unsent|mails-waiting"}

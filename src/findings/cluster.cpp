@@ -80,6 +80,12 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process) {
     if (!down.empty() &&
         facts.now + process.ahead - total(process, "process_start_time_seconds") > start_time_max)
         return Finding{"replica-unreachable", error, where, "cannot be reached by " + down, repair_link};
+    if (total(process, "bookstored_files_hidden") > 0)
+        return Finding{
+            "files-hidden", error, where,
+            "has started before the volume of its data directory was mounted, and confirms no writes",
+            "if that volume has the shop's data, systemctl restart " + unit_of(process) +
+                " on its host; otherwise unmount the volume first"};
     if (total(process, "bookstored_files_lost") > 0)
         return Finding{"files-lost", error, where,
                        "has lost files of its data directory, and confirms no writes",
@@ -373,6 +379,12 @@ void check_stuck_work(const Facts& facts, Check& check) {
         }
         if (!check.findings.empty()) break;
     }
+    for (const Process& process : facts.processes)
+        if (total(process, "bookstored_stripe_failing") > 0)
+            check.error("stripe-unreachable", place_of(process),
+                        "its calls to Stripe fail, and no other host can make them, so nobody can pay online",
+                        "see status.stripe.com, and check firewall and DNS of the hosts; journalctl -u " +
+                            unit_of(process) + " has the reason");
     for (const Process& process : facts.processes)
         for (const Sample& sample : samples_of(process, "bookstored_unsent_mails"))
             if (const bool waits = label(sample, "status") == "waiting"; sample.value > 0)

@@ -14,6 +14,7 @@ using std::chrono::minutes, std::chrono::hours;
 // clang-format off
 constexpr Kind kinds[] = {
     {"files-lost"},
+    {"files-hidden"},
     {"replica-down"},
     {"replica-unreachable"},
     {"replica-failed"},
@@ -60,6 +61,7 @@ constexpr Kind kinds[] = {
 
     {"mail-stuck"},
     {"stripe-refuses"},
+    {"stripe-unreachable"},
     {"work-stuck"},
     {.code = "cannot-connect", .is_mailed = false}, // stuck work is mailed if no host can
     {"mails-unsent", minutes(4)},

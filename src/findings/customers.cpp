@@ -40,7 +40,7 @@ Effect effect_of_refusals(const Facts& facts) {
     for (const Process& frontend : facts.processes) {
         const auto says = [&](const char* flag) { return member_or_default<bool>(frontend.status, flag); };
         if (frontend.unready.empty() && (says("closed") || says("paused"))) return Effect::no_orders;
-        refuses = refuses || says("lacks_stripe");
+        refuses = refuses || says("lacks_stripe") || total(frontend, "bookstored_stripe_failing") > 0;
         served += total(frontend, "bookstored_latest_served_sales");
         refused += total(frontend, "bookstored_latest_refused_sales");
         for (const boost::json::value& replica : list(frontend.status, "replicas")) {

@@ -57,7 +57,7 @@ void check_recent_losses(const Facts& facts, const Process& process, Check& chec
     add("bookstored_sign_in_mail_failed_timestamp_seconds", "sign-in-mail-failed",
         "could not mail a link to sign in in the last hour", "its log names the person and the reason");
     add("bookstored_cannot_connect_timestamp_seconds", "cannot-connect",
-        "has handed over in the last hour, because it could not connect to Stripe, the mail server or a "
+        "has handed work over in the last hour, because it could not connect to Stripe, the mail server or a "
         "webhook's receiver",
         "its log names the server; if that was up, check firewall and DNS of this host");
 }

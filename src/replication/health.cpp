@@ -258,13 +258,18 @@ consensus::NodeId Health::successor(StepDownReason reason) const {
 
 /// Writes to a removed file succeed, but the next start would lack them.
 void Health::file_lost(const std::string& cause) {
+    const bool is_hidden = cause.ends_with("mounted after the start"); // see storage::require_inode()
     node_.env.metrics
-        .gauge("bookstored_files_lost", "1 if files have left the data directory",
+        .gauge(is_hidden ? "bookstored_files_hidden" : "bookstored_files_lost",
+               is_hidden ? "1 if a volume covers the data directory"
+                         : "1 if files have left the data directory",
                {{"group", node_.options.group}})
         .Set(1);
     node_.applier.store(); // for an operator who copies the open file
-    node_.fail(cause + "; restart this process only when the files are back, because it may have the last "
-                       "copy. It ends by itself if its group has the data");
+    node_.fail(cause + (is_hidden
+                            ? "; if that volume has the shop's data, restart this process"
+                            : "; restart this process only when the files are back, because it may have "
+                              "the last copy. It ends by itself if its group has the data"));
     auto task = [node = node_.shared_from_this()] { return node->health.end_when_group_continues(); };
     net::spawn(node_.env.executor, "lost files", std::move(task));
 }

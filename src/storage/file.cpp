@@ -197,6 +197,13 @@ std::uint64_t require_inode(const std::filesystem::path& path, std::uint64_t exp
     const int error = ::stat(path.c_str(), &info) == 0 ? 0 : errno;
     if (error != 0 && error != ENOENT && error != ENOTDIR) throw_errno(error, path, "stat");
     if (error == 0 && (expected == 0 || info.st_ino == expected)) return info.st_ino;
+    // The kernel names an open file by its present place. If that is still `path`, a mount covers it.
+    std::error_code ignored;
+    const auto name = std::filesystem::weakly_canonical(path, ignored);
+    for (const auto& descriptor : std::filesystem::directory_iterator("/proc/self/fd", ignored))
+        if (!name.empty() && std::filesystem::read_symlink(descriptor, ignored) == name &&
+            ::stat(descriptor.path().c_str(), &info) == 0 && info.st_ino == expected)
+            throw FileLost(path.string() + " is hidden by a volume that was mounted after the start");
     throw FileLost(path.string() + " was removed, moved or replaced");
 }
 

@@ -1,5 +1,6 @@
 """Files leave the data directories of running replicas."""
 import shutil
+import subprocess
 import unittest
 from pathlib import Path
 
@@ -44,6 +45,20 @@ class LostFiles(unittest.TestCase):
                 process.start()
             shop.wait_settled()
             self.assertEqual(order, shop.get('/v1/orders/1').json())
+
+    def test_a_volume_that_is_mounted_late_needs_a_restart(self) -> None:
+        with Shop(catalogs=1, orders=1, settings=QUICK_ELECTIONS) as shop:
+            shop.start()
+            shop.bought((1, 1))
+            catalog = shop['catalog', 0]
+            self.assertEqual(0, catalog.stop())
+            volume = catalog.data.rename(shop.folder / 'volume')
+            catalog.start('--first-start=0', before=('unshare', '--map-root-user', '--mount'))
+            wait_until(lambda: (catalog.data / 'catalog' / 'state.db').exists() and catalog.readiness())
+            subprocess.run(['nsenter', f'--target={catalog.popen.pid}', '--user', '--mount', '--preserve-credentials',
+                            'mount', '--bind', volume, catalog.data], check=True)
+            wait_until(lambda: 'hidden by a volume' in catalog.readiness(), what='the true cause')
+            self.assertIn('systemctl restart bookstored@catalog-0', run(shop, '--output=json', 'doctor').stdout)
 
     def test_a_replica_ends_and_rejoins_if_the_others_have_the_data(self) -> None:
         with Shop(catalogs=3, orders=3) as shop:

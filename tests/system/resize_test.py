@@ -291,6 +291,27 @@ class NoSecondShop(unittest.TestCase):
         self.assertEqual(2, shop.bought((1, 1), frontend=1)['order'])
 
 
+class RemovedWhileDead(unittest.TestCase):
+    def test_a_host_that_boots_again_raises_no_alarm(self):
+        shop = self.enterContext(Shop(catalogs=3, orders=3, frontends=3, books=BOOKS))
+        shop.start()
+        operator, former = Operator(shop), shop.folder / 'former.conf'
+        former.write_text(shop.config.read_text())
+        removed = operator.retire(0)
+        for process in removed:
+            process.kill()
+        operator.reload()
+        operator.wait_until_done()
+        for process in removed:
+            process.config = former
+            process.start()
+        frontend = shop.frontend(0)
+        wait_until(frontend.readiness)
+        wait_until(lambda: frontend.get('/v1/findings').json()['findings'] == [], what='its silence')
+        self.assertIn('retired: ', frontend.readiness())
+        self.assertIn('was removed from the shop', frontend.log.read_text())
+
+
 class Upgraded(unittest.TestCase):
     def test_a_pair_of_an_earlier_release_grows_once_it_is_upgraded(self):
         """LEVEL8_BIN: a folder with a bookstored of feature level 8. Without it, this program acts as one."""

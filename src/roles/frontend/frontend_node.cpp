@@ -26,6 +26,7 @@
 #include "roles/frontend/settings/staff_routes.hpp"
 #include "roles/frontend/watcher.hpp"
 #include "roles/group/group_member.hpp"
+#include "roles/link/stripe_detour.hpp"
 
 namespace bookstore::roles {
 
@@ -70,6 +71,7 @@ private:
     std::string why_no_lease() const;
 
     NodeContext context_;
+    payments::StripeDetour stripe_{context_};
     frontend::FrontendMetrics metrics_;
     frontend::EventFeed events_;
     cluster::LeaderClient catalog_;
@@ -219,6 +221,7 @@ void FrontendNode::start() {
     };
     follow_directory();
     context_.directory->on_change(follow_directory);
+    stripe_.start();
     monitor_.start();
     lease_.start();
     watcher_.start();
@@ -238,6 +241,12 @@ std::string FrontendNode::status_report() const {
     boost::json::object own = status();
     own.erase("replicas");
     own.erase("groups");
+    // A frontend that was retired while it was down hears no announcement. Its watcher reads this.
+    boost::json::array& retired = own["retired"].emplace_array();
+    if (const Announcement* catalog = context_.directory->announced(Role::catalog))
+        for (std::size_t id = 0; id < catalog->roster.frontends.size(); ++id)
+            if (catalog->roster.frontends[id].standing == replication::Seat::Standing::retired)
+                retired.emplace_back(process_name(Role::frontend, id));
     return boost::json::serialize(own);
 }
 
@@ -246,7 +255,8 @@ std::string FrontendNode::why_no_lease() const {
     const unsigned id = context_.config.id;
     if (catalog != nullptr && id >= catalog->roster.frontends.size())
         return "no lease: the files of the catalog servers do not name this frontend yet";
-    if (catalog != nullptr && catalog->roster.frontends[id].standing >= replication::Seat::Standing::expiring)
+    if (watcher_.is_retired() || (catalog != nullptr && catalog->roster.frontends[id].standing >=
+                                                            replication::Seat::Standing::expiring))
         return "retired: this frontend gets no lease any more";
     if (lease_.on_probation())
         return "no lease: this frontend has delayed writes, and waits until the catalog's leader reaches it";
@@ -256,6 +266,7 @@ std::string FrontendNode::why_no_lease() const {
 /// Waits until the lease has expired, so that this frontend's end delays no write.
 awaitable<void> FrontendNode::stop(base::TimePoint deadline) {
     watcher_.stop();
+    stripe_.stop();
     journal_.stop();
     files_.stop();
     lease_.stop();

@@ -7,6 +7,7 @@
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 
 #include "roles/frontend/routes.hpp"
 
@@ -146,6 +147,10 @@ awaitable<void> Watcher::ask(std::string name, net::Endpoint endpoint) {
             known->take_metrics(report->metrics, asked, context_.scheduler.wall_now());
             boost::system::error_code ignored; // it stays null
             known->status = boost::json::parse(report->status, ignored);
+            const auto retired = member_or_default<std::vector<std::string>>(known->status, "retired");
+            if (std::ranges::count(retired, context_.config.name()) > 0 && !std::exchange(is_retired_, true))
+                base::log::warning(
+                    "this frontend was removed from the shop, and reports no findings; stop it");
         }
     }
     if (--calls_ > 0) co_return;
@@ -174,7 +179,7 @@ awaitable<void> Watcher::wait_for_answers() {
 std::vector<findings::Finding> Watcher::examine(boost::json::object status) {
     facts_.now = base::unix_seconds(context_.scheduler.wall_now());
     const auto self = std::ranges::find(facts_.processes, context_.config.name(), &findings::Process::name);
-    if (self == facts_.processes.end()) return {}; // it is retired
+    if (self == facts_.processes.end() || is_retired_) return {}; // it is retired
     status["paused"] = settings_.last()->settings.paused;
     self->status = std::move(status);
     std::vector<findings::Finding> all;
@@ -247,6 +252,7 @@ awaitable<void> Watcher::round() {
     note_restarts();
     mailer_.alarm.observe(examine(status_()), context_.scheduler.now(), context_.scheduler.wall_now());
     show_lasting();
+    if (is_retired_) co_return;                                           // it cannot tell that all is well
     const findings::Effect effect = findings::effect_from_inside(facts_); // a follower mails its own view
     // A lease may be lost for a moment, so a mail waits until a second round has seen the outage.
     const base::TimePoint now = context_.scheduler.now();

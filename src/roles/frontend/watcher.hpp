@@ -52,6 +52,8 @@ public:
     Handling answer(http::Request& request);
     /// Lets the watcher see how the checkouts of `route` end.
     void count_checkouts(http::Route& route);
+    /// Whether another frontend has reported that the shop has retired this one.
+    bool is_retired() const { return is_retired_; }
 
 private:
     void follow_members();
@@ -79,7 +81,7 @@ private:
     base::TimePoint outage_remembered_until_{};
 
     std::unique_ptr<base::Timer> timer_;
-    bool is_stopped_ = false;
+    bool is_stopped_ = false, is_retired_ = false;
     std::size_t calls_ = 0;                   ///< that are pending
     std::vector<net::Promise<bool>> waiters_; ///< for their end
     base::TimePoint ask_again_at_{};

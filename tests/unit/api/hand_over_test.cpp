@@ -1,5 +1,5 @@
 /// \file
-/// The order group's leader hands over when it cannot connect to the outside.
+/// A host that cannot connect to the outside lets another one do its work.
 #include <catch2/catch.hpp>
 
 #include "unit/api/samples.hpp"
@@ -62,6 +62,44 @@ TEST_CASE("within a minute another host does the work that the leader cannot", "
     if (work == "abandoned") shop.guest.get("/v1/books/1").expect(200, R"({"stock": 1000})");
     if (work == "webhook") CHECK_FALSE(outside.webhooks.empty());
     CHECK_THAT(shop.staff.get("/v1/findings").response.body, Catch::Contains("cannot-connect"));
+}
+
+TEST_CASE("a frontend that cannot connect to Stripe sells by card through another", "[api][hand-over]") {
+    Shop shop({.frontends = 3, .settings = paying + calm_timers, .books = one_book});
+    shop.outside.connect_time = base::seconds(GENERATE(0, 10));
+    shop.outside.unconnected = {"frontend-0"};
+    const std::string trouble = GENERATE("nothing", "cut off", "dead");
+    CAPTURE(trouble);
+    if (trouble == "cut off") shop.outside.unconnected.insert("frontend-1");
+    if (trouble == "dead") shop.kill("frontend-1");
+    shop.run_for(base::seconds(5));
+    for (int order = 1; order <= 3; ++order) {
+        REQUIRE(shop.outside.stripe.pay(begin_by_card(shop), shop.now()));
+        shop.run_for(base::seconds(8));
+        shop.staff.get(filled("/v1/orders/$", order)).expect(200);
+    }
+    CHECK_THAT(shop.staff.get("/v1/findings").response.body,
+               Catch::Contains("cannot-connect") && !Catch::Contains("stripe-unreachable"));
+
+    shop.outside.unconnected = {"frontend-1", "frontend-2"};
+    shop.run_for(base::seconds(25));
+    const base::WallTime before = shop.now();
+    begin_by_card(shop);
+    CHECK(base::unix_seconds(shop.now()) - base::unix_seconds(before) < 1); // it has tried no other
+}
+
+TEST_CASE("the owner learns that Stripe fails for all hosts, and that it is back", "[api][hand-over]") {
+    const std::string owner = "owner@books.example";
+    Shop shop({.frontends = 2, .settings = calling_out + "alerts = " + owner + "\n" + calm_timers});
+    shop.outside.stripe_failure = GENERATE(outside::Reply{.cannot_connect = true}, outside::Reply{503});
+    check_out(shop, cart(R"({"payment": "stripe"})")).expect(503);
+    shop.run_for(minutes(2));
+    buy_on_invoice(shop, 1);
+    REQUIRE(shop.outside.mails_to(owner).size() == 1);
+    CHECK_THAT(shop.outside.mails_to(owner)[0].text, Catch::Contains("Stripe cannot be reached"));
+    shop.outside.stripe_failure.reset();
+    shop.run_for(base::seconds(25));
+    CHECK_THAT(shop.staff.get("/v1/findings").response.body, !Catch::Contains("stripe-unreachable"));
 }
 
 TEST_CASE("refusals and short outages cause no hand-over", "[api][hand-over]") {

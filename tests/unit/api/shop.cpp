@@ -108,7 +108,7 @@ public:
     }
 
     awaitable<outside::Reply> call(outside::HttpCall request, base::TimePoint /*deadline*/) override {
-        if (is_unconnected()) co_return co_await fail_to_connect();
+        if (is_unconnected()) co_return co_await fail_to_connect(request.connect_time);
         co_await net::sleep_until(loop_, loop_.now() + latency);
         co_return world_.outside.answer(request, world_.clock.wall(world_.schedule.now()));
     }
@@ -126,8 +126,9 @@ public:
 
 private:
     bool is_unconnected() const { return world_.outside.unconnected.contains(config_.name()); }
-    awaitable<outside::Reply> fail_to_connect() {
-        co_await net::sleep_until(loop_, loop_.now() + latency + world_.outside.connect_time);
+    awaitable<outside::Reply> fail_to_connect(base::Duration limit = base::Duration::max()) {
+        co_await net::sleep_until(loop_,
+                                  loop_.now() + latency + std::min(limit, world_.outside.connect_time));
         co_return outside::Reply{.problem = "cannot connect", .cannot_connect = true};
     }
 
