@@ -12,8 +12,8 @@ class WithoutSudo(unittest.TestCase):
             secret = shop.folder / 'secret'
             secret.chmod(0)
             as_user = ('unshare', '--user')     # root loses its right to read every file
-            done = subprocess.run([*as_user, BIN / 'bookstorectl', f'--config={shop.config}', 'backup', shop.folder / 'file'],
-                                  capture_output=True, text=True, timeout=TIMEOUT_S)
+            backup = (BIN / 'bookstorectl', f'--config={shop.config}', 'backup', shop.folder / 'file')
+            done = subprocess.run([*as_user, *backup], capture_output=True, text=True, timeout=TIMEOUT_S)
             self.assertEqual(1, done.returncode)
             self.assertIn(f'cannot read {secret}; use sudo', done.stderr)
 

@@ -54,7 +54,8 @@ boost::asio::awaitable<outside::Reply> StripeDetour::call(outside::HttpCall requ
 boost::asio::awaitable<outside::Reply> StripeDetour::route(outside::HttpCall request, bool tries_here_first,
                                                            base::TimePoint deadline) {
     const std::vector<net::Endpoint> others = other_frontends();
-    outside::Reply reply{.problem = "no host can connect", .cannot_connect = true};
+    outside::Reply reply{.problem = "this host cannot connect, and no other got an answer",
+                         .cannot_connect = true};
     if (tries_here_first && !others.empty()) reply = co_await call_here(request, true, deadline);
 
     StripeCall wanted{request.verb == http::Verb::post,
