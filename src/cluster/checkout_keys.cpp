@@ -217,6 +217,11 @@ void set_webhooks(Config& config, const Values& values) {
     }
 }
 
+void set_ping_url(Config& config, const std::string& text) {
+    if (!text.empty() && server_url(text, "http").has_fragment()) throw std::invalid_argument(text);
+    config.ping_url = text;
+}
+
 constexpr std::string_view link_allowed = "an address that begins with https:// or http://";
 constexpr std::string_view mailbox_allowed = "one address without a name, e.g. shop@books.example";
 using Checkout = CheckoutSettings;
@@ -316,6 +321,10 @@ const std::array checkout_table{
     Key{"webhook", "endpoint", "LINE", "", "", {}, "URL SECRET-FILE, e.g. https://erp.example/hook /etc/bookstored/erp-secret",
         "URL SECRET-FILE: gets each entry of the journal, signed as Standard Webhooks specifies. May be repeated.",
         &set_webhooks},
+
+    Key{"monitor", "ping-url", "URL", "", "", {}, "https://HOST/PATH or http://HOST/PATH, e.g. https://monitor.example/ping/TOKEN",
+        "The shop fetches this address about once a minute while it can sell. An outside service raises the alarm when the "
+        "calls stop.", &set_ping_url},
 };
 // clang-format on
 

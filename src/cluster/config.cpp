@@ -394,7 +394,8 @@ Config ConfigReader::reread(const Config& running) const {
     for (std::size_t i = 0; i < config.keys.size(); ++i) {
         const Key& key = all_keys()[i];
         const auto &before = running.keys[i].values, &now = config.keys[i].values;
-        const bool may_hold_token = key.option() == "webhook.endpoint" || key.option() == "mail.user";
+        const bool may_hold_token = key.option() == "webhook.endpoint" || key.option() == "mail.user" ||
+                                    key.option() == "monitor.ping-url";
         if (before != now && may_hold_token)
             throw ConfigError(key.option() + " has changed; restart to change it");
         if (before != now && !key.is_reloadable())

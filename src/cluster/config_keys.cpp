@@ -508,6 +508,7 @@ std::string_view title_of(std::string_view section) {
         {"stripe", "Payment through Stripe"},
         {"mail", "Mail to customers and the staff"},
         {"webhook", "Webhooks"},
+        {"monitor", "An outside monitor"},
         {"unsafe", "For measurements only"},
     };
     const auto found = titles.find(section);

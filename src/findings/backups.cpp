@@ -39,6 +39,23 @@ void check_last_backup(const Facts& facts, Check& check) {
         check.warning("backup-failed", "shop", "the last backup was begun, but not completed", remedy);
 }
 
+void check_offsite(const Facts& facts, Check& check) {
+    if (!has_replica_of(facts, "order")) return;
+    const double stored = last_offsite(facts);
+    const double failed = highest(facts, "bookstored_backup_offsite_failure_timestamp_seconds");
+    const std::string remedy = "journalctl -u bookstored-backup says why; systemctl start bookstored-backup "
+                               "tries again; bookstorectl setup --offsite=none ends these backups";
+    if (failed > std::max(stored, highest(facts, "bookstored_backup_offsite_end_timestamp_seconds")))
+        check.warning("offsite-failed", "shop", "the last off-site backup has failed", remedy);
+    else if (stored > 0 && facts.now - stored >= backup_age_max)
+        check.warning("offsite-failed", "shop", "the last off-site backup was made on " + date(stored),
+                      remedy);
+    else if (stored > 0)
+        check.summary += "; the last off-site one on " + date(stored);
+    else if (last_followed(facts) == 0)
+        check.hint = "the shop knows of no backup outside its hosts; see bookstorectl setup --offsite";
+}
+
 /// The process that has the follower's last report, or null, and the age of that report.
 std::pair<const Process*, double> last_follower_report(const Facts& facts) {
     double delay = INFINITY;
@@ -94,12 +111,18 @@ double last_followed(const Facts& facts) {
     return highest(facts, "bookstored_backup_followed_timestamp_seconds");
 }
 
+double last_offsite(const Facts& facts) {
+    const double stored = highest(facts, "bookstored_backup_offsite_timestamp_seconds");
+    return stored > highest(facts, "bookstored_backup_offsite_end_timestamp_seconds") ? stored : 0;
+}
+
 void check_backups(const Facts& facts, Check& check) {
     if (highest(facts, "bookstored_rehearsal") > 0)
         return check.warning("rehearsal", "shop",
                              "is a rehearsal: it sends no mail and no webhook, and never calls Stripe",
                              "to open it for customers, restore again without --rehearsal");
     check_last_backup(facts, check);
+    check_offsite(facts, check);
     check_follower(facts, check);
 }
 

@@ -401,6 +401,11 @@ void check_alarm(const Facts& facts, Check& check) {
             check.warning("alarm-not-sent", place_of(process), "cannot mail the findings to the owner",
                           "check [mail] and the server; on its host, journalctl -u " + unit_of(process) +
                               " has the reason");
+    for (const Process& process : facts.processes)
+        if (total(process, "bookstored_ping_failing") > 0)
+            check.warning("ping-fails", place_of(process), "cannot fetch [monitor] ping-url",
+                          "check that address; on its host, journalctl -u " + unit_of(process) +
+                              " has the reason");
     check.summary = highest(facts, "bookstored_alarm_enabled") > 0
                         ? "findings go to the owner's mail address; the back office can send a test mail"
                         : "nobody gets a mail about findings; see docs/operate/monitor.md";

@@ -72,6 +72,7 @@ constexpr Kind kinds[] = {
     {"backup-missing", hours(25)},
     {"backup-old"},
     {"backup-failed"},
+    {"offsite-failed"},
     {"follower-behind"},
     {"follower-ahead"},
     {"follower-cannot-mail"},
@@ -106,6 +107,7 @@ constexpr Kind kinds[] = {
     {.code = "entrance-unreachable", .is_mailed = false}, // the follower mails shop-unreachable
     {"sales-fail", minutes(3)}, // it stays for two minutes after the last failure
     {"alarm-not-sent"},
+    {"ping-fails", minutes(5)},
 
     // Only `doctor` has the facts for these.
     {"not-checked"},

@@ -74,7 +74,8 @@ std::vector<ClientMetric> keys_in_force(const cluster::Config& config) {
     std::vector<ClientMetric> samples;
     for (const cluster::KeyInForce& key : config.keys) {
         if (key.key.starts_with("process.") || key.key.ends_with("-file")) continue;
-        if (key.key == "webhook.endpoint" || key.key == "mail.user") continue; // may hold a token
+        if (key.key == "webhook.endpoint" || key.key == "mail.user" || key.key == "monitor.ping-url")
+            continue; // may hold a token
         samples.push_back(sample(1, {{"key", key.key},
                                      {"value", boost::algorithm::join(key.values, ", ")},
                                      {"source", source_of(key)}}));

@@ -48,7 +48,7 @@ class Findings(unittest.TestCase):
         wait_until(lambda: 'unpaid-orders-at-limit' in self.shop.get('/v1/findings').text)
         office.refresh()
         office.find('.health .error', 'Grenze für unbezahlte Bestellungen erreicht')
-        office.find('.backed-up', 'Es gibt noch keine Sicherung.')
+        office.find('.backed-up', 'Es gibt noch keine Sicherung. Der Shop kennt keine Sicherung außerhalb')
         office.click('.health .error summary')
         office.find('.health details [lang=en]', 'unpaid_max')
 

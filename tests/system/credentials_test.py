@@ -24,6 +24,7 @@ IN_A_GROUP = {
     'POST /v1/backup': 'cluster',
     'POST /v1/backup-begun': 'cluster',
     'POST /v1/backup-stored': 'cluster',
+    'POST /v1/backup-reports/{report}': 'cluster',
     'GET /v1/backup/{backup}': 'cluster',
     'GET /v1/backup/{backup}/bytes': 'cluster',
     'DELETE /v1/backup/{backup}': 'cluster',
@@ -173,6 +174,7 @@ class Credentials(unittest.TestCase):
     def ask(self, role, operation, headers, address=None):
         method, path = operation.split(' ')
         target = path.replace('{id}', '1').replace('{number}', '1').replace('{node}', NODE).replace('{backup}', 'none')
+        target = target.replace('{report}', 'daily')
         target = target.replace('{key}', 'none').replace('{name}', 'none').replace('{payment_id}', 'none').replace('{paper}', 'receipt')
         if path in QUERIES:
             target += '?' + QUERIES[path]

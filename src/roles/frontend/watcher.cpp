@@ -18,6 +18,8 @@ using boost::asio::awaitable;
 
 constexpr base::Duration facts_lifetime = base::seconds(1); ///< limits the calls that requests cause
 constexpr std::size_t restarts_of_crash_loop = 3; ///< such a frontend may never live long enough to mail
+constexpr unsigned rounds_per_ping = 4;
+constexpr base::Duration ping_time = base::seconds(12);
 constexpr base::Duration sales_window = std::chrono::minutes(2), restarts_window = std::chrono::minutes(15);
 
 /// For a process that has not reported since its state changed.
@@ -219,6 +221,7 @@ Handling Watcher::answer(http::Request& request) {
     boost::json::object page;
     page["findings"] = shown_findings(status_());
     page["last_backup"] = time_or_null(findings::last_backup(facts_));
+    page["last_offsite"] = time_or_null(findings::last_offsite(facts_));
     page["last_followed"] = time_or_null(findings::last_followed(facts_));
     co_return http::json_response(boost::json::serialize(page)).with("Cache-Control", "no-store");
 }
@@ -259,8 +262,40 @@ awaitable<void> Watcher::round() {
     const bool is_outage = effect >= findings::Effect::no_orders;
     const bool is_unconfirmed = is_outage && now >= outage_remembered_until_;
     if (is_outage) outage_remembered_until_ = now + findings::Alarm::calm_min;
+    if (context_.outside != nullptr && !context_.config.ping_url.empty())
+        net::spawn(context_.executor, "ping", [this, is_outage] { return ping(!is_outage); });
     if (is_responsible() && !is_unconfirmed) co_await mailer_.send_due(settings_.last()->settings, effect);
     mailer_.remember();
+}
+
+/// A frontend leaves the calls to one with a lower id while that one succeeds. The address may hold a token,
+/// so the log does not get it.
+awaitable<void> Watcher::ping(bool sells) {
+    prometheus::Gauge& succeeding = context_.metrics.gauge(
+        "bookstored_ping_succeeding", "1 while this frontend fetches monitor.ping-url with success.");
+    prometheus::Gauge& failing =
+        context_.metrics.gauge("bookstored_ping_failing", "1 while this frontend cannot fetch it.");
+    const auto self = std::ranges::find(facts_.processes, context_.config.name(), &findings::Process::name);
+    const auto pings = [](const findings::Process& process) {
+        return findings::total(process, "bookstored_ping_succeeding") > 0;
+    };
+    if (rounds_until_ping_ > 0) --rounds_until_ping_;
+    if (!sells || self == facts_.processes.end() || std::any_of(facts_.processes.begin(), self, pings)) {
+        succeeding.Set(0);
+        failing.Set(0);
+        co_return;
+    }
+    if (rounds_until_ping_ > 0) co_return;
+    rounds_until_ping_ = rounds_per_ping;
+    outside::HttpCall call{http::Verb::get, context_.config.ping_url};
+    const outside::Reply reply =
+        co_await context_.outside->call(std::move(call), context_.scheduler.now() + ping_time);
+    const bool has_failed = reply.status < 200 || reply.status > 299;
+    if (has_failed && failing.Value() == 0)
+        base::log::warning("cannot fetch monitor.ping-url, will keep trying",
+                           {{"status", reply.status}, {"reason", reply.problem}});
+    succeeding.Set(has_failed ? 0 : 1);
+    failing.Set(has_failed ? 1 : 0);
 }
 
 /// Needs fresh reports, because the next crash of a process discards its report.

@@ -70,6 +70,7 @@ private:
     void count_recent_events();
     void show_lasting();
     bool is_responsible();
+    boost::asio::awaitable<void> ping(bool sells);
 
     NodeContext context_;
     cluster::HealthMonitor& monitor_;
@@ -86,6 +87,8 @@ private:
     std::vector<net::Promise<bool>> waiters_; ///< for their end
     base::TimePoint ask_again_at_{};
     base::TimePoint relieved_until_{}; ///< a frontend with a lower id has mailed lately, or would have
+
+    unsigned rounds_until_ping_ = 0;
 
     struct Sales : SalesCount {
         double served = 0, refused = 0; ///< neither has the customers' own mistakes

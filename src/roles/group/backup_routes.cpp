@@ -13,6 +13,11 @@ struct BackupPath {
     void read(http::Parameters& given) { name = given.segment("backup"); }
 };
 
+struct ReportPath {
+    std::string name;
+    void read(http::Parameters& given) { name = given.segment("report"); }
+};
+
 struct BackupOffset {
     std::optional<std::uint64_t> bytes;
     void read(http::Parameters& given) {
@@ -85,11 +90,24 @@ Handling read_commands(BackupSource& source, http::Request& request, LogPosition
     co_return http::Response{200, "application/octet-stream", {}, replication::encode(page)};
 }
 
+Handling refuse_report() {
+    co_return http::problem(404, "The reports are daily, offsite-stored, offsite-failed and offsite-ended.");
+}
+
 template <BackupSource::Report report>
 Handling record_report(BackupSource& source, http::Request&) {
     const bool recorded = co_await source.record(report);
     if (!recorded) co_return base::Errc::storage_failed;
     co_return http::Response{204, "application/json", {}, ""};
+}
+
+Handling record_named_report(BackupSource& source, http::Request& request, ReportPath path) {
+    using enum BackupSource::Report;
+    if (path.name == "daily") return record_report<daily>(source, request);
+    if (path.name == "offsite-stored") return record_report<offsite_stored>(source, request);
+    if (path.name == "offsite-failed") return record_report<offsite_failed>(source, request);
+    if (path.name == "offsite-ended") return record_report<offsite_ended>(source, request);
+    return refuse_report();
 }
 
 Handling record_follower(BackupSource& source, http::Request& request, BackupSource::FollowerReport report) {
@@ -120,6 +138,7 @@ void backup_routes(Routes& routes, BackupSource& source, cluster::Role group) {
     route(delete_, "/v1/backup/{backup}", for_cluster, &drop_backup);
     route(post, "/v1/backup-begun", for_cluster, &record_report<Report::begun>);
     route(post, "/v1/backup-stored", for_cluster, &record_report<Report::stored>);
+    route(post, "/v1/backup-reports/{report}", for_cluster, &record_named_report);
     if (group != cluster::Role::order) return;
     route(get, "/v1/backup-log", for_cluster, &read_commands);
     route(post, "/v1/backup-followed", for_cluster, &record_follower);

@@ -72,7 +72,11 @@ public:
     enum class Report : std::uint8_t {
         begun,
         stored,
-        followed, ///< a following backup has everything on its disk
+        daily, ///< the stored one is the shop's backup of the day
+        offsite_stored,
+        offsite_failed,
+        offsite_ended, ///< the operator wants no more off-site backups
+        followed,      ///< a following backup has everything on its disk
     };
     /// Shows the present time in the metric of `report`, also after a restart. False when the disk fails.
     boost::asio::awaitable<bool> record(Report report);

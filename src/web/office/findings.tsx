@@ -61,6 +61,8 @@ export function Health(): preact.JSX.Element | null {
             <p class="soft small backed-up">
                 {answer.last_backup ? t.health.last_backup(time_text(answer.last_backup)) : !answer.last_followed && t.health.no_backup}
                 {answer.last_followed && ` ${t.health.last_followed(time_text(answer.last_followed))}`}
+                {answer.last_offsite && ` ${t.health.last_offsite(time_text(answer.last_offsite))}`}
+                {answer.last_offsite === null && !answer.last_followed && ` ${t.health.no_offsite}`}
             </p>
         </section>
     );

@@ -41,7 +41,7 @@ std::map<std::string, std::string> exempt_routes() {
     routes["order POST /v1/backup-followed"] = "has the command of DELETE, and writes a real file";
     for (const std::string role : {"catalog", "order"}) {
         for (const char* route : {" POST /v1/backup", " DELETE /v1/backup/{backup}", " POST /v1/backup-begun",
-                                  " POST /v1/backup-stored"})
+                                  " POST /v1/backup-stored", " POST /v1/backup-reports/{report}"})
             routes[role + route] = "changes only one replica's files about backups";
         for (const char* route : {" POST /v1/members", " DELETE /v1/members/{node}"})
             routes[role + route] = "changes a group's members, not its data; the Raft simulator does that";

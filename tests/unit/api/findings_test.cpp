@@ -81,6 +81,29 @@ TEST_CASE("a host that dies causes one mail, and its return another", "[api][fin
                Catch::Contains(R"(bookstored_finding{code="replica-down",severity="error"} 0)"));
 }
 
+TEST_CASE("the shop pings once a minute while it can sell", "[api][findings][heavy]") {
+    const std::string url = "https://monitor.example/push/the-token?status=up&msg=OK&ping=";
+    Shop shop({.frontends = 2, .settings = mailing + ("[monitor]\nping-url = " + url + "\n")});
+    const auto pings_in = [&](base::Duration time) {
+        shop.run_for(minutes(1));
+        shop.outside.webhooks.clear();
+        shop.run_for(time);
+        return shop.outside.webhooks.size();
+    };
+    REQUIRE(pings_in(minutes(3)) == 3);
+    CHECK(shop.outside.webhooks[0].url == url);
+    CHECK(shop.outside.webhooks[0].verb == http::Verb::get);
+    shop.kill("order-0");
+    CHECK(pings_in(minutes(2)) == 0);
+    shop.start("order-0");
+    shop.kill("frontend-0");
+    CHECK(pings_in(minutes(2)) == 2);
+    shop.start("frontend-0");
+    shop.outside.webhook_status = 404;
+    shop.run_for(minutes(2));
+    CHECK(codes_at(shop) == Texts{"ping-fails"});
+}
+
 TEST_CASE("a replica that crashes between all rounds causes a mail", "[api][findings][heavy]") {
     Shop shop({.catalogs = 3, .settings = mailing});
     shop.restart("frontend-0"); // its rounds are 15 s apart from now on

@@ -49,6 +49,18 @@ TEST_CASE("a backup has failed when it is not complete after a quarter of an hou
     CHECK(codes(facts) == Texts{"backup-failed"});
 }
 
+TEST_CASE("off-site backups that fail or stop are a finding until they are ended", "[findings]") {
+    const auto at = [](const std::string& event, const std::string& time) {
+        return "bookstored_backup_offsite_" + event + "timestamp_seconds " + time + "\n";
+    };
+    const std::string recent = at("", "1799990000"), old = at("", "1799870000");
+    CHECK(codes(shop(recent + at("failure_", "1799980000"))).empty());
+    for (const std::string& trouble : {old, recent + at("failure_", "1799995000")}) {
+        CHECK(codes(shop(trouble)) == Texts{"offsite-failed"});
+        CHECK(codes(shop(trouble + at("end_", "1799999000"))).empty());
+    }
+}
+
 TEST_CASE("a group that does not answer says nothing about backups", "[findings]") {
     Facts facts = shop();
     facts.processes[3] = {"order-0", {"shop-1", 12}, "connection refused"};
