@@ -21,7 +21,7 @@ CADDYS_AUTHORITY = '/var/lib/caddy/.local/share/caddy/pki/authorities/local/root
 MAIL_PASSWORD = 'pass word #1'
 MAIL_ANSWERS = 'smtp://127.0.0.1:2525', 'shop@books.example', 'shop', MAIL_PASSWORD, 'owner@books.example'
 STAND_IN = 'http://127.0.0.1:3290'
-EXTRA_PACKAGES = ('caddy', 'keepalived', 'pebble', 'python3-aiosmtpd', 'openssl', 'nftables', 'sudo')
+EXTRA_PACKAGES = ('caddy', 'keepalived', 'pebble', 'python3-aiosmtpd', 'openssl', 'nftables', 'sudo', 'restic', 'fish')
 
 
 def commands_by_heading():

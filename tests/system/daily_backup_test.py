@@ -68,6 +68,25 @@ class Daily(DailyTest):
         self.assert_files(second, f'{TODAY}.elsewhere', 'daily-2020-01-02.shop')
         self.assertIn('sound', self.ctl('verify', first / f'{TODAY}.shop'))
 
+    def test_thirty_nights_with_other_backups_in_between_leave_the_kept_number(self):
+        self.open()
+        folder = self.folder('backups')
+        for night in range(1, 31):
+            for role in ('catalog', 'order'):
+                for mark in (self.shop[role, 0].data / role).glob('last-daily'):
+                    os.utime(mark, (0, NOW.timestamp() - 24 * 3600))
+            self.ctl('backup', self.shop.folder / f'own-{night}.shop')
+            self.assertIn('verified', self.ctl('backup', '--daily', '--keep=7', folder))
+            (folder / f'{TODAY}.shop').rename(folder / f'daily-2020-01-{night:02}.shop')
+        self.assert_files(folder, *(f'daily-2020-01-{night}.shop' for night in range(24, 31)))
+
+    def test_only_a_new_file_removes_an_old_one(self):
+        self.open()
+        self.ctl('backup', '--daily', self.folder('elsewhere'))
+        folder = self.folder('backups', 'daily-2020-01-01.shop', 'daily-2020-01-02.shop')
+        self.ctl('backup', '--daily', '--keep=2', folder)
+        self.assert_files(folder, 'daily-2020-01-02.shop', f'{TODAY}.shop')
+
     def test_a_backup_by_hand_is_taken_although_the_day_has_one(self):
         self.open()
         folder = self.folder('backups', 'daily-2020-01-01.shop', 'daily-2020-01-01x2.shop', 'daily-2020-01-02.shop')
@@ -81,14 +100,14 @@ class Daily(DailyTest):
         folder = self.folder('backups')
         waiting = self.start_ctl('backup', '--daily', folder)
         self.assertIn('waiting', waiting.stdout.readline())
-        self.report('stored')
+        self.report('reports/daily')
         self.assertEqual(0, waiting.wait(TIMEOUT_S))
         self.assert_files(folder, f'{TODAY}.elsewhere')
 
     def test_a_host_takes_over_a_backup_that_is_not_completed_and_yesterdays_does_not_count(self):
         self.open()
-        self.report('stored')
-        os.utime(self.shop['order', 0].data / 'order' / 'last-backup', (0, NOW.timestamp() - 14 * 3600))
+        self.report('reports/daily')
+        os.utime(self.shop['order', 0].data / 'order' / 'last-daily', (0, NOW.timestamp() - 14 * 3600))
         self.report('begun')    # reads both times again
         folder = self.folder('backups')
         self.ctl('backup', '--daily', '--wait=0.5', folder)

@@ -56,10 +56,10 @@ class Files(HostTest):
         with self.config.open('a') as config:
             config.write(f'[process]\ncatalog-file = {self.folder}/elsewhere.csv\n')
         (self.folder / 'elsewhere.csv').write_text('title,topic,price,stock\n')
-        self.assertEqual(['scp bookstore/b.test/* root@b.test:/etc/bookstored/',
+        self.assertEqual(['sh bookstore/+install root@b.test bookstore/b.test/*',
                           "ssh root@b.test 'systemctl enable --now bookstored@catalog-1 bookstored@frontend-1 "
                           "bookstored@order-1 bookstored-backup.timer && sync -f /etc'",
-                          'scp bookstore/bookstored.conf root@a.test:/etc/bookstored/',
+                          'sh bookstore/+install root@a.test bookstore/bookstored.conf',
                           'ssh root@a.test \'sync -f /etc && systemctl reload "bookstored@*"\'',
                           WAIT], self.host('add', 'b.test'))
         self.assertIn('elsewhere.csv on b.test', self.warnings)
@@ -143,6 +143,20 @@ class Files(HostTest):
         self.host('replace', 'b.test', 'c.test')
         self.assertEqual(['a.test:3211'], self.lines('catalog'))
         self.assertEqual(['a.test:3212', 'retired    # was b.test:3212', 'c.test:3212'], self.lines('order'))
+
+    def test_the_only_host_leaves_after_the_new_one_serves_and_the_dns_names_it(self):
+        with self.config.open('a') as config:
+            config.write('[frontend]\npublic = 127.0.0.1:8081\npublic-tls = no\nclient-header = X-Forwarded-For\n')
+        self.host('entrance', '--domain=books.example')
+        shutil.copytree(self.top / 'a.test', self.etc, dirs_exist_ok=True)
+        self.assertRegex('\n'.join(self.host('replace', 'a.test', 'b.test')),
+                         r'^.*host add b.test.*\n.*root@b.test.*books.example/healthz.*\n'
+                         r'.*getent ahosts books.example.*\n.*host remove a.test.*\n.*bookstored-backup.$')
+
+        shutil.copy(self.top / 'ca-key.pem', self.etc)
+        self.config.write_text(self.config.read_text().replace('a.test', 'localhost'))
+        commands = '\n'.join(self.host('replace', 'localhost', 'b.test', '--own-name=a.test'))
+        self.assertRegex(commands, '(?s)host tls.*host add b.test --own-name=a.test.*host remove a.test.*host localhost')
 
     def test_tls_leaves_the_public_listener_plain(self):
         self.config.write_text(self.config.read_text().split('[tls]')[0] + '[frontend]\npublic = 0.0.0.0:8080\n')

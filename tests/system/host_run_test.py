@@ -162,6 +162,33 @@ class Run(unittest.TestCase):
         self.assertRegex(said, f'cannot start with the new files.*{self.config.parent}/key.pem')
         self.assertEqual(before, self.config.read_text())
 
+    def test_printed_lines_keep_a_file_that_can_start_in_any_shell(self):
+        if not shutil.which('zsh'):
+            self.skipTest('zsh is not installed')
+        self.enterContext(mock.patch.dict(os.environ, LOGIN_SHELL='zsh'))
+        self.ctl('host', 'add', B, '--run')
+        before = self.files()
+        (self.folder / 'key').touch(0o600)
+        (self.folder / 'key').write_text('a password')
+        self.config.write_text(self.config.read_text() + '[mail]\nserver = smtp://127.0.0.1:1\nfrom = shop@books.example\n'
+                               f'user = shop\npassword-file = {self.folder}/key\n')
+        commands = json.loads(self.ctl('--output=json', 'host', 'configure'))['commands']
+        (self.folder / 'key').unlink()
+        done = subprocess.run(['zsh', '-c', commands[1]], cwd=self.folder, capture_output=True, text=True,
+                              timeout=TIMEOUT_S)
+        self.assertEqual(1, done.returncode)
+        self.assertIn('cannot start with the new files', done.stdout)
+        self.assertEqual(before | {self.config: self.config.read_bytes()}, self.files())
+
+    def test_the_only_host_moves_although_the_plan_is_killed(self):
+        self.assertIn('No host was changed', self.ctl('host', 'replace', A, '127.0.0.5', '--run', status=1))
+        self.assertEqual(-signal.SIGKILL, self.attempt('host', 'replace', A, B, '--run', KILL_AFTER='7').returncode)
+        self.assertEqual(self.order, self.ctl('buy', '1', '--key=before-every-change'))
+        for _ in range(2):
+            self.assertIn(f'has moved to {B}', self.ctl('host', 'replace', A, B, '--run'))
+        self.assert_runs_on(B)
+        self.assertEqual(3, self.on(A, 'systemctl is-active'))
+
     def test_the_slower_of_two_operators_changes_nothing(self):
         other = f'bookstorectl --config={self.config} --timeout={TIMEOUT_S} host add {C} --run'
         said = self.ctl('host', 'add', B, '--run', status=1, PAUSE_AFTER='2',

@@ -111,12 +111,23 @@ class BareHosts(ShopTest):
         for mode, own, is_kept in (('test', 'test', True), ('live', 'live', True), ('live', 'test', False)):
             key.write_text(f'sk_{own}_1')
             said = self.bare(f'--config={shop.config}', 'restore', f'{mode}.shop', '--hosts=shop-1')
-            folder, = shop.folder.glob('bookstore/restore-*/shop-1')
+            folder, = shop.folder.glob('bookstore/restore-*/localhost')
             for file in (key, events):
                 self.assertEqual(is_kept, file.read_text() == (folder / file.name).read_text(), (mode, own))
             self.assertEqual(0 if is_kept else 2, said.count('is missing, because'))
             self.assertIn('former hosts (127.0.0.1) must not boot again', said)
             shutil.rmtree(folder.parent)
+
+    def test_a_shop_on_loopback_stays_there_on_one_host_and_gets_tls_on_several(self):
+        shop = self.make_shop()
+        shop.start()
+        ctl(shop, 'backup', shop.folder / 'night.shop')
+        self.assertRegex(self.bare('restore', 'night.shop', '--hosts=new'), 'ssh root@new .*--host=localhost')
+        config, = shop.folder.glob('bookstore/restore-*/localhost/bookstored.conf')
+        self.assertEqual(3, config.read_text().count('replica = localhost:'))
+        self.bare('restore', 'night.shop', '--hosts=new,other')
+        config, = shop.folder.glob('bookstore/restore-*/other/bookstored.conf')
+        self.assertIn('[tls]', config.read_text())
 
     def test_three_hosts_get_their_files_from_a_stored_following_backup(self):
         """The shop of this backup ran on loopback, with TLS, an entrance and a password for mail."""

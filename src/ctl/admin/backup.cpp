@@ -11,9 +11,11 @@
 
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <linux/magic.h>
 #include <sys/ioctl.h>
 #include <sys/poll.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <bookstore/base/output.hpp>
@@ -173,6 +175,31 @@ awaitable<void> write_to_output(Context& context, const std::filesystem::path& p
     co_await wait_for_output(context);
 }
 
+/// SQLite writes in no order. A FUSE mount such as rclone's may take a file only from its start to its end.
+bool is_on_fuse(const std::filesystem::path& file) {
+    struct statfs found{};
+    return ::statfs(std::filesystem::absolute(file).parent_path().c_str(), &found) == 0 &&
+           found.f_type == FUSE_SUPER_MAGIC;
+}
+
+void copy_and_verify(const std::filesystem::path& from, const std::filesystem::path& to) {
+    const offline::ScratchFolder folder(std::filesystem::absolute(to).parent_path());
+    const auto partial = folder.path() / "copy";
+    {
+        std::ofstream copy(partial, std::ios::binary);
+        std::error_code ignored; // the mount may have fixed permissions
+        std::filesystem::permissions(partial, std::filesystem::perms(0600), ignored);
+        copy << std::ifstream(from, std::ios::binary).rdbuf();
+        copy.close();
+        if (!copy) throw CommandFailed(to.string() + ": cannot be written; is its storage full?");
+    }
+    storage::File(partial, storage::File::Mode::read).sync();
+    offline::verify_backup(partial);
+    if (std::filesystem::exists(to))
+        throw CommandFailed(to.string() + ": exists, and a backup is never overwritten");
+    storage::rename_durably(partial, to);
+}
+
 awaitable<int> end_following(Context& context) {
     const std::string secret = read_cluster_secret(context.options);
     std::string problem;
@@ -197,7 +224,7 @@ awaitable<int> backup(Context& context) {
     if (options.has("daily") && options.has("follow"))
         throw UsageError("--follow: allowed only without --daily");
     if (options.has("daily")) co_return co_await daily_backup(context);
-    for (const std::string option : {"wait", "again"})
+    for (const std::string option : {"wait", "again", "offsite"})
         if (options.has(option)) throw UsageError("--" + option + ": allowed only with --daily");
     if (options.has("follow")) co_return co_await following_backup(context);
     if (options.has("keep")) throw UsageError("--keep: allowed only with --daily or --follow");
@@ -211,6 +238,7 @@ constexpr CommandOption backup_options[] = {
     {"follow", "", "FILE is a folder that gets every change at once."},
     {"unfollow", "", "Without FILE: no backup follows the shop any more."},
     {"again", "", "With --daily: also if the shop has one of today."},
+    {"offsite", "REPOSITORY", "With --daily: also stores it there, with restic.\nDefault: $OFFSITE."},
     {"keep", "N", "With --daily or --follow: the days to keep: 7."},
     {"wait", "SECONDS", "With --daily: for a backup that another host has\nbegun: 600."},
 };
@@ -312,9 +340,15 @@ awaitable<void> take_backup(Context& context, std::string name, std::optional<st
     // Before anything can fail, so that monitoring sees the failure.
     co_await report_backup(context, replicas, secret, "/v1/backup-begun");
     std::optional<offline::ScratchFolder> folder;
-    const auto file = to_output ? folder.emplace().path() / "output" : std::filesystem::path(name);
+    const bool is_copied = !to_output && is_on_fuse(name) && !std::filesystem::exists(name);
+    const auto file =
+        to_output || is_copied ? folder.emplace().path() / "output" : std::filesystem::path(name);
     const auto contents = co_await write_backup(context, replicas, secret, file, spare_bytes);
     if (to_output) co_await write_to_output(context, file);
+    if (is_copied) copy_and_verify(file, name);
+    // First, because the next report ends the wait of other hosts.
+    if (context.options.has("daily"))
+        co_await report_backup(context, replicas, secret, "/v1/backup-reports/daily");
     const bool reported = co_await report_backup(context, replicas, secret, "/v1/backup-stored");
     if (!reported)
         context.warn(
@@ -342,14 +376,16 @@ const Command backup_command{
         "output; the summary goes to the standard error. Doctor and the metrics count a backup when it is\n"
         "on the disk, or when the reader of the pipe has taken it: check that reader's exit status, too.\n"
         "With --daily, which the package's timer runs on every host, FILE is a folder. The command writes\n"
-        "daily-DATE.shop there, unless the shop has a backup of today, and removes the oldest. It tries "
-        "three\n"
-        "times, and then tells [mail] staff.\n"
+        "daily-DATE.shop there, unless the shop has a daily backup of today, and removes the oldest. It\n"
+        "tries three times, and then tells [mail] staff. --offsite also stores the file, the configuration "
+        "and\n"
+        "the secrets in a restic repository; restic's own variables give the password and the credentials.\n"
         "With --follow, on another machine, FILE is a folder, too. The command runs until it is stopped.\n"
         "It takes a backup each day, appends the shop's changes four times a second, and tries again\n"
         "after every failure. It learns new hosts from the shop, and mails the owner when the shop is\n"
         "silent. Restore and verify take the folder in the place of a file.\n"
-        "\nExit status: 0 done; 1 failed, nothing is kept; 2 bad usage.\n",
+        "\nExit status: 0 done; 1 failed, and nothing is kept unless only --offsite has failed; 2 bad "
+        "usage.\n",
     .options = backup_options,
     .arguments_max = 1,
     .run = &backup,

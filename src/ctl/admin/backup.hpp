@@ -49,10 +49,12 @@ boost::asio::awaitable<int> daily_backup(Context& context);
 std::optional<base::WallTime> restored_until(const Options& options);
 
 /// Prints the steps from the backup in the first argument to a shop on `hosts`, or takes them.
-boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts);
+/// `stored`: the OffsiteCopy::files() that came with the backup, or empty.
+boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts,
+                                                   std::filesystem::path stored);
 
 /// Writes the configuration and the secrets of a shop on `host` alone to `folder`, unless it has them.
 void configure_from_backup(Context& context, const std::filesystem::path& backup, const std::string& host,
-                           const std::filesystem::path& folder);
+                           const std::filesystem::path& folder, const std::filesystem::path& stored);
 
 } // namespace bookstore::ctl

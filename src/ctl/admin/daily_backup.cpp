@@ -1,7 +1,7 @@
 /// \file
-/// The timer of each host runs `backup --daily`. The replicas know when a backup was last begun and last
-/// stored, so the first host takes it and the others see that. Nothing locks: at worst, a day has two
-/// backups.
+/// The timer of each host runs `backup --daily`. The replicas know when a backup was last begun and when a
+/// daily one was last stored, so the first host takes it and the others see that. Nothing locks: at worst, a
+/// day has two backups.
 #include <algorithm>
 #include <cmath>
 #include <ctime>
@@ -18,6 +18,7 @@
 #include <bookstore/storage/file.hpp>
 
 #include "ctl/admin/backup.hpp"
+#include "ctl/admin/offsite.hpp"
 #include "ctl/replicas.hpp"
 #include <bookstore/findings/findings.hpp>
 
@@ -38,9 +39,20 @@ struct DailyRun {
     std::size_t keep = 0;
     base::Duration wait{};
     std::string day;
+    std::string offsite;       ///< the repository; empty: none
     std::uint64_t shop_id = 0; ///< 0: unknown
 
     fs::path file(std::string_view extension) const { return folder / ("daily-" + day).append(extension); }
+    /// The day's file with this number, from 1. Further ones come from --again.
+    fs::path numbered(int number) const {
+        return file(number == 1 ? ".shop" : "x" + std::to_string(number) + ".shop");
+    }
+    int count_of_day() const {
+        int count = 0;
+        while (fs::exists(numbered(count + 1)))
+            ++count;
+        return count;
+    }
     bool is_of_other_shop(const fs::path& backup) const {
         const std::uint64_t id = offline::shop_id_of_backup(backup);
         return id != 0 && id != shop_id;
@@ -57,13 +69,14 @@ awaitable<BackupOfDay> ask_about_backup(Context& context, const DailyRun& run) {
         const auto answer = co_await send_to(context, replica.endpoint, "", http::Verb::get, "/metrics");
         if (!answer || answer->status != 200) continue;
         const double now = base::unix_seconds(context.scheduler.wall_now());
-        for (const findings::Sample& sample : findings::parse_metrics(answer->body)) {
-            if (sample.name == "bookstored_backup_timestamp_seconds" && local_day(sample.value) == run.day)
-                co_return BackupOfDay::stored;
-            if (sample.name == "bookstored_backup_attempt_timestamp_seconds" &&
-                std::abs(now - sample.value) < std::chrono::duration<double>(run.wait).count())
-                known = BackupOfDay::begun;
-        }
+        findings::Process process;
+        process.samples = findings::parse_metrics(answer->body);
+        if (local_day(total(process, "bookstored_backup_daily_timestamp_seconds")) == run.day)
+            co_return BackupOfDay::stored;
+        const double begun = total(process, "bookstored_backup_attempt_timestamp_seconds");
+        if (begun > total(process, "bookstored_backup_timestamp_seconds") &&
+            std::abs(now - begun) < std::chrono::duration<double>(run.wait).count())
+            known = BackupOfDay::begun;
     }
     co_return known;
 }
@@ -78,24 +91,60 @@ awaitable<void> wait_for_other_backup(Context& context, const DailyRun& run) {
     }
 }
 
+struct OldBackups {
+    std::vector<fs::path> expired, foreign;
+};
+
+/// An empty file stands for each backup that is elsewhere. So all hosts together keep `run.keep` days, and
+/// days without a backup remove nothing. Backups of another shop stay: this one may have lost its data, and
+/// opened empty.
+OldBackups find_old_backups(const DailyRun& run) {
+    OldBackups old;
+    std::map<std::string, std::vector<fs::path>> by_day{{"daily-" + run.day, {}}};
+    std::error_code ignored; // the backup reports an unusable folder
+    for (const auto& entry : fs::directory_iterator(run.folder, ignored)) {
+        std::string stem = entry.path().stem();
+        const std::string kind = entry.path().extension();
+        if (::fnmatch("daily-[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]?(x+([0-9]))", stem.c_str(),
+                      FNM_EXTMATCH) != 0)
+            continue;
+        stem = stem.substr(0, stem.find('x')); // of --again
+        if (kind == ".shop" && run.is_of_other_shop(entry.path())) {
+            old.foreign.push_back(entry.path());
+            continue;
+        }
+        // Later days come from a wrong clock, and must not displace today's backup.
+        if ((kind == ".shop" || kind == ".elsewhere") && stem <= "daily-" + run.day)
+            by_day[stem].push_back(entry.path());
+    }
+    for (; by_day.size() > run.keep; by_day.erase(by_day.begin()))
+        std::ranges::copy(by_day.begin()->second, std::back_inserter(old.expired));
+    return old;
+}
+
+/// Another host's backup does not do for a repository, and only a new file removes an old one.
+bool needs_own_file(const DailyRun& run) {
+    return !run.offsite.empty() ||
+           std::ranges::any_of(find_old_backups(run).expired,
+                               [](const fs::path& file) { return file.extension() == ".shop"; });
+}
+
 /// Returns false when the shop has the day's backup already. Throws the failure of the last attempt.
 awaitable<bool> take_unless_stored(Context& context, const DailyRun& run) {
     if (run.shop_id != 0 && run.is_of_other_shop(run.file(".shop")))
         throw CommandFailed(run.file(".shop").string() +
                             ": is a backup of another shop. If this shop has lost its data, restore that "
                             "file; otherwise move it away");
-    const bool again = context.options.has("again"), has_file = fs::exists(run.file(".shop"));
-    if (has_file && !again) co_return false;
-    if (!again) co_await wait_for_other_backup(context, run);
+    if (run.count_of_day() > 0 && !context.options.has("again")) co_return false;
+    const bool is_needed = context.options.has("again") || needs_own_file(run);
+    if (!is_needed) co_await wait_for_other_backup(context, run);
     for (int attempt = 1;; ++attempt) {
         const BackupOfDay known = co_await ask_about_backup(context, run);
-        if (known == BackupOfDay::stored && !again) co_return false;
+        if (known == BackupOfDay::stored && !is_needed) co_return false;
         try {
             // The folder may be on the disk of a replica, which refuses writes below its reserve.
             const std::optional<std::uint64_t> spare_bytes = 2 * run.config.storage.reserve_bytes;
-            std::string file = run.file(".shop");
-            for (int number = 2; has_file && fs::exists(file); ++number)
-                file = run.file("x" + std::to_string(number) + ".shop");
+            const std::string file = run.numbered(run.count_of_day() + 1);
             co_await take_backup(context, file, spare_bytes);
             co_return true;
         } catch (const std::runtime_error& failure) {
@@ -115,41 +164,39 @@ void remove_abandoned_backups(const fs::path& folder) {
             fs::remove_all(entry.path(), ignored);
 }
 
-/// An empty file stands for each backup that is elsewhere. So all hosts together keep `run.keep` backups, and
-/// days without one remove nothing. Backups of another shop stay: this one may have lost its data, and opened
-/// empty.
 void remove_old_backups(Context& context, const DailyRun& run) {
     if (!fs::exists(run.file(".shop")))
         storage::File(run.file(".elsewhere"), storage::File::Mode::create).sync();
-    std::map<std::string, std::vector<fs::path>> by_day;
-    for (const auto& entry : fs::directory_iterator(run.folder)) {
-        std::string stem = entry.path().stem();
-        const std::string kind = entry.path().extension();
-        if (::fnmatch("daily-[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]?(x+([0-9]))", stem.c_str(),
-                      FNM_EXTMATCH) != 0)
-            continue;
-        stem = stem.substr(0, stem.find('x')); // of --again
-        if (kind == ".shop" && run.is_of_other_shop(entry.path())) {
-            if (run.shop_id != 0)
-                context.warn(entry.path().string() + ": kept, because it is a backup of another shop");
-            continue;
-        }
-        // Later days come from a wrong clock, and must not displace today's backup.
-        if ((kind == ".shop" || kind == ".elsewhere") && stem <= "daily-" + run.day)
-            by_day[stem].push_back(entry.path());
+    const OldBackups old = find_old_backups(run);
+    for (const fs::path& file : old.foreign)
+        if (run.shop_id != 0) context.warn(file.string() + ": kept, because it is a backup of another shop");
+    for (const fs::path& file : old.expired) {
+        storage::remove_stepwise(file);
+        if (!context.json()) context.out << file.string() << ": removed\n";
     }
-    for (; by_day.size() > run.keep; by_day.erase(by_day.begin())) {
-        for (const fs::path& file : by_day.begin()->second) {
-            storage::remove_stepwise(file);
-            if (!context.json()) context.out << file.string() << ": removed\n";
-        }
+}
+
+/// Tells the replicas the result, which makes a failure a finding.
+awaitable<void> send_offsite(Context& context, const DailyRun& run) {
+    std::exception_ptr failure;
+    try {
+        co_await store_offsite(context, run.offsite, run.config, run.numbered(run.count_of_day()), run.keep,
+                               run.wait);
+    } catch (const std::runtime_error& cause) {
+        failure = std::make_exception_ptr(
+            CommandFailed("the backup is on this host, but " + std::string(cause.what())));
     }
+    const auto replicas = co_await find_replicas(context);
+    const std::string report =
+        failure ? "/v1/backup-reports/offsite-failed" : "/v1/backup-reports/offsite-stored";
+    co_await report_backup(context, replicas, read_cluster_secret(context.options), report);
+    if (failure) std::rethrow_exception(failure);
 }
 
 awaitable<void> mail_backup_failure(Context& context, const DailyRun& run, std::string reason) {
     const outside::Letter letter{
         "The daily backup has failed on " + boost::asio::ip::host_name(),
-        printable(reason) + "\n\nOlder backups are kept. Remove the cause, and run on that host:\n\n" +
+        printable_lines(reason) + "\n\nOlder backups are kept. Remove the cause, and run on that host:\n\n" +
             "    systemctl start bookstored-backup\n"};
     shop::Entry dated; // gives the mail its Date and Message-ID
     dated.at = context.scheduler.wall_now();
@@ -172,6 +219,7 @@ awaitable<void> back_up_and_rotate(Context& context, DailyRun& run) {
     else if (!taken)
         context.out << "The shop has a backup of " << run.day << " already.\n";
     remove_old_backups(context, run);
+    if (!run.offsite.empty()) co_await send_offsite(context, run);
 }
 
 } // namespace
@@ -183,6 +231,9 @@ awaitable<int> daily_backup(Context& context) {
     run.folder = options.arguments.front();
     run.keep = kept_days(options);
     run.wait = options.duration("wait", daily_wait_default);
+    // The unit leaves the address in the environment, because it may hold a password.
+    const char* of_unit = std::getenv("OFFSITE");
+    run.offsite = options.setting("offsite").value_or(of_unit == nullptr ? "" : of_unit);
     run.config = read_cluster_config(options);
     run.day = local_day(base::unix_seconds(context.scheduler.wall_now()));
     const auto replicas = co_await find_replicas(context);

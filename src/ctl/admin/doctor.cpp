@@ -68,6 +68,7 @@ void print_text(const std::vector<findings::Check>& checks, Context& context) {
             table.add({"", "", "-> " + printable(finding.remedy)});
             ++count;
         }
+        if (!check.hint.empty()) table.add({"hint", check.name, check.hint});
     }
     context.out << table.text(context.style)
                 << context.style.bold(count == 0   ? "healthy"
@@ -82,6 +83,7 @@ json::object to_json(const findings::Check& check, findings::Effect effect) {
         found.push_back(findings::to_json(finding, effect));
     return {{"check", check.name},
             {"summary", check.findings.empty() ? json::value(check.summary) : json::value(nullptr)},
+            {"hint", check.hint.empty() ? json::value(nullptr) : json::value(check.hint)},
             {"findings", std::move(found)}};
 }
 

@@ -23,6 +23,7 @@
 
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
+#include "ctl/admin/offsite.hpp"
 #include "ctl/hosts/plan.hpp"
 #include "ctl/replicas.hpp"
 
@@ -217,18 +218,19 @@ boost::asio::awaitable<int> restore_host(Context& context, std::string host) {
 }
 
 /// The folder of the second argument gets the configuration, too.
-boost::asio::awaitable<int> restore_into_bare_folder(Context& context, std::string host) {
+boost::asio::awaitable<int> restore_into_bare_folder(Context& context, std::string host, fs::path stored) {
     Options options = context.options;
     const offline::BackupInput input(chosen_backup(options));
     options.arguments[0] = input.file();
     options.config = fs::absolute(options.arguments[1]) / "bookstored.conf";
-    configure_from_backup(context, input.file(), host, options.config.parent_path());
+    configure_from_backup(context, input.file(), host, options.config.parent_path(), stored);
     options.shop = cluster::read_for_client(options.config);
     Context configured = context.with(options, context.http);
     co_return co_await restore_host(configured, host);
 }
 
-boost::asio::awaitable<int> restore(Context& context) {
+/// `stored`: OffsiteCopy::files(), or empty.
+boost::asio::awaitable<int> restore_file(Context& context, fs::path stored) {
     const Options& options = context.options;
     const auto& arguments = options.arguments;
     const std::optional<std::string> host = options.setting("host"), hosts = options.setting("hosts");
@@ -239,12 +241,12 @@ boost::asio::awaitable<int> restore(Context& context) {
         throw UsageError(
             "--hosts: allowed without --host and DIR; --run, --ssh-user and --shared-address need it");
     if (host && !options.config.empty()) co_return co_await restore_host(context, *host);
-    if (host && arguments.size() > 1) co_return co_await restore_into_bare_folder(context, *host);
+    if (host && arguments.size() > 1) co_return co_await restore_into_bare_folder(context, *host, stored);
     if (host) throw UsageError("--config is missing; on a bare host, use --hosts=localhost --run");
     if (hosts) {
         std::vector<std::string> names;
         boost::split(names, *hosts, [](char c) { return c == ','; });
-        co_await restore_on_bare_hosts(context, parse_hosts(names));
+        co_await restore_on_bare_hosts(context, parse_hosts(names), stored);
         co_return 0;
     }
     if (arguments.size() < 2)
@@ -276,7 +278,26 @@ boost::asio::awaitable<int> restore(Context& context) {
     co_return 0;
 }
 
+boost::asio::awaitable<int> restore(Context& context) {
+    Options options = context.options;
+    if (!options.has("offsite")) {
+        if (options.arguments.empty())
+            throw UsageError("restore: an argument is missing; allowed is FILE, or --offsite=REPOSITORY");
+        co_return co_await restore_file(context, fs::path());
+    }
+    if (options.arguments.size() > 1 || options.has("until") ||
+        !(options.has("hosts") || options.has("host") || options.has("role")))
+        throw UsageError("--offsite: allowed without FILE and --until, and with --hosts, --host or --role");
+    OffsiteCopy copy;
+    co_await fetch_offsite(context, copy);
+    context.err << "The newest off-site backup is " << printable(copy.backup.filename().string()) << ".\n";
+    options.arguments.insert(options.arguments.begin(), copy.backup);
+    Context with_file = context.with(options, context.http);
+    co_return co_await restore_file(with_file, copy.files());
+}
+
 constexpr CommandOption restore_options[] = {
+    offsite_source_option,
     {"hosts", "A,B,C", "Bare hosts for the whole shop."},
     run_option,
     ssh_user_option,
@@ -335,10 +356,9 @@ const Command restore_command{
         "the\n"
         "command, the files belong to the owner of DIR.\n"
         "FILE may also be the folder of backup --follow, or one set in it. The changes after the backup\n"
-        "are then restored, too.\n"
+        "are then restored, too. With --offsite, the secrets of Stripe and mail come from the repository.\n"
         "\nExit status: 0 done; 1 refused, or the backup is damaged; 2 bad usage.\n",
     .options = restore_options,
-    .arguments_min = 1,
     .arguments_max = 2,
     .run = &restore,
 };

@@ -9,6 +9,7 @@
 #include <bookstore/offline/verify.hpp>
 #include <bookstore/protocol/json.hpp>
 
+#include "ctl/admin/offsite.hpp"
 #include "ctl/replicas.hpp"
 
 namespace bookstore::ctl {
@@ -109,6 +110,15 @@ Verification verify_folder(const std::string& argument) {
     return sets.findings.empty() ? offline::verify_directory(argument) : sets;
 }
 
+awaitable<Verification> verify_offsite(Context& context) {
+    if (!context.options.arguments.empty()) throw UsageError("--offsite: allowed only without DIR or FILE");
+    OffsiteCopy copy;
+    co_await fetch_offsite(context, copy);
+    Verification verification = verify_backup(copy.backup);
+    verification.findings.front().file = copy.backup.filename();
+    co_return verification;
+}
+
 bool names_directory(const std::string& argument) {
     std::error_code ignored; // reading it as a backup reports the cause
     return argument != "-" && std::filesystem::is_directory(argument, ignored);
@@ -145,7 +155,9 @@ void print_json(const Verification& verification, Context& context) {
 awaitable<int> verify(Context& context) {
     const auto& arguments = context.options.arguments;
     Verification verification;
-    if (arguments.empty())
+    if (context.options.has("offsite"))
+        verification = co_await verify_offsite(context);
+    else if (arguments.empty())
         verification = co_await verify_shop(context);
     else if (!names_directory(arguments.front()))
         verification = verify_backup(arguments.front());
@@ -154,6 +166,8 @@ awaitable<int> verify(Context& context) {
     context.json() ? print_json(verification, context) : print_text(verification, context);
     co_return verification.damaged() ? 1 : 0;
 }
+
+constexpr CommandOption verify_options[] = {replica_call_options[0], offsite_source_option};
 
 } // namespace
 
@@ -173,7 +187,7 @@ const Command verify_command{
         "FILE is a backup, which is read as a whole; - is the standard input.\n"
         "Each damage is listed with its remedy.\n"
         "\nExit status: 0 clean; 1 damaged, or not readable; 2 bad usage.\n",
-    .options = replica_call_options,
+    .options = verify_options,
     .arguments_max = 1,
     .run = &verify,
 };

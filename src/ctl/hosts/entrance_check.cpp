@@ -18,24 +18,6 @@ using boost::asio::awaitable;
 constexpr const char* public_authorities = "/etc/ssl/certs/ca-certificates.crt";
 constexpr base::Duration probe_time = base::seconds(5); ///< for a look-up, and for a handshake
 
-/// Only the first IPv4 address of an interface counts, because a further one may be shared.
-HostAddresses addresses_of_this_machine() {
-    HostAddresses addresses;
-    std::set<std::string> interfaces;
-    ifaddrs* all = nullptr;
-    if (::getifaddrs(&all) != 0) return addresses;
-    for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
-        const int family = one->ifa_addr == nullptr ? AF_UNSPEC : one->ifa_addr->sa_family;
-        if (family != AF_INET6 && (family != AF_INET || !interfaces.insert(one->ifa_name).second)) continue;
-        char text[NI_MAXHOST];
-        const socklen_t size = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-        if (::getnameinfo(one->ifa_addr, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) == 0)
-            addresses.insert(text);
-    }
-    ::freeifaddrs(all);
-    return addresses;
-}
-
 /// Connects to `host` as a browser would if `site` led there. Empty: the handshake succeeds.
 awaitable<std::string> handshake_failure(Context& context, const net::Tls& tls, net::Endpoint site,
                                          std::string host) {
@@ -57,6 +39,23 @@ net::Endpoint site_of(const std::string& url) {
 }
 
 } // namespace
+
+HostAddresses addresses_of_this_machine() {
+    HostAddresses addresses;
+    std::set<std::string> interfaces;
+    ifaddrs* all = nullptr;
+    if (::getifaddrs(&all) != 0) return addresses;
+    for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+        const int family = one->ifa_addr == nullptr ? AF_UNSPEC : one->ifa_addr->sa_family;
+        if (family != AF_INET6 && (family != AF_INET || !interfaces.insert(one->ifa_name).second)) continue;
+        char text[NI_MAXHOST];
+        const socklen_t size = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+        if (::getnameinfo(one->ifa_addr, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) == 0)
+            addresses.insert(text);
+    }
+    ::freeifaddrs(all);
+    return addresses;
+}
 
 std::string public_address(const std::string& listener, const std::string& url) {
     return listener.empty() || is_local_domain(site_of(url).host) ? "" : url;

@@ -17,6 +17,8 @@ namespace bookstore::ctl {
 
 using HostAddresses = std::set<std::string>;
 
+/// Only the first IPv4 address of an interface counts, because a further one may be shared.
+HostAddresses addresses_of_this_machine();
 /// Empty if the name is unknown. Debian maps a host's own name to 127.0.1.1, so such a name gets the
 /// addresses of this machine.
 boost::asio::awaitable<HostAddresses> addresses_of_host(Context& context, std::string host);

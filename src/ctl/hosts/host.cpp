@@ -10,6 +10,7 @@
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/json/array.hpp>
@@ -21,8 +22,10 @@
 
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
+#include "ctl/admin/offsite.hpp"
 #include "ctl/hosts/entrance_check.hpp"
 #include "ctl/hosts/host_files.hpp"
+#include "ctl/hosts/host_move.hpp"
 #include "ctl/hosts/setup_files.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
@@ -93,20 +96,29 @@ cluster::Replicas without_hosts(cluster::Replicas replicas, const std::vector<st
     return replicas;
 }
 
-/// A shop on localhost gets a name that new hosts can reach.
-cluster::Replicas with_own_name(cluster::Replicas replicas, const Options& options) {
-    const auto name = parse_hosts({options.setting("own-name").value_or(boost::asio::ip::host_name())})[0];
-    if (net::is_loopback({name, 1})) throw UsageError("--own-name: allowed is a name that other hosts know");
+cluster::Replicas with_only_host(cluster::Replicas replicas, const std::string& name) {
     for (auto& lines : replicas)
         for (net::Endpoint& line : lines)
             if (!cluster::is_retired(line)) line.host = name;
     return replicas;
 }
 
+/// A shop on localhost gets a name that new hosts can reach.
+cluster::Replicas with_own_name(cluster::Replicas replicas, const Options& options) {
+    const auto name = parse_hosts({options.setting("own-name").value_or(boost::asio::ip::host_name())})[0];
+    if (net::is_loopback({name, 1})) throw UsageError("--own-name: allowed is a name that other hosts know");
+    return with_only_host(std::move(replicas), name);
+}
+
 /// With --run, the file may have the change already, because an earlier run was interrupted.
 HostChange choose_change(const Options& options, const cluster::Config& config) {
     const std::string& action = options.arguments.front();
     HostChange change{.before = config.replicas, .after = config.replicas, .is_run = options.has("run")};
+    if (action == "localhost") {
+        if (hosts_in(config.replicas).size() > 1 || !can_return_to_localhost(config))
+            throw CommandFailed("this needs a shop of one host, without TLS or with that of host tls");
+        change.after = with_only_host(change.before, this_machine);
+    }
     if (action != "add" && action != "remove" && action != "replace") return change;
     std::vector<std::string> named(options.arguments.begin() + 1, options.arguments.end());
     named = action == "replace" ? std::vector{parse_hosts({named[0]})[0], parse_hosts({named.back()})[0]}
@@ -244,8 +256,14 @@ void compare_group(const json::value& group, const cluster::Config& config, cons
 awaitable<MemberComparison> compare_members(Context& context, const cluster::Config& config,
                                             const cluster::Replicas& wanted) {
     MemberComparison found;
+    // After an interruption, the file may have this host's name while its processes listen on localhost.
+    std::vector<net::Endpoint> frontends = context.options.endpoints;
+    if (boost::contains(contents_of_file(context.options.config), localhost_note))
+        frontends.push_back({this_machine, frontends.front().port});
+    ShopClient shop(context.http, context.scheduler, frontends, context.options.timeout,
+                    context.options.admin_secret);
     try {
-        const http::Response status = co_await fetch(context.shop, "/v1/status");
+        const http::Response status = co_await fetch(shop, "/v1/status");
         found = with_json(status, [&](const json::value& answer) {
             MemberComparison compared;
             compared.known = true;
@@ -426,6 +444,7 @@ void add_host_checks(const cluster::Config& config, const HostChange& change, co
             continue;
         }
         plan.checks.push_back(free_host_check(host, text, secret, file));
+        plan.checks.push_back(restic_check(host, backup_env_in(config.file.parent_path())));
         plan.checks.push_back({host, "needs both packages, of the shop's release or a later one",
                                "hash bookstorectl && set -- $(bookstored --version) && "
                                "dpkg --compare-versions \"${2:?}\" ge " +
@@ -530,6 +549,7 @@ awaitable<std::string> plan_entrance(Context& context, const cluster::Config& co
         co_await require_distinct_hosts(context, hosts_in(change.before), change.joining, shared_address);
     if (!entrance) co_return "";
     add_entrance(config, change, *entrance, plan);
+    co_await add_dns_check(context, change, *entrance, plan);
     const std::string url = "https://" + entrance->domain;
     const bool moves = recorded && recorded->domain != entrance->domain;
     if (is_named && options.has("domain") && (moves || options.has("run"))) {
@@ -593,6 +613,11 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
         add_configure(config, plan);
         if (const fs::path& tokens = config.admin_secret_file; is_beside(config, tokens))
             files.push_back(read_shared(tokens, tokens.filename()));
+    } else if (action == "localhost") {
+        boost::replace_all(text, "\n" + localhost_note + "\n", "");
+        const std::string unit = "bookstored@frontend-" + std::to_string(config.ids(Role::frontend).front());
+        plan.checks.push_back({this_machine, "is not the shop's host", "systemctl is-enabled " + unit});
+        append_steps(plan, steps_to_reconfigure(change.after, false));
     } else if (action == "upgrade") {
         advice = "Later, remove the backup " + add_upgrade(context.options, config, plan) + ".\n";
     } else {
@@ -603,9 +628,7 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
     files.front().planned = text;
     add_shared_files(config, files, change, plan);
     write_file(planned_config + ".new", text, fs::status(config.file).permissions());
-    if (!change.leaving.empty())
-        advice += "A removed host keeps secrets and data in /etc/bookstored and /var/lib/bookstored. Its\n"
-                  "/var/backups/bookstored may have the shop's only backups: move them, then remove all.\n";
+    if (!change.leaving.empty()) advice += removed_host_advice;
     co_await print_or_run(context, plan, hosts_in(change.after));
     if (!context.json()) context.out << advice;
     co_return 0;
@@ -620,7 +643,8 @@ struct HostAction {
 constexpr HostAction host_actions[] = {
     {"add", 1, hosts_max, " run roles own-name domain shared-address "},
     {"remove", 1, hosts_max, " run "},
-    {"replace", 1, 2, " run "},
+    {"replace", 1, 2, " run own-name "},
+    {"localhost", 0, 0, " run "},
     {"entrance", 0, 0, " run domain shared-address "},
     {"configure", 0, 0, " run "},
     {"tls", 0, 0, " run "},
@@ -634,10 +658,10 @@ awaitable<int> run_host_command(Context& context) {
     const auto* action = std::ranges::find(host_actions, name, &HostAction::name);
     const std::size_t count = options.arguments.size() - 1;
     if (action == std::end(host_actions) || count < action->arguments_min || count > action->arguments_max)
-        throw UsageError(
-            "host " + boost::join(options.arguments, " ") +
-            ": allowed is add NAME..., remove NAME..., replace OLD [NEW], entrance, configure, tls, "
-            "upgrade DEB... or wait");
+        throw UsageError("host " + boost::join(options.arguments, " ") +
+                         ": allowed is add NAME..., remove NAME..., replace OLD [NEW], entrance, configure, "
+                         "tls, localhost, "
+                         "upgrade DEB... or wait");
     ssh_user(options);
     for (const auto& setting : options.settings)
         if (setting.first != "ssh-user" && !boost::contains(action->options, " " + setting.first + " "))
@@ -645,14 +669,18 @@ awaitable<int> run_host_command(Context& context) {
     if (options.config.empty())
         throw UsageError("--config is missing: run this on a host of the shop, or name its configuration");
     if (name == "wait") co_return co_await wait_for_members(context);
-    co_return co_await change_hosts(context, name);
+    const cluster::Config config = read_cluster_config(options);
+    const auto move = choose_move(options, config);
+    if (!move) co_return co_await change_hosts(context, name);
+    co_await move_shop(context, config, *move);
+    co_return 0;
 }
 
 constexpr CommandOption host_options[] = {
     run_option,
     ssh_user_option,
     {"roles", "ROLE,...", "With add: the processes of each new host."},
-    {"own-name", "NAME", "With add, from localhost: this host's new name."},
+    {"own-name", "NAME", "With add or replace, from localhost: this host's name."},
     {"domain", "NAME", "With add or entrance: the shop's name for customers."},
     {"shared-address", "IP",
      "With add or entrance: a free address that moves to a\nhost that works, or none."},
@@ -670,6 +698,8 @@ const Command host_command{
         "`host add NAME...` gives each a frontend, and a replica of each group that has fewer than five.\n"
         "`host remove NAME...` retires hosts, also dead ones.\n"
         "`host replace OLD [NEW]` puts NEW in the place of OLD. Without NEW, OLD was reinstalled.\n"
+        "  If OLD is the only host, the shop moves: it sells on both until the domain leads to NEW.\n"
+        "`host localhost` lets the only host of a shop listen on localhost alone.\n"
         "`host entrance` sets up Caddy and keepalived, or changes the domain or the shared address.\n"
         "`host configure` gives all hosts this one's configuration, admin tokens, and secrets for Stripe and "
         "mail.\n"

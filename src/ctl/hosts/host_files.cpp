@@ -5,6 +5,8 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/net/certificates.hpp>
 
+#include "ctl/admin/offsite.hpp"
+
 namespace bookstore::ctl {
 namespace {
 
@@ -20,7 +22,8 @@ std::set<fs::path> service_files(const cluster::Config& config) {
     return files;
 }
 
-/// The files that the configuration names, except the certificate and key of this host.
+} // namespace
+
 std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
     std::set<fs::path> files = service_files(config);
     for (const cluster::KeyInForce& key : config.keys)
@@ -29,10 +32,10 @@ std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
             files.insert(key.values.front());
     for (const char* name : {"backup.env", "ca-key.pem"})
         if (const fs::path file = config.file.parent_path() / name; fs::exists(file)) files.insert(file);
+    files.insert(env_value(backup_env_in(config.file.parent_path()), "RESTIC_PASSWORD_FILE"));
+    files.erase("");
     return files;
 }
-
-} // namespace
 
 bool is_beside(const cluster::Config& config, const fs::path& file) {
     std::error_code missing;
@@ -61,7 +64,7 @@ void add_shared_files(const cluster::Config& config, std::vector<SharedFile> fil
             continue;
         }
         files.push_back(read_shared(file, file.filename()));
-        if (change.is_run)
+        if (!change.leaving.empty())
             stand_ins += staged(planned_secrets / "+leaving" / file.filename(),
                                 missing_secret(file == config.stripe.secret_key_file,
                                                base::sha256_hex(single_host_files().at("secret"))));

@@ -1,12 +1,16 @@
 #pragma once
 /// \file
 /// The secrets and certificates that `bookstorectl host` puts into top_folder. All throw std::runtime_error.
+#include <set>
+
 #include "ctl/hosts/host_plans.hpp"
 
 namespace bookstore::ctl {
 
 inline const auto planned_secrets = std::filesystem::path(top_folder) / "+secrets"; ///< no host has this name
 
+/// The files that the configuration and backup.env name, except the certificate and key of this host.
+std::set<std::filesystem::path> files_for_all_hosts(const cluster::Config& config);
 /// Only files beside the configuration travel.
 bool is_beside(const cluster::Config& config, const std::filesystem::path& file);
 SharedFile read_shared(const std::filesystem::path& file, const std::string& name);

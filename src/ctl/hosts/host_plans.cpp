@@ -5,6 +5,8 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/protocol/directory.hpp>
 
+#include "ctl/admin/offsite.hpp"
+
 namespace bookstore::ctl {
 namespace {
 
@@ -118,6 +120,11 @@ HostCheck authority_check(const std::string& host, const std::string& key) {
 HostCheck entrance_check(const std::string& host, const Entrance& entrance) {
     const std::string programs = entrance.shared_address.empty() ? "caddy curl" : "caddy curl keepalived";
     return {host, "needs: apt-get install " + programs, "hash " + programs};
+}
+
+HostCheck restic_check(const std::string& host, const std::string& environment) {
+    return {host, "needs: apt-get install restic",
+            env_value(environment, "OFFSITE").empty() ? "true" : "hash restic"};
 }
 
 HostCheck free_port_check(const std::string& host, std::uint16_t port) {

@@ -26,6 +26,8 @@ HostCheck free_host_check(const std::string& host, const std::string& config, co
 HostCheck authority_check(const std::string& host, const std::string& key);
 /// The host has the programs of the entrance.
 HostCheck entrance_check(const std::string& host, const Entrance& entrance);
+/// The host has restic, if `environment`, the text of its backup.env, names a repository.
+HostCheck restic_check(const std::string& host, const std::string& environment);
 /// No program but bookstored listens at the port.
 HostCheck free_port_check(const std::string& host, std::uint16_t port);
 /// The new `hosts` and all others know each other's names, no firewall drops their connections, and the new

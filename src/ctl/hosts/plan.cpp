@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "ctl/admin/init.hpp"
+#include "ctl/hosts/entrance_check.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -22,35 +23,48 @@ constexpr int ssh_failed = 255, check_failed = 3;
 
 /// Installs the files of the archive on its standard input in $folder. tar notices a stream that ends early.
 /// The new files inherit the group of the folder. The configuration comes last, because it names the others.
+/// It becomes one line, because csh takes no line end in a word.
 constexpr std::string_view install_script = R"sh(
-set -e; mkdir -p $folder; exec 9<$folder; flock -w 600 9
-new=$(mktemp -d ${folder}.new-XXXXXX)/; trap 'rm -rf $new' EXIT
-tar -xmpf - --no-same-owner -C $new
-config=$(find $new -name bookstored.conf)
+set -e; mkdir -p $folder; exec 9<$folder; flock -w 600 9;
+new=$(mktemp -d ${folder}.new-XXXXXX)/; trap "rm -rf $new" EXIT;
+tar -xmpf - --no-same-owner -C $new;
+config=$(find $new -name bookstored.conf);
 for file in $new*; do
-  old=$folder${file##*/}
+  old=$folder${file##*/};
   if cmp -s "$file" "$old" || { head -c 16 "$file" | grep -q $missing && test -s "$old"; }; then
-    rm "$file"
+    rm "$file";
   elif test -e $new.seen-* && test -e "$old" && ! sha256sum "$old" | grep -qxFf - $new.seen-*; then
-    echo "$old has changed since the check, and stays. Does somebody else change the shop?"; exit 1
+    echo "$old has changed since the check, and stays. Does somebody else change the shop?"; exit 1;
   elif test -n "$config" && grep -q ^.k_test_ "$file" && grep -qs ^.k_live_ "$old"; then
-    echo "warning: a test key replaces the live key in $old, so anybody can pay with a test card"
-  fi
-done
+    echo "warning: a test key replaces the live key in $old, so anybody can pay with a test card";
+  fi;
+done;
 if test -n "$config"; then
-  ln -s $folder* $new 2>/dev/null || true
-  sed s,$folder,$new,g $config >$new.check; chmod g+rX $new $new.check
-  as=; test $(stat -c %G $folder) != bookstored || as="runuser -u bookstored --"
+  ln -s $folder* $new 2>/dev/null || true;
+  sed s,$folder,$new,g $config >$new.check; chmod g+rX $new $new.check;
+  as=; test $(stat -c %G $folder) != bookstored || as="runuser -u bookstored --";
   if ! said=$($as bookstored --check-config --config=$new.check 2>&1); then
     echo "This host cannot start with the new files, so it keeps its own: $said" |
-      sed "s,$new.check,$config,g; s,$new,$folder,g"; exit 1
-  fi
-fi
-sync -f $new
-find $new -type f ! -name ".*" ! -name bookstored.conf -exec mv -t $folder {} +
-find $new -type f -name bookstored.conf -exec mv -t $folder {} +
+      sed "s,$new.check,$config,g; s,$new,$folder,g"; exit 1;
+  fi;
+fi;
+sync -f $new;
+find $new -type f ! -name ".*" ! -name bookstored.conf -exec mv -t $folder {} +;
+find $new -type f -name bookstored.conf -exec mv -t $folder {} +;
 sync -f $new
 )sh";
+
+std::string install_command(const std::string& folder) {
+    return "folder=" + folder + " missing=" + missing_secret_mark + ";" +
+           boost::replace_all_copy(std::string(install_script), "\n", " ");
+}
+
+/// All steps of a host share one connection, because a firewall may limit new ones, as `ufw limit ssh` does.
+std::string shared_ssh() {
+    return "ssh -oConnectTimeout=10 -oServerAliveInterval=10 -oControlMaster=auto -oControlPersist=60 "
+           "-oControlPath=" +
+           std::string(top_folder) + "/.ssh-%C ";
+}
 
 /// Has the hashes of the files in the host's host_folder, from before its checks.
 std::string seen_file(const std::string& host) {
@@ -61,8 +75,18 @@ std::string packed_files(const std::string& files) {
     return "tar -chPf - --transform='s,.*/,,' " + files + " | ";
 }
 
+/// A user's shell may be zsh, fish or csh. Only plain words and && mean the same in all of them.
+std::string for_any_shell(const std::string& command) {
+    const auto is_plain = [](unsigned char c) {
+        return std::isalnum(c) != 0 ||
+               std::string_view(" @./=&_:,-").find(static_cast<char>(c)) != std::string_view::npos;
+    };
+    const std::string rest = boost::replace_all_copy(command, "\"bookstored@*\"", "");
+    return std::ranges::all_of(rest, is_plain) ? command : "sh -c " + shell_word(command);
+}
+
 std::string as_root(const std::string& user, const std::string& command) {
-    return user == "root" ? command : "sudo -n sh -c " + shell_word(command);
+    return user == "root" ? for_any_shell(command) : "sudo -n sh -c " + shell_word(command);
 }
 
 /// Returns the exit status. The standard output stays free for the result.
@@ -87,18 +111,30 @@ boost::asio::awaitable<int> run_shell_line(Context& context, std::string line) {
 
 std::string line_to_run(const std::string& host, const std::string& command, const std::string& user) {
     if (host == this_machine) return "(" + command + ")";
-    if (host == boost::asio::ip::host_name())
-        return "(" + as_root(geteuid() == 0 ? "root" : user, command) + ")";
-    return "ssh -oConnectTimeout=10 -oServerAliveInterval=10 " + user + "@" + host + " " +
-           shell_word(as_root(user, command));
+    if (host == boost::asio::ip::host_name() ||
+        (!net::is_loopback({host, 1}) && addresses_of_this_machine().contains(host)))
+        return "(" + (geteuid() == 0 || user == "root" ? command : as_root(user, command)) + ")";
+    return shared_ssh() + user + "@" + host + " " + shell_word(as_root(user, command));
 }
 
 std::string line_to_run(const HostStep& step, const std::string& user) {
     if (step.files.empty()) return line_to_run(step.host, step.command, user);
     const std::string files = step.files + (step.command == host_folder ? " " + seen_file(step.host) : "");
-    const std::string values = "folder=" + step.command + " missing=" + missing_secret_mark;
     return "ls " + files + " >/dev/null && " + packed_files(files) +
-           line_to_run(step.host, values + std::string(install_script), user);
+           line_to_run(step.host, install_command(step.command), user);
+}
+
+/// Writes the script with which a printed plan copies files to host_folder, and returns the line for `step`.
+std::string printed_installation(const HostStep& step, const std::string& user) {
+    const std::string script = std::string(top_folder) + "/+install", install = install_command(host_folder);
+    std::string text = "# Usage: sh " + script + " USER@HOST|" + this_machine + " FILE...\n";
+    text += "# The host keeps its files if it cannot start with these.\n";
+    text += "host=$1; shift; ls \"$@\" >/dev/null || exit\n";
+    text += packed_files("\"$@\"") + "if test $host = " + this_machine + "; then\n" + install + "\nelse\n";
+    text += shared_ssh() + "$host " + shell_word(as_root(user, install)) + "\nfi\n";
+    write_file(script, text, std::filesystem::perms(0600));
+    return "sh " + script + " " + (step.host == this_machine ? "" : user + "@") + step.host + " " +
+           step.files;
 }
 
 /// Prints the contents of seen_file(). The `checks` run at the same time, because some wait for the network.
@@ -155,7 +191,11 @@ std::string ssh_user(const Options& options) {
 }
 
 std::string shell_word(const std::string& text) {
-    return "'" + boost::replace_all_copy(text, "'", "'\\''") + "'";
+    // Even between quotes, fish gives a meaning to the backslash, and csh to the exclamation mark.
+    std::string word = "'";
+    for (const char c : text)
+        word += c == '\'' || c == '\\' || c == '!' ? std::string("'\\") + c + "'" : std::string(1, c);
+    return word + "'";
 }
 
 std::string check_line(const HostCheck& check) {
@@ -171,7 +211,8 @@ std::string printed_step(const HostStep& step, const std::string& user) {
     const std::string& host = step.host;
     const std::string ssh = "ssh " + user + "@" + host + " ";
     if (step.files.empty())
-        return host == this_machine ? step.command : ssh + shell_word(as_root(user, step.command));
+        return host == this_machine ? for_any_shell(step.command)
+                                    : ssh + shell_word(as_root(user, step.command));
     if (host == this_machine) return "cp " + step.files + " " + step.command;
     if (user != "root")
         return packed_files(step.files) + ssh + "sudo -n tar -xmpf - --no-same-owner -C " + step.command;
@@ -187,6 +228,8 @@ void print_plan(Context& context, const HostPlan& plan, const std::string& intro
     for (const HostStep& step : plan.steps)
         if (step.is_after_success)
             commands.back().as_string().append(" && " + printed_step(step, user));
+        else if (!step.files.empty() && step.command == host_folder)
+            commands.emplace_back(printed_installation(step, user));
         else
             commands.emplace_back(printed_step(step, user));
     if (context.json())

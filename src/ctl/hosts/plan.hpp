@@ -23,7 +23,8 @@ struct HostStep {
     std::string command;
     /// Files of this machine, as words of shell. If there are some, the step copies them to the folder
     /// `command`. With --run it creates the folder, and each file arrives whole or not at all.
-    /// In host_folder it replaces only files that the checks saw, and only by a configuration that can start.
+    /// In host_folder it installs only a configuration that can start, and with --run replaces only files
+    /// that the checks saw.
     std::string files = {};
     /// Harmful unless the preceding step has succeeded, so both are printed as one line.
     bool is_after_success = false;
@@ -49,7 +50,7 @@ inline constexpr CommandOption ssh_user_option{"ssh-user", "NAME",
 
 /// The value of --ssh-user, which is safe in shell commands. Throws UsageError.
 std::string ssh_user(const Options& options);
-/// `text` as one word of shell.
+/// `text` as one word of any shell.
 std::string shell_word(const std::string& text);
 /// Prints the problem and fails, unless the check passes.
 std::string check_line(const HostCheck& check);
@@ -58,7 +59,7 @@ HostStep copy_step(const std::string& host, const std::string& doing, const std:
 /// The line that an operator runs on this machine.
 std::string printed_step(const HostStep& step, const std::string& user = "root");
 
-/// Prints `introduction` and the lines, or JSON with "folder", "checks" and "commands".
+/// Prints `introduction` and the lines, or JSON with "folder", "checks" and "commands". top_folder exists.
 void print_plan(Context& context, const HostPlan& plan, const std::string& introduction);
 /// Connects to every host of the plan and makes all checks; only then takes the steps, one at a time. Uses
 /// no ssh for this machine's host name. In its steps, `bookstorectl` is this program. Progress and the

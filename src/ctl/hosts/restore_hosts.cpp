@@ -12,6 +12,7 @@
 #include "cluster/config_text.hpp"
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
+#include "ctl/admin/offsite.hpp"
 #include "ctl/hosts/entrance.hpp"
 #include "ctl/hosts/host_plans.hpp"
 #include "net/connect.hpp"
@@ -37,9 +38,10 @@ cluster::Description described_shop(const Options& options, const fs::path& back
 /// The files of a restored shop. All new secrets follow from one seed, so a repeated command makes the same.
 class RestoredFiles {
 public:
-    /// Keeps the seed in `folder`. The hosts will have the files in `place`.
+    /// Keeps the seed in `folder`. The hosts will have the files in `place`. `stored`: OffsiteCopy::files(),
+    /// or empty.
     RestoredFiles(Context& context, cluster::Description shop, std::vector<std::string> hosts,
-                  fs::path folder, fs::path place);
+                  fs::path folder, fs::path place, fs::path stored);
 
     /// Writes the folder of each host.
     void write() const;
@@ -52,23 +54,25 @@ private:
     std::string token(const std::string& name) const { return base::sha256_hex(seed_ + name); }
     std::string add_file(const std::string& key, const fs::path& former);
     void add_files();
+    void add_backup_env();
     bool has_outdated_stripe_key() const;
 
     Context& context_;
     cluster::Description shop_;
     std::vector<std::string> hosts_;
-    fs::path folder_, place_;
+    fs::path folder_, place_, stored_;
     std::string seed_;
     std::map<fs::path, std::string> added_; ///< the new paths by the former ones
 };
 
 RestoredFiles::RestoredFiles(Context& context, cluster::Description shop, std::vector<std::string> hosts,
-                             fs::path folder, fs::path place)
+                             fs::path folder, fs::path place, fs::path stored)
     : context_(context),
       shop_(std::move(shop)),
       hosts_(std::move(hosts)),
       folder_(std::move(folder)),
-      place_(std::move(place)) {
+      place_(std::move(place)),
+      stored_(std::move(stored)) {
     fs::create_directories(folder_);
     fs::permissions(folder_, fs::perms::owner_all);
     if (!fs::exists(folder_ / "seed")) {
@@ -93,6 +97,7 @@ RestoredFiles::RestoredFiles(Context& context, cluster::Description shop, std::v
                 replicas.at(static_cast<std::size_t>(role)).emplace_back(net::Endpoint{host, port})));
     }
     add_files();
+    add_backup_env();
     std::string text = "# The same file on every host, from the restore " + token("id").substr(0, 16) + ".\n",
                 section;
     for (const auto& [key, values] : shop_.values) {
@@ -134,6 +139,15 @@ void RestoredFiles::add_files() {
     }
 }
 
+/// The restored shop goes on with its off-site backups.
+void RestoredFiles::add_backup_env() {
+    if (stored_.empty() || context_.options.has("rehearsal")) return;
+    std::string text = backup_env_in(stored_);
+    if (const std::string file = env_value(text, "RESTIC_PASSWORD_FILE"); !file.empty())
+        text = with_env_value(text, "RESTIC_PASSWORD_FILE", add_file("RESTIC_PASSWORD_FILE", file));
+    if (!text.empty()) texts[backup_env] = text;
+}
+
 /// This machine may have missed the shop's change to live mode, and in test mode anybody can pay with a test
 /// card. A backup of release 0.3.0 does not know the mode.
 bool RestoredFiles::has_outdated_stripe_key() const {
@@ -143,8 +157,9 @@ bool RestoredFiles::has_outdated_stripe_key() const {
     return contents_of_file(file).find("k_test_") != std::string::npos;
 }
 
-/// Copies a file from this machine's configuration, if that is the shop's. A missing secret gets a value that
-/// nobody accepts, so mails and webhooks wait for the right one. Empty: the key is left out.
+/// Copies a file from the repository, or from this machine's configuration if that is the shop's. A missing
+/// secret gets a value that nobody accepts, so mails and webhooks wait for the right one. Empty: the key is
+/// left out.
 std::string RestoredFiles::add_file(const std::string& key, const fs::path& former) {
     if (added_.contains(former)) return added_[former];
     const Options& own = context_.options;
@@ -155,8 +170,10 @@ std::string RestoredFiles::add_file(const std::string& key, const fs::path& form
     const fs::path copy = own.config.parent_path() / name, path = place_ / name;
     const bool is_secret = !key.starts_with("frontend.") && key != "mail.ca-file";
     const bool is_outdated = key.starts_with("stripe.") && has_outdated_stripe_key();
-    if (!is_outdated && !own.config.empty() && own.shop.checkout.url == shop_.one("checkout.url") &&
-        fs::exists(copy) && !own.has("rehearsal")) {
+    if (!stored_.empty() && fs::exists(stored_ / stored_name(former)) && !own.has("rehearsal")) {
+        texts[name] = contents_of_file(stored_ / stored_name(former));
+    } else if (!is_outdated && !own.config.empty() && own.shop.checkout.url == shop_.one("checkout.url") &&
+               fs::exists(copy) && !own.has("rehearsal")) {
         texts[name] = contents_of_file(copy);
     } else if (is_secret) {
         texts[name] = missing_secret(key == "stripe.secret-key-file", token(name));
@@ -217,22 +234,44 @@ boost::asio::awaitable<void> require_shop_gone(Context& context, const cluster::
                  "keep them off the network");
 }
 
+/// A shop that listened only on loopback does so again on one host, and gets TLS on several. Returns the
+/// names of `hosts` for the replica lines.
+std::vector<std::string> keep_private(Context& context, cluster::Description& shop,
+                                      const std::vector<std::string>& hosts) {
+    const auto former =
+        hosts_in({shop.lines(Role::catalog), shop.lines(Role::order), shop.lines(Role::frontend)});
+    const auto is_local = [](const std::string& host) { return net::is_loopback({host, 1}); };
+    if (former.empty() || !std::ranges::all_of(former, is_local) || is_local(hosts.front())) return hosts;
+    if (hosts.size() == 1) return {this_machine};
+    if (shop.values.contains("tls.cert-file")) return hosts;
+    context.warn(
+        "the shop listened only on localhost, so its hosts get TLS; let a firewall guard their ports");
+    shop.values["tls.cert-file"] = {"cert.pem"};
+    if (!shop.values.contains("frontend.public-cert-file")) shop.values["frontend.public-tls"] = {"no"};
+    return hosts;
+}
+
 /// The first host has the first replica of both groups. The others start empty, and join.
-HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, const fs::path& backup,
-                         const std::string& options, bool is_run) {
+/// `hosts`: as ssh knows them.
+HostPlan plan_of_restore(const RestoredFiles& files, const std::vector<std::string>& hosts,
+                         const fs::path& folder, const fs::path& backup, const std::string& options,
+                         bool is_run) {
     const std::string spool = "/var/backups/bookstored/restore/";
     const bool is_set = fs::is_directory(backup);
-    const std::vector<std::string> hosts = hosts_in(files.replicas);
+    const std::vector<std::string> names = hosts_in(files.replicas);
     const std::string& first = hosts.front();
     // A host that has started may have new orders. A killed command may have left its step running.
     const auto restore_and = [&](std::size_t id, const std::string& start) {
         return "exec 9</var/backups/bookstored && flock 9 && { test -e /var/lib/bookstored/frontend-" +
                std::to_string(id) + "/lock || bookstorectl restore " +
-               shell_word(spool + (is_set ? "" : backup.filename().string())) + " --host=" + hosts[id] +
+               shell_word(spool + (is_set ? "" : backup.filename().string())) + " --host=" + names[id] +
                options + "; } && " + start;
     };
     HostPlan plan;
-    add_port_checks(files.replicas, hosts, plan);
+    add_port_checks(files.replicas, names, plan);
+    if (names != hosts)
+        for (HostCheck& check : plan.checks)
+            check.host = first;
     plan.steps.push_back(
         {first, "makes room for the backup",
          "install -d -m 700 " + spool + " && rm -f " + spool + "description " + spool + "ahead"});
@@ -247,11 +286,13 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
             free_host_check(host, files.texts.at("bookstored.conf"), files.texts.at("secret")));
         plan.checks.back().problem +=
             ". If it is this shop, see docs/operate/restore.md#on-the-shops-own-hosts";
+        if (files.texts.contains(backup_env))
+            plan.checks.push_back(restic_check(host, files.texts.at(backup_env)));
         if (files.entrance) plan.checks.push_back(entrance_check(host, *files.entrance));
-        plan.steps.push_back(copy_step(host, "gets its files", shell_word(folder / hosts[id]) + "/*"));
+        plan.steps.push_back(copy_step(host, "gets its files", shell_word(folder / names[id]) + "/*"));
         std::string start = "systemctl enable --now --quiet bookstored-backup.timer";
         for (const auto& [process, its_host] : hosts_by_process(files.replicas))
-            if (its_host == hosts[id]) start += " bookstored@" + process;
+            if (its_host == names[id]) start += " bookstored@" + process;
         start += " && sync -f /etc";
         plan.steps.push_back({host, id == 0 ? "restores the backup" : "joins", restore_and(id, start)});
     }
@@ -266,14 +307,15 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
 
 } // namespace
 
-boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts) {
+boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts,
+                                                   fs::path stored) {
     const Options& options = context.options;
     const bool runs = options.has("run"), rehearses = options.has("rehearsal");
     if (!runs && options.arguments.front() == "-")
         throw UsageError("-: allowed with --hosts only together with --run");
     const offline::BackupInput input(options.arguments.front());
-    const fs::path backup = offline::choose_backup(input.file(), restored_until(options));
-    const cluster::Description shop = described_shop(options, backup);
+    fs::path backup = offline::choose_backup(input.file(), restored_until(options));
+    cluster::Description shop = described_shop(options, backup);
     const auto contents = offline::verify_source(backup, options.has("until-damage"));
     if (!rehearses) co_await require_shop_gone(context, shop, hosts);
 
@@ -285,9 +327,14 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
                                  std::to_string(contents.summary.order.digest) + boost::join(hosts, ",") +
                                  passed;
     const fs::path folder = fs::path(top_folder) / ("restore-" + base::sha256_hex(identity).substr(0, 8));
-    const RestoredFiles files(context, shop, hosts, folder, "/etc/bookstored");
+    const std::vector<std::string> names = keep_private(context, shop, hosts);
+    const RestoredFiles files(context, shop, names, folder, "/etc/bookstored", stored);
     files.write();
-    const HostPlan plan = plan_of_restore(files, folder, backup, passed, runs);
+    if (!stored.empty() && !runs) { // the printed steps outlive the temporary copy
+        fs::copy_file(backup, folder / backup.filename(), fs::copy_options::overwrite_existing);
+        backup = folder / backup.filename();
+    }
+    const HostPlan plan = plan_of_restore(files, hosts, folder, backup, passed, runs);
     if (!runs)
         co_return print_plan(context, plan,
                              "The folder " + folder.string() +
@@ -295,21 +342,25 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
     co_await run_plan(context, plan);
     if (context.json())
         co_return context.print_json({{"hosts", boost::json::array(hosts.begin(), hosts.end())}});
-    context.out << "The shop runs on " << boost::join(hosts, ", ") << ", in "
-                << printable(shop.one("shop.currency"))
-                << ". Check it there with bookstorectl audit --wait=60 and bookstorectl doctor.\nIts secrets "
-                   "are new, so a following backup needs a new copy of /etc/bookstored. Remove "
-                << top_folder << "/restore-*, which has them, too.\n"
-                << (files.entrance ? dns_advice(*files.entrance, hosts) + "\n" : "");
+    context.out
+        << "The shop runs on " << boost::join(hosts, ", ") << ", in " << printable(shop.one("shop.currency"))
+        << ". Check it there with bookstorectl audit --wait=60 and bookstorectl doctor.\nIts secrets "
+           "are new, so a following backup needs a new copy of /etc/bookstored. Remove "
+        << top_folder << "/restore-*, which has them, too.\n"
+        << (names != hosts
+                ? "The shop listens only on localhost again, so that backup needs bookstored-tunnel@" +
+                      hosts[0] + ".\n"
+                : "")
+        << (files.entrance ? dns_advice(*files.entrance, hosts) + "\n" : "");
 }
 
 void configure_from_backup(Context& context, const fs::path& backup, const std::string& host,
-                           const fs::path& folder) {
+                           const fs::path& folder, const fs::path& stored) {
     if (fs::exists(folder / "bookstored.conf")) return;
     cluster::Description shop = described_shop(context.options, backup);
     fs::create_directories(folder);
     const offline::ScratchFolder scratch(folder);
-    RestoredFiles(context, std::move(shop), parse_hosts({host}), scratch.path(), folder).write();
+    RestoredFiles(context, std::move(shop), parse_hosts({host}), scratch.path(), folder, stored).write();
     for (const auto& file : fs::directory_iterator(scratch.path() / host))
         if (file.path().filename() != "bookstored.conf")
             fs::copy_file(file, folder / file.path().filename(), fs::copy_options::skip_existing);

@@ -10,6 +10,7 @@
 #include <bookstore/base/text.hpp>
 
 #include "cluster/config_text.hpp"
+#include "ctl/admin/offsite.hpp"
 #include "ctl/hosts/entrance_check.hpp"
 #include "ctl/hosts/host_plans.hpp"
 #include "ctl/hosts/setup_files.hpp"
@@ -46,20 +47,6 @@ constexpr SetupQuestion setup_questions[] = {
     {"stripe-webhook-secret-file", "stripe.webhook-secret-file", "Signing secret of the webhook endpoint",
      "stripe.secret-key-file", true},
 };
-
-/// Nothing at the end of the input, and after Ctrl-C.
-std::optional<std::string> read_typed_line(bool hidden) {
-    termios before{};
-    const bool hides = hidden && tcgetattr(STDIN_FILENO, &before) == 0;
-    termios silent = before;
-    silent.c_lflag = (before.c_lflag & ~tcflag_t{ECHO}) | tcflag_t{ECHONL};
-    if (hides) tcsetattr(STDIN_FILENO, TCSANOW, &silent);
-    std::string line;
-    const bool has_line = !std::getline(std::cin, line).fail();
-    if (hides) tcsetattr(STDIN_FILENO, TCSANOW, &before);
-    if (!has_line) return std::nullopt;
-    return std::string(cluster::trimmed(line));
-}
 
 void take_setup_answer(SetupFiles& files, const SetupQuestion& question, const std::string& answer) {
     const std::string option(question.option);
@@ -250,6 +237,13 @@ boost::asio::awaitable<int> set_up_shop(Context& context) {
     if (access(folder.c_str(), W_OK) != 0)
         throw CommandFailed("cannot write to " + folder.string() + "; run this as root");
 
+    if (context.options.has("offsite")) {
+        if (context.options.settings.size() > (elsewhere ? 2u : 1u))
+            throw UsageError("--offsite: allowed only without other options, once the shop runs");
+        co_await set_up_offsite(context, folder, !elsewhere);
+        if (context.json()) context.print_json({{"changed", true}});
+        co_return 0;
+    }
     ssh_user(context.options);
     SetupFiles files(folder);
     const auto before = recorded_entrance(folder / "bookstored.conf");
@@ -290,11 +284,25 @@ constexpr CommandOption setup_options[] = {
     {"stripe-webhook-secret-file", "FILE", "Holds the signing secret of Stripe's events."},
     {"owner", "NAME", "Prints a link for this owner, also in a later run."},
     {"owner-email", "ADDRESS", "Lets that owner ask for a new link by mail."},
+    {"offsite", "REPOSITORY", "Alone: sends the daily backups to this restic\nrepository, or none."},
     ssh_user_option,
     {"folder", "DIR", "Only writes the files, to DIR, and starts nothing."},
 };
 
 } // namespace
+
+std::optional<std::string> read_typed_line(bool hidden) {
+    termios before{};
+    const bool hides = hidden && tcgetattr(STDIN_FILENO, &before) == 0;
+    termios silent = before;
+    silent.c_lflag = (before.c_lflag & ~tcflag_t{ECHO}) | tcflag_t{ECHONL};
+    if (hides) tcsetattr(STDIN_FILENO, TCSANOW, &silent);
+    std::string line;
+    const bool has_line = !std::getline(std::cin, line).fail();
+    if (hides) tcsetattr(STDIN_FILENO, TCSANOW, &before);
+    if (!has_line) return std::nullopt;
+    return std::string(cluster::trimmed(line));
+}
 
 const Command setup_command{
     .name = "setup",
@@ -307,7 +315,10 @@ const Command setup_command{
         "With --domain and --currency, or without a terminal, it asks nothing. A later run changes "
         "only what\n"
         "its options or answers name, and restarts the shop if that is needed. In a shop of several hosts\n"
-        "it then runs `host configure --run`, and warns if that fails.\n",
+        "it then runs `host configure --run`, and warns if that fails.\n"
+        "--offsite takes restic's password and credentials from its variables, such as AWS_ACCESS_KEY_ID, "
+        "or\n"
+        "asks for them. Without a password it makes one. Then it takes the first off-site backup.\n",
     .options = setup_options,
     .run = &set_up_shop,
 };

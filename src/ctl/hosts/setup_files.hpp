@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,9 @@ namespace bookstore::ctl {
 std::string configured_value(std::string_view text, std::string_view key);
 /// `text` with this value for a key that cannot be repeated. An empty value removes the key.
 std::string with_configured_value(std::string_view text, std::string_view key, std::string_view value);
+
+/// From the standard input. Nothing at its end, and after Ctrl-C.
+std::optional<std::string> read_typed_line(bool hidden);
 
 /// The contents of a folder such as /etc/bookstored, and changes that are not written yet.
 class SetupFiles {

@@ -3,7 +3,7 @@
 /etc and /var. ssh runs the command on this machine, and systemctl starts real processes.
 
 If $KILL_AFTER is N, the Nth call of ssh kills its process group when its command has ended. If $PAUSE_AFTER is N,
-it runs $MEANWHILE then. Only $LOGIN may log in, and only admin may use sudo."""
+it runs $MEANWHILE then. Only $LOGIN may log in, and only admin may use sudo. Its shell is $LOGIN_SHELL."""
 import itertools
 import os
 import re
@@ -31,7 +31,8 @@ def ssh(arguments: list[str]) -> int:
         return 255
     own_path = rf'({re.escape(str(HOSTS))}/[\d.]+)?(/etc/bookstored|/etc/systemd|/var/lib)'
     command = re.sub(own_path, rf'{root}\2', command)
-    status = subprocess.run(['sh', '-c', command], env={**os.environ, 'ROOT': str(root)}).returncode
+    status = subprocess.run([os.environ.get('LOGIN_SHELL', 'sh'), '-c', command],
+                            env={**os.environ, 'ROOT': str(root)}).returncode
     with (HOSTS / 'calls').open('a') as calls:
         calls.write('.')
     if str((HOSTS / 'calls').stat().st_size) == os.environ.get('KILL_AFTER'):

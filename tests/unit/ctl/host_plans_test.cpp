@@ -28,7 +28,9 @@ Lines outline(const std::vector<HostStep>& steps) {
 }
 
 TEST_CASE("a step is printed as one line for this machine", "[ctl][host]") {
-    CHECK(printed_step({"a", "", "echo 'it' \"$HOME\""}) == R"(ssh root@a 'echo '\''it'\'' "$HOME"')");
+    CHECK(printed_step({"a", "", "sync && sleep 5"}) == "ssh root@a 'sync && sleep 5'");
+    CHECK(printed_step({"a", "", "echo $HOME"}) == R"(ssh root@a 'sh -c '\''echo $HOME'\''')");
+    CHECK(printed_step({this_machine, "", R"(! echo \n)"}) == R"(sh -c ''\!' echo '\\'n')");
     CHECK(printed_step({this_machine, "", "sleep 5"}) == "sleep 5");
     CHECK(printed_step(copy_step("fd00::1", "", "x/*")) == "scp x/* root@[fd00::1]:/etc/bookstored/");
     CHECK(printed_step(copy_step(this_machine, "", "x/*")) == "cp x/* /etc/bookstored/");

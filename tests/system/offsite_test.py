@@ -1,0 +1,98 @@
+"""Backups in a restic repository, which is a folder here. tests/hosts/offsite_test.py uses S3 and systemd."""
+import json
+import os
+import shutil
+import subprocess
+import unittest
+
+from support.following import BOOKS, CHECKOUT, check_out, destroy
+from support.mail_server import PASSWORD, USER, MailServer
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, free_ports
+
+SECRET = 'the "password" of $HOME'
+
+
+@unittest.skipUnless(shutil.which('restic') and MailServer.installed(), 'restic or python3-aiosmtpd is not installed')
+class Offsite(unittest.TestCase):
+    def setUp(self):
+        self.shop = shop = self.enterContext(Shop(1, 1, 1, CHECKOUT + QUICK_ELECTIONS, books=BOOKS, credentials=True))
+        shop.make_certificates()
+        self.server = MailServer(shop.folder, *free_ports(1))
+        self.addCleanup(self.server.stop)
+        self.server.start()
+        self.password = shop._write_private('mail-password', PASSWORD)
+        with shop.config.open('a') as config:
+            config.write(f'[mail]\nserver = smtp://127.0.0.1:{self.server.port}\nfrom = shop@books.example\n'
+                         f'staff = staff@books.example\nuser = {USER}\npassword-file = {self.password}\n'
+                         f'ca-file = {shop.folder}/ca.pem\n[monitor]\nping-url = http://127.0.0.1:1/the-token\n')
+        shop.start()
+        self.repository, self.backups = shop.folder / 'repository', shop.folder / 'backups'
+        self.backups.mkdir()
+        self.offsite = f'--offsite={self.repository}'
+
+    def ctl(self, *arguments, status=0, config=True, **environment):
+        where = f'--config={self.shop.config}' if config else f'--endpoints={self.shop.frontend().address}'
+        done = subprocess.run([BIN / 'bookstorectl', where, *arguments], stdin=subprocess.DEVNULL, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=3 * TIMEOUT_S,
+                              cwd=self.shop.folder, env={**os.environ, **environment})
+        if status is not None:
+            self.assertEqual(status, done.returncode, done.stdout)
+        for secret in (SECRET, PASSWORD, 'the-token'):
+            self.assertNotIn(secret, done.stdout)
+        return done.stdout
+
+    def backup_check(self):
+        checks = json.loads(self.ctl('--output=json', 'doctor', status=None))['checks']
+        check, = (one for one in checks if one['check'] == 'backup')
+        return [finding['code'] for finding in check['findings']], bool(check['hint'])
+
+    def test_the_repository_alone_restores_the_shop_with_its_secrets(self):
+        shop = self.shop
+        order = check_out(shop, 'reader').json()['order']
+        shop.config = shop.config.rename(shop.folder / 'bookstored.conf')
+        (shop.folder / 'backup.env').write_text('KEEP=3\n')
+        self.assertIn('Keep the password', self.ctl('setup', f'--folder={shop.folder}', self.offsite,
+                                                    RESTIC_PASSWORD=SECRET))
+        self.ctl('backup', shop.folder / 'own.shop')
+        self.assertEqual(([], True), self.backup_check())
+        self.assertIn('stored off-site', self.ctl('backup', '--daily', self.backups, OFFSITE=str(self.repository)))
+        self.assertEqual(([], False), self.backup_check())
+        destroy(shop)
+        shutil.rmtree(self.backups)
+        for file in (shop.config, self.password, shop.folder / 'backup.env', shop.folder / 'offsite-password'):
+            file.unlink()
+
+        self.assertIn('needs a password', self.ctl('verify', self.offsite, config=False, status=1))
+        said = self.ctl('restore', self.offsite, shop.folder, '--host=127.0.0.1', config=False, RESTIC_PASSWORD=SECRET)
+        self.assertNotIn('is missing', said)
+        self.assertEqual(PASSWORD, self.password.read_text().strip())
+        self.assertIn('KEEP=3', (shop.folder / 'backup.env').read_text())
+        self.assertIn('1 orders', self.ctl('verify', self.offsite))     # with the restored password
+        shop.credential = {'Authorization': f'Bearer {shop.secret_file.read_text().strip()}'}
+        shop.start()
+        staff = {'Authorization': f'Bearer {shop.admin_secret_file.read_text().split()[1]}'}
+        self.assertEqual(890, shop.get(f'/v1/orders/{order}', headers=staff).json()['total'])
+
+    def test_a_failure_keeps_the_local_file_and_is_told(self):
+        daily = 'backup', '--daily', self.backups, self.offsite
+        self.ctl(*daily, RESTIC_PASSWORD=SECRET)
+        said = self.ctl(*daily, '--again', status=1, RESTIC_PASSWORD='another')
+        self.assertIn('the password is not that of the repository', said)
+        self.assertEqual(2, len(list(self.backups.glob('*.shop'))))
+        mail, = self.server.mails('staff@books.example')
+        self.assertIn('the backup is on this host, but cannot open the off-site repository', mail.get_content())
+        self.assertEqual(['offsite-failed'], self.backup_check()[0])
+        self.ctl(*daily, RESTIC_PASSWORD=SECRET)
+        self.assertEqual([], self.backup_check()[0])
+        self.assertEqual(2, len(list((self.repository / 'snapshots').iterdir())))
+
+        self.assertIn('apt-get install restic', self.ctl(*daily, status=1, RESTIC_PASSWORD=SECRET, PATH='/nowhere'))
+        destroy(self.shop)
+        self.shop.start()
+        shutil.rmtree(self.backups)
+        self.backups.mkdir()
+        self.assertIn('backups of another shop', self.ctl(*daily, status=1, RESTIC_PASSWORD=SECRET))
+
+
+if __name__ == '__main__':
+    unittest.main()
