@@ -108,7 +108,7 @@ BookRow BookValues::row_of(const RawBook& raw) {
     row.form = raw.form;
     row.keeps_cost = raw.keeps_cost;
     forgive_details(row);
-    if (!row.problems.empty()) return row;
+    if (!row.problems.empty() && !raw.if_known) return row;
     defaults_.apply_to(row.book);
     take_values(raw, row);
     forgive_details(row);
@@ -116,6 +116,11 @@ BookRow BookValues::row_of(const RawBook& raw) {
         row.exported = static_cast<std::uint64_t>(
             std::max<std::int64_t>(parse_count(raw.text("version"), 0).value_or(0), 0));
     require_values(raw, row);
+    const bool lacks_price =
+        options_.purpose == Purpose::prices && !row.problems.empty() &&
+        std::ranges::count(row.problems, "price", &RowProblem::field) == std::ssize(row.problems);
+    row.if_known =
+        (raw.if_known || lacks_price) && (!identity_of(row.book).empty() || number(row.book.id) != 0);
     if (const auto problem = row.book.problem(); problem && row.problems.empty())
         refuse_value("unreadable-row", row, "", *problem);
     if (!row.problems.empty()) return row;
@@ -247,7 +252,18 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& ro
     char sign = cell.kind == Cell::Kind::number ? '.' : decimal_sign();
     if (cell.kind == Cell::Kind::text && options_.decimals == 0 && sign == 0) // 1,000 yen are not 1 yen
         sign = digits.find(',') == std::string::npos ? ',' : '.';
-    const auto value = parse_grouped(digits, options_.decimals, sign);
+    auto value = parse_grouped(digits, options_.decimals, sign);
+    if (const auto parts = split(digits, ".,");
+        !value && parts.size() == 2 && !parts[0].empty() && !parts[1].empty() &&
+        digits.find_first_not_of("0123456789.,") == std::string::npos &&
+        (sign != 0 || decimal_sign_of(digits) != 0)) {
+        if (!options_.rounds_prices)
+            return refuse(": allowed is " + allowed_price(options_.decimals) + "; --round-prices rounds it",
+                          "decimals");
+        value = base::parse_amount(
+            rounded_to(replaced(digits, ",", "."), static_cast<std::size_t>(options_.decimals)),
+            options_.decimals);
+    }
     if (!value) {
         const bool is_ambiguous =
             sign == 0 && parse_grouped(digits, 0, digits.find(',') == std::string::npos ? ',' : '.');

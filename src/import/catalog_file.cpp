@@ -35,11 +35,13 @@ CatalogFileOptions checked(CatalogFileOptions options) {
         const auto is_number = [](const std::string& text) {
             return !text.empty() && std::ranges::all_of(text, files::is_digit);
         };
-        if (line == "all" ? !files::is_among(answer, "take skip ask")
-                          : !is_number(line) || line[0] == '0' ||
-                                !(files::is_among(answer, "take skip") ||
-                                  (is_number(answer) && lists_quantities(options.purpose))))
-            throw std::invalid_argument("rows: allowed are LINE=take, LINE=skip, all=take and all=skip, and "
+        const bool is_line = line.empty() || files::is_digit(line.front());
+        if ((is_line && (!is_number(line) || line[0] == '0')) ||
+            !(files::is_among(answer, is_line         ? "take skip"
+                                      : line == "all" ? "take skip ask"
+                                                      : "take skip ignore") ||
+              (is_line && is_number(answer) && lists_quantities(options.purpose))))
+            throw std::invalid_argument("rows: allowed are take and skip for a LINE, a COLUMN or all, and "
                                         "for quantities LINE=COPIES");
     }
     options.partial = options.partial || options.purpose != Purpose::catalogue;
@@ -187,7 +189,7 @@ void Repeats::refuse_two_prices(BookRow& row) {
 
 void Repeats::push(BookRow row) {
     if (row.problems.empty() && !lists_quantities(options_.purpose)) drop_repeated_sku(row);
-    const bool is_compared = row.problems.empty() && options_.merges_repeats;
+    const bool is_compared = row.problems.empty() && options_.merges_repeats && !row.if_known;
     const std::string id = is_compared && holds_rows() ? id_key(row) : "",
                       identity = is_compared ? identity_of(row.book) : "";
     if (add_to_earlier(row, id) || add_to_earlier(row, identity)) return;
@@ -320,9 +322,13 @@ private:
 CatalogFile::Reader::Reader(ByteSource source, CatalogFileOptions options)
     : options_(checked(std::move(options))),
       values_(options_, notes_),
-      text_(std::move(source), options_.encoding) {
+      text_(std::move(source), options_.encoding, options_.purpose != Purpose::catalogue) {
     if (options_.first_id) highest_id_ = *options_.first_id - 1;
     books_ = explaining_errors([&] { return read_any_format(text_, options_, notes_); });
+    if (const std::string& guess = text_.guessed_encoding(); !guess.empty())
+        notes_.add("guessed-encoding",
+                   "The file is not UTF-8, and is read as " + guess + "; check the letters of new titles.",
+                   guess);
     if (text_.looks_like_utf8())
         notes_.add("looks-utf8",
                    "The file looks like UTF-8 but is read in the encoding that was named; check its accented "

@@ -15,7 +15,7 @@ namespace {
 
 /// Signs in lower case, and the currencies that use them.
 constexpr auto currency_signs = std::to_array<std::pair<std::string_view, std::string_view>>({
-    {"$", "USD CAD AUD NZD SGD HKD TWD MXN ARS CLP COP UYU"},
+    {"$ dollars", "USD CAD AUD NZD SGD HKD TWD MXN ARS CLP COP UYU"},
     {"us$", "USD"},
     {"c$ ca$", "CAD"},
     {"a$ au$", "AUD"},
@@ -23,7 +23,7 @@ constexpr auto currency_signs = std::to_array<std::pair<std::string_view, std::s
     {"hk$", "HKD"},
     {"r$", "BRL"},
     {"€ euro euros", "EUR"},
-    {"£", "GBP EGP"},
+    {"£ pounds sterling", "GBP EGP"},
     {"¥ ￥", "JPY CNY"},
     {"円", "JPY"},
     {"元", "CNY TWD"},
@@ -42,15 +42,17 @@ constexpr auto currency_signs = std::to_array<std::pair<std::string_view, std::s
     {"r", "ZAR"},
 });
 
-/// The beginnings of the months' English and German names.
-constexpr std::array<std::string_view, 12> month_names{
-    "jan", "feb", "mar mär mrz", "apr", "may mai", "jun", "jul", "aug", "sep", "oct okt", "nov", "dec dez"};
+/// The beginnings of the months' English, German, French and Spanish names, with commas between the months.
+constexpr std::string_view month_names =
+    "jan enero,feb févr,mar mär mrz,apr avril abril,may mai,jun juin,jul juil,"
+    "aug août agosto,sep,oct okt,nov,dec dez déc diciembre";
 
 /// From 1; 0 if `word` is no month.
 int month_named(std::string_view word) {
     const std::string name = lower_ascii(word);
-    for (std::size_t i = 0; i < month_names.size(); ++i)
-        for (const std::string_view beginning : split(month_names[i], " "))
+    static const auto months = split(month_names, ",");
+    for (std::size_t i = 0; i < months.size(); ++i)
+        for (const std::string_view beginning : split(months[i], " "))
             if (name.starts_with(beginning)) return static_cast<int>(i) + 1;
     return 0;
 }

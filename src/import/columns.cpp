@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <set>
 #include <unordered_map>
 
@@ -18,7 +19,6 @@ struct Names {
     System system;
     Field field;           ///< empty: the column does not have its usual meaning
     std::string_view keys; ///< as key_of() writes them, best first
-    int weight = 0;        ///< Column::weight
 };
 
 /// The keys of a system are without digits: "Option1 Value" and "Option2 Value" are "optionvalue".
@@ -76,21 +76,13 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "topic",
      "topic thema category kategorie categories kategorien genre subject sachgebiet "
      "warengruppe rubrik section department categorie categoria productcategory rayon wg materia "
-     "sellercatalog1"},
-    {System::unknown, "price",
-     "sellingprice salesprice retailprice retail ourprice shopprice verkaufspreis ladenpreis vk vkpreis "
-     "vkbrutto bruttopreis preisbrutto preisinklmwst grossprice priceinclvat priceincvat priceincltax "
-     "prixttc prixpublic prixpublicttc prixdevente pvp",
-     1},
-    {System::unknown, "price",
-     "price preis regularprice listprice listenpreis rrp srp ussrp uvp msrp coverprice unitprice einzelpreis "
-     "prix precio prezzo prijs"},
+     "sellercatalog1 categoryname"},
     {System::unknown, "stock",
      "stock bestand lagerbestand quantity qty instock onhand quantityonhand qtyonhand "
      "stockquantity inventory copies menge anzahl stueckzahl stueck exemplare lager quantite "
      "cantidad qte quantita aantal voorraad currentstock stocklevel stockonhand unitsinstock"},
     {System::unknown, "isbn", "isbn13 isbn isbnean eanisbn isbnnr isbnnummer isbnnumber isbnno isbn10"},
-    {System::unknown, "barcode", "ean ean13 gtin gtin13 barcode strichcode"},
+    {System::unknown, "barcode", "ean ean13 gtin gtin13 barcode strichcode codeean"},
     {System::unknown, "sku", "sku artikelnummer sellersku listingid customlabel"},
     {System::unknown, "condition", "condition bookcondition itemcondition zustand erhaltung etat condizione"},
     {System::unknown, "volume", "volume vol volumenumber band bandnummer tome"},
@@ -102,11 +94,13 @@ constexpr auto column_names = std::to_array<Names>({
      "authors autoren author autor autorin authorname primaryauthor verfasser writer auteur auteurs autore "
      "autores autori autorinnen contributor contributors contributor1"},
     {System::unknown, "variant", "variant variante variation"},
-    {System::unknown, "publisher", "publisher publishername verlag imprint editeur"},
+    {System::unknown, "publisher", "publisher publishername verlag imprint editeur editorial uitgever"},
     {System::unknown, "published",
      "published publicationdate pubdate datepublished publisheddate releasedate "
      "erscheinungsdatum erscheinungstermin erschienen yearpublished publicationyear "
-     "dateparution datedeparution parution erscheinungsjahr year jahr originalpublicationyear"},
+     "dateparution datedeparution parution publication pub onsaledate fechadepublicacion fechapublicacion "
+     "onsale release erscheint et erscheinungsjahr "
+     "year jahr originalpublicationyear"},
     {System::unknown, "description",
      "description beschreibung synopsis summary blurb klappentext shortdescription kurzbeschreibung "
      "itemdescription resume"},
@@ -115,40 +109,159 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "tax_class", "taxclass steuerklasse"},
     {System::unknown, "begins",
      "pricevalidfrom priceeffectivedate validfrom effectivefrom effectivedate effective preisgueltigab "
-     "gueltigab datedeffet datedapplication"},
+     "gueltigab datedeffet datedapplication aenderungsdatum lastupdated dateofchange vigentedesde vigencia "
+     "envigueurle apartirdu dateeffet dateeffective "
+     "fechadevigencia"},
     {System::unknown, "ends",
      "pricevaliduntil validuntil validto validthrough effectiveuntil effectiveto preisgueltigbis gueltigbis"},
     {System::unknown, "currency",
      "currency waehrung currencycode pricecurrency waehrungscode devise moneda curr ccy"},
 });
 
-/// The names of quantities in deliveries and counts, as stem_of() writes them.
-constexpr std::string_view
-    supplied_stems =
-        "delivered received shipped ship supplied supply dispatched despatched sent invoiced actual "
-        "counted geliefert gelieferte liefer erhalten zugang wareneingang ist livree recue",
-    counted_stems =
-        "counted count actual actualcount actualstock physical physicalcount found newstock gezaehlt "
-        "gezaehlte zaehlung zaehl zaehlbestand ist istbestand inventur inventurbestand comptee",
-    ordered_stems = "ordered order ord bestellt bestell bestellte commandee",
-    backorder_stems = "backorder backordered backorders bo outstanding rueckstand nachlieferung reliquat";
+/// The whole names of columns that no book needs, by Column::kind.
+constexpr auto other_names = std::to_array<std::pair<Field, std::string_view>>({
+    {"percent",
+     "discount disc discountpercent discountrate tradediscount rabatt remise dto descuento korting sconto "
+     "vat vatrate tax taxrate mwst ust tva iva btw margin"},
+    {"total", "linetotal lineamount linevalue nettotal netamount gesamtpreis betrag"},
+    {"detail",
+     "no nr n ln row line lineno pos position ligne linea item itemno artnr code ref reference yourref "
+     "orderref orderreference customerref customer po ponumber orderno ordernumber invoice invoiceno "
+     "bestellnr bestellnummer bestellzeichen auftrag referenz kunde refcommande pedido referencia box "
+     "boxno carton parcel paket karton colis bulto weight gewicht poids peso pages seiten paginas height "
+     "width size edition auflage series reihe collection coleccion kurztitel designation libelle ouvrage "
+     "descripcion omschrijving encuadernacion terms version waiting reorderpoint reorderlevel"},
+});
 
-/// "Ship Qty" -> "ship"
-std::string stem_of(std::string_view name) {
-    std::string key = key_of(name);
-    for (const char* word : {"quantity", "quantite", "qty", "qte", "menge", "anzahl", "copies", "units", "?"})
-        key = replaced(key, word, "");
-    return key;
+constexpr std::string_view remark_words =
+    "note* remar* comment* bemerkung* anmerkung* hinweis* notiz* meld* answer* "
+    "message* reason* info* observ* opmerking*";
+
+/// What the words of a name say about a price or a quantity.
+struct Sense {
+    enum Tag {
+        price = 1,
+        list = 2,
+        selling = 4,
+        gross = 8,
+        net = 16,
+        old = 32,
+        fresh = 64,
+        money = 128,
+        copies = 256,
+        supplied = 512,
+        counted = 1024,
+        ordered = 2048,
+        backorder = 4096,
+        held = 8192,
+        other = 16384
+    };
+    int tags = 0;
+    std::string_view currency{}, country{};
+
+    bool has(int any) const { return (tags & any) != 0; }
+    bool has_only(int allowed) const { return tags != 0 && (tags & ~allowed) == 0 && currency.empty(); }
+};
+
+constexpr std::string_view
+    price_nouns = "price preis prix precio prezzo prijs",
+    copies_nouns =
+        "quantity quantite qty qte menge anzahl copies units cantidad unidades quantita aantal exemplar";
+
+/// A name made only of these words is understood: "New US Price", "Bestellmenge".
+constexpr auto name_words = std::to_array<std::pair<Sense, std::string_view>>({
+    {{}, "unit einzel unitaire unitario regular current aktueller gebundener in per each of ?"},
+    {{Sense::price}, price_nouns},
+    {{Sense::price | Sense::list}, "rrp srp uvp msrp"},
+    {{Sense::price | Sense::selling}, "retail vk pvp ppttc"},
+    {{Sense::list}, "list listen lp cover recommended suggested advies dicopertina"},
+    {{Sense::selling}, "selling sell sales our shop verkaufs laden public devente deventa verkoop"},
+    {{Sense::gross}, "gross brutto ttc inclvat incvat incltax inklmwst inklust coniva ivaincluido inclbtw"},
+    {{Sense::net},
+     "net netto neto ht cost trade wholesale purchase dealer your ek einkaufs haendler libraire "
+     "libreria inkoop exvat exclvat siniva exclbtw cents"},
+    {{Sense::old},
+     "old prev previous previously former was alt alter bisher bisheriger ancien anterior oude"},
+    {{Sense::fresh}, "new updated revised neu neuer nouveau nuevo nieuwe nuovo"},
+    {{Sense::copies}, copies_nouns},
+    {{Sense::copies},
+     "number nb nombre uds ex expl exemplare exemplaires ejemplares stk stueck stueckzahl cant"},
+    {{Sense::supplied},
+     "delivered received shipped ship shp supplied supply dispatched despatched sent invoiced qtyinv "
+     "geliefert gelieferte liefer erhalten zugang wareneingang livre livree servi servie recue "
+     "servido servidos servida servidas entregado enviados geleverd"},
+    {{Sense::supplied | Sense::counted}, "actual counted ist"},
+    {{Sense::counted},
+     "count physical found newstock actualstock gezaehlt gezaehlte zaehlung zaehl zaehlbestand "
+     "istbestand inventur inventurbestand comptee"},
+    {{Sense::ordered},
+     "ordered order ord bestellt bestell bestellte commande commandee pedida pedidas pedidos besteld"},
+    {{Sense::backorder},
+     "backorder backordered backorders bo due dues tofollow outstanding short missing damaged returned "
+     "rueckstand nachlieferung offen fehl rest reliquat pendiente pendientes nalevering"},
+    {{Sense::other}, "sold reserved min minimum max moq carton case packsize ve change adjustment"},
+    {{Sense::held}, "onhand available stock bestand lager"},
+    {{Sense::money, "EUR"}, "eur euro"},
+    {{Sense::money, "GBP"}, "gbp"},
+    {{Sense::money, "USD"}, "usd"},
+    {{Sense::money, "CHF"}, "chf"},
+    {{Sense::money, "CAD"}, "cad"},
+    {{Sense::money, "AUD"}, "aud"},
+    {{0, "USD", "US"}, "us"},
+    {{0, "GBP", "GB"}, "uk gb"},
+    {{0, "CHF", "CH"}, "ch"},
+    {{0, "CAD", "CA"}, "ca can"},
+    {{0, "AUD", "AU"}, "au aus"},
+    {{0, "NZD", "NZ"}, "nz"},
+    {{0, "EUR", "DE"}, "d de"},
+    {{0, "EUR", "AT"}, "a at"},
+});
+
+/// Says nothing unless all of `key` consists of name_words.
+Sense sense_of(std::string_view key) {
+    static const auto senses = [] {
+        std::unordered_map<std::string_view, Sense> table;
+        for (const auto& [sense, words] : name_words)
+            for (const std::string_view word : split(words, " "))
+                table.emplace(word, sense);
+        for (const std::string_view country : split("fr be nl lu it es ie", " "))
+            table.emplace(country, Sense{0, "EUR", country});
+        return table;
+    }();
+    std::array<std::optional<Sense>, 50> before{Sense()}; // each place in the key
+    if (key.size() >= before.size()) return {};
+    for (std::size_t at = 0; at < key.size(); ++at) {
+        const auto left = before.at(at);
+        for (std::size_t end = at + 1; left && end <= key.size(); ++end)
+            if (const auto word = senses.find(key.substr(at, end - at));
+                word != senses.end() && !before.at(end))
+                before.at(end) = {left->tags | word->second.tags,
+                                  std::max(left->currency, word->second.currency),
+                                  std::max(left->country, word->second.country)};
+    }
+    return before.at(key.size()).value_or(Sense());
+}
+
+/// The tags of the single words of a name that is not understood. They dismiss no column.
+Sense hints_in(std::string_view name) {
+    Sense hints{(has_any_part(key_of(name), price_nouns) ? Sense::price : 0) |
+                (has_any_part(key_of(name), copies_nouns) || has_any_part(key_of(name), "available bestand")
+                     ? Sense::copies
+                     : 0)};
+    for (const std::string_view word : split(name, " _-/.()"))
+        hints.tags |= sense_of(key_of(word)).tags;
+    return hints;
 }
 
 /// "Price (EUR)", "Preis in €" and "price_usd" have a key and a remark.
 struct ColumnName {
     std::string key;
     std::string_view remark;
-    bool of_location = false; ///< "Price [High Street]"
+    Sense sense;
 
     explicit ColumnName(std::string_view name) {
         name = trimmed(name);
+        bool of_location = false; // "Price [High Street]"
         const std::size_t bracket = std::min(name.find_first_of("(["), name.find("\uff08"));
         if (bracket != std::string_view::npos) {
             of_location = name[bracket] == '[';
@@ -163,6 +276,12 @@ struct ColumnName {
             if (name.ends_with(" in")) name.remove_suffix(3);
         }
         key = key_of(name);
+        const std::string words = key_of(replaced(replaced(name, "€", "eur"), "£", "gbp"));
+        sense = sense_of(words + key_of(replaced(replaced(remark, "€", "eur"), "£", "gbp")));
+        if (sense.tags == 0 &&
+            (of_location || is_currency_mark(remark) || !sense_of(words).has(Sense::price | Sense::money)))
+            sense = sense_of(words);
+        if (sense.country.empty() && is_currency_mark(remark)) sense.currency = remark;
     }
 };
 
@@ -178,7 +297,7 @@ std::optional<Meaning> listed_meaning(System system, const std::string& key) {
         std::size_t rank = 0;
         for (const Names& names : column_names)
             for (const std::string_view its_key : split(names.keys, " "))
-                table[names.system].emplace(its_key, Meaning{names.field, ++rank, names.weight});
+                table[names.system].emplace(its_key, Meaning{names.field, ++rank});
         return table;
     }();
     const auto of_system = meanings.find(system);
@@ -187,21 +306,19 @@ std::optional<Meaning> listed_meaning(System system, const std::string& key) {
     return found == of_system->second.end() ? std::nullopt : std::optional(found->second);
 }
 
-/// The country in "Preis (D)" or "Price (UK)"; else empty.
-std::string_view country_marked(std::string_view remark) {
-    if (remark == "D") return "DE";
-    if (remark == "A") return "AT";
-    if (remark == "UK") return "GB";
-    return is_among(remark, "DE AT CH FR BE NL LU IT ES IE GB US CA AU NZ") ? remark : "";
-}
-
-/// "price" or "stock" for an unknown name such as "Web price" or "Qty in shop"; else empty.
-Field resembled_field(const std::string& key) {
-    if (has_any_part(key, "cost purchase trade wholesale net excl einkauf total order min date type code "
-                          "carton pack sold reserved change adjust"))
-        return "";
-    if (has_any_part(key, "price preis prix retail rrp srp uvp")) return "price";
-    return has_any_part(key, "qty quantit copies available menge bestand") ? "stock" : "";
+/// Column::kind, as far as the whole name shows it.
+Field kind_of(const ColumnName& name) {
+    using enum Sense::Tag;
+    const Sense& sense = name.sense;
+    for (const auto& [kind, keys] : other_names)
+        if (is_among(name.key, keys)) return kind;
+    if (sense.has(price | money | net) && sense.tags < copies)
+        return sense.has(net | old) ? "amount" : "price";
+    if (!sense.has_only(~(fresh - 1) | old) || !sense.has(~(copies - 1))) return "";
+    return sense.has(other | old) || (sense.has(held) && !sense.has(supplied | counted | fresh)) ? "copies"
+           : sense.has(backorder)                                                                ? "backorder"
+           : sense.has(ordered)                                                                  ? "ordered"
+                                                                                                 : "stock";
 }
 
 Meaning meaning_of(System system, const ColumnName& name, std::string_view whole_name) {
@@ -212,18 +329,13 @@ Meaning meaning_of(System system, const ColumnName& name, std::string_view whole
         if (const auto special = listed_meaning(system, key)) return *special;
     }
     auto usual = listed_meaning(System::unknown, name.key);
+    if (!usual && kind_of(name) == "price") // the plainest name comes first
+        return {"price", remark_penalty + static_cast<std::size_t>(name.sense.tags) + name.remark.size(),
+                (name.sense.has(Sense::selling) ? 1 : 0) + (name.sense.has(Sense::gross) ? 1 : 0)};
     if (!usual) return {field_named(folded(whole_name))}; // id and cost are never guessed
     const bool is_numbering = has_any_part(whole_name, "# № °") || is_among(key_of(name.remark), "no nr id");
     if (is_numbering && is_among(name.key, "stock inventory lager book title")) return {}; // "Stock #"
-    if (name.remark.empty()) return *usual;
-    // "Price (net)" and "Price (cents)" are not the selling price.
-    const std::string remark = key_of(name.remark);
-    const bool is_gross = is_among(remark, "gross brutto retail inclvat incvat incltax inklmwst inklust ttc");
-    const bool is_harmless = name.of_location || remark.empty() || is_currency_mark(name.remark) ||
-                             !country_marked(name.remark).empty();
-    if (usual->field == "price" && !is_gross && !is_harmless) return {};
-    if (usual->field == "price" && is_gross) ++usual->weight;
-    usual->rank += remark_penalty;
+    if (!name.remark.empty()) usual->rank += remark_penalty;
     return *usual;
 }
 
@@ -247,12 +359,13 @@ System system_of(const std::vector<ColumnName>& names) {
     return is_ours || has("listed") || (has("taxclass") && has("topic")) ? System::own : System::unknown;
 }
 
+constexpr std::string_view total_names = "total amount totalprice betrag gesamt gesamtpreis summe";
+
 bool looks_like_invoice(const std::vector<ColumnName>& names) {
     return has_key(names,
                    "discount disc discountpercent rabatt remise linetotal lineamount linevalue nettotal "
                    "netamount extendedprice extprice invoice invoiceno invoicenumber rechnungsnummer") ||
-           (has_key(names, "unitprice einzelpreis") &&
-            has_key(names, "total amount totalprice betrag gesamt gesamtpreis summe"));
+           (has_key(names, "unitprice einzelpreis") && has_key(names, total_names));
 }
 
 /// Whether more than half of the column's values fit.
@@ -263,19 +376,89 @@ bool has_mostly(const Sample& rows, std::size_t index, auto fits) {
     return balance > 0;
 }
 
-/// The value, perhaps the empty one, that most rows with several cells have.
+/// The empty value if a row with several cells has it, else the one that most of those rows have.
 std::optional<std::string> usual_value(const Sample& rows, std::size_t index) {
     std::multiset<std::string_view> values;
     for (const TextRecord* row : rows)
         if (std::ssize(row->cells) - std::ranges::count(row->cells, std::string(), &Cell::text) > 1)
             values.insert(text_at(*row, index));
     for (const std::string_view value : values)
-        if (2 * values.count(value) + (value.empty() ? 1 : 0) > values.size()) return std::string(value);
+        if (value.empty() || 2 * values.count(value) > values.size()) return std::string(value);
     return std::nullopt;
 }
 
-/// The meaning of a column without a usual name, by its values and by parts of its name.
-Meaning guessed_meaning(const std::string& key, const Sample& rows, std::size_t index, bool has_isbn) {
+/// Whether the column counts at least three rows, in steps of 1 or 10.
+bool is_running_number(const Sample& rows, std::size_t index) {
+    std::set<std::int64_t> steps;
+    const auto at = [&](std::size_t i) {
+        return std::clamp<std::int64_t>(parse_count(text_at(*rows[i], index), 0).value_or(0), 0, amount_max);
+    };
+    for (std::size_t i = 1; i < rows.size(); ++i)
+        steps.insert(at(i) - at(i - 1));
+    return rows.size() >= 3 && steps.size() == 1 && (steps.contains(1) || steps.contains(10));
+}
+
+bool has_cents(std::string_view text) {
+    const std::string digits = split_quantity(text).number;
+    return digits.size() > 3 && digits.find_first_of(".,") == digits.size() - 3;
+}
+
+/// 12.5 for "12,50 €" and for "12.5%".
+std::optional<double> number_at(const TextRecord& row, std::size_t index) {
+    if (text_at(row, index).empty()) return std::nullopt;
+    const Cell& cell = row.cells[index];
+    const auto [digits, mark] = split_quantity(cell.display.ends_with('%')       ? cell.display
+                                               : cell.kind == Cell::Kind::number ? rounded_to(cell.text, 4)
+                                                                                 : cell.text);
+    const auto value = parse_grouped(digits, 4, 0);
+    if (!value || !(mark.empty() || mark == "%" || is_currency_mark(mark) || parse_count(cell.text, 0)))
+        return std::nullopt;
+    return static_cast<double>(*value) / 10'000;
+}
+
+/// Whether a value could be the `field` in place of the taken one.
+bool could_be(Field field, const Column& taken, std::size_t index, const TextRecord& row, Purpose purpose) {
+    const std::string_view text = text_at(row, index);
+    const double value = number_at(row, index).value_or(-1),
+                 first = number_at(row, taken.index).value_or(value);
+    if (value < 0 || text.ends_with('%') || row.cells[index].display.ends_with('%')) return false;
+    if (field == "stock")
+        return parse_count(text, 0) && (!has_cents(text) || has_cents(text_at(row, taken.index))) &&
+               value < (purpose == Purpose::delivery ? 2 * first + 10 : 1'000);
+    const double factor = has_cents(text) ? 4 : 2;
+    return taken.field == "cost" ? has_cents(text) : value <= factor * first && first <= factor * value;
+}
+
+/// Whether the rival's value is the ordered copies less the taken ones, a net price or the value of the line.
+bool is_computed(const Rival& rival, const std::vector<Column>& all, const TextRecord& row) {
+    const auto numbers = [&](std::string_view kinds) {
+        std::vector<double> found;
+        for (const Column& column : all)
+            if (is_among(column.kind, kinds) && column.index != rival.other && found.size() < 3)
+                if (const auto value = number_at(row, column.index)) found.push_back(*value);
+        return found;
+    };
+    const double value = number_at(row, rival.other).value_or(0),
+                 taken = number_at(row, rival.taken).value_or(0);
+    std::vector<double> shares{1};
+    for (const double percent : numbers("percent"))
+        for (const double share : std::vector(shares))
+            shares.insert(shares.end(), {share * (1 - percent / 100), share / (1 + percent / 100)});
+    const auto is_line = [&](double amount, double copies) {
+        return std::ranges::any_of(shares, [&](double share) {
+            return std::abs(amount * share * copies - value) <= 0.011 * copies;
+        });
+    };
+    if (rival.field == "price" && (text_at(row, rival.other).empty() || is_line(taken, 1))) return true;
+    for (const double copies : numbers("stock ordered copies"))
+        for (const double amount : numbers("price amount"))
+            if (all[rival.other].kind.empty() && is_line(amount, copies)) return true;
+    return rival.field == "stock" && std::ranges::count(numbers("ordered"), value + taken) > 0;
+}
+
+/// The meaning of a column without a usual name: its name suggests one, and its values agree.
+Meaning guessed_meaning(const std::string& name, const Sample& rows, std::size_t index, bool has_isbn) {
+    const std::string key = key_of(name);
     const auto is_isbn = [&](std::string_view text) {
         return (text.size() >= 13 || has_any_part(key, "isbn")) &&
                parse_isbn_cell(unwrapped(text), false).isbn;
@@ -284,44 +467,44 @@ Meaning guessed_meaning(const std::string& key, const Sample& rows, std::size_t 
     const auto is_name = [](std::string_view text) { return std::ranges::none_of(text, is_digit); };
     Field field;
     if (key.empty() || is_digit(key.front())) return {}; // the file may have no header
-    if (!has_isbn && !has_any_part(key, "related replac parent other") && has_mostly(rows, index, is_isbn))
+    if (!has_isbn && !mentions(name, "related* replac* parent* other*") && has_mostly(rows, index, is_isbn))
         field = "barcode";
-    else if (resembled_field(key) == "stock" && has_mostly(rows, index, is_count))
+    else if (const Sense hints = hints_in(name);
+             hints.has(Sense::copies) &&
+             !hints.has(Sense::price | Sense::net | Sense::ordered | Sense::backorder) &&
+             !hints.has(Sense::other) && has_mostly(rows, index, is_count))
         field = "stock";
     else if (has_any_part(key, "author autor auteur verfasser") && has_mostly(rows, index, is_name) &&
              !has_any_part(
                  key, "first last sur vor nach prenom bio about url link country nation gender ised ized"))
         field = "authors";
-    return {field, guessed_rank + index, field.empty() ? 0 : has_any_part(key, "full complet") ? -2 : -3};
+    return {field, guessed_rank + index, field.empty() ? 0 : mentions(name, "full complet*") ? -2 : -3};
 }
 
 /// `has_words`: the values are no numbers, like those of a column "Received" with dates.
 Meaning for_purpose(Meaning meaning, const ColumnName& name, std::string_view text, Purpose purpose,
                     bool has_words) {
+    using enum Sense::Tag;
     constexpr std::size_t quantity_rank = 30'000;
+    const Field kind = kind_of(name);
     if (purpose == Purpose::prices && is_among(meaning.field, "stock location available status shelf"))
         return {};
-    if (purpose != Purpose::catalogue && meaning.field.empty() &&
-        has_any_part(name.key,
-                     "note remar comment merkung hinweis notiz meld answer message reason info observ"))
+    if (purpose != Purpose::catalogue && meaning.field.empty() && has_words && mentions(text, remark_words))
         return {"remark"};
     if (!lists_quantities(purpose)) return meaning;
-    const std::string stem = stem_of(name.key), whole = stem_of(text);
-    const std::string_view exact = purpose == Purpose::delivery ? supplied_stems : counted_stems;
-    if (is_among(stem, exact) || is_among(whole, exact) || name.key.starts_with("newquantity"))
+    if ((kind == "stock" && name.sense.has(purpose == Purpose::delivery ? supplied : counted)) ||
+        name.key.starts_with("newquantity"))
         return has_words ? Meaning{"status", 0, 1} : Meaning{"stock", quantity_rank, 1};
     if (is_among(meaning.field, "cost begins ends")) return {};
+    if (!has_words && name.key != "number" && (name.sense.has_only(copies) || name.key == "count") &&
+        (meaning.field.empty() || meaning.rank >= guessed_rank))
+        return {"stock", quantity_rank};
     if (purpose == Purpose::count) return meaning;
-    if (is_among(name.key, "linetotal lineamount linevalue nettotal netamount gesamtpreis betrag"))
-        return {"total"};
-    if (stem == "count") return {"stock", quantity_rank};
+    if (kind == "total") return {"total"};
     if (option_field(meaning.field) != "stock") return meaning;
     // Other stock is the supplier's, but "stock" is also this shop's own word for a number of copies.
     if (name.key == "stock") return {"stock", meaning.rank, -1};
-    const bool is_plain =
-        stem.empty() || is_among(stem, "numberof noof stueckzahl stueck exemplare cantidad quantita aantal");
-    return is_plain && !is_among(whole, ordered_stems) && !is_among(whole, backorder_stems) ? meaning
-                                                                                            : Meaning{};
+    return name.sense.has_only(copies) ? meaning : Meaning{};
 }
 
 /// Fields that exclude each other: a till's "Cost" beside its price is what the shop paid.
@@ -342,8 +525,7 @@ Column column_of(Meaning meaning, const ColumnName& name, const std::string& tex
     constexpr int country_weight = 3, currency_weight = 10, cost_weight = -20;
     if (meaning.field == "cost") meaning.weight = cost_weight;
     const int named_weight = meaning.field == "stock" ? meaning.weight : 0;
-    bool is_retail =
-        meaning.weight > 0 || is_among(name.key, "listprice listenpreis rrp srp ussrp uvp msrp coverprice");
+    bool is_retail = meaning.weight > 0 || name.sense.has(Sense::list);
     if (meaning.field == "price" && !is_retail && is_invoice) --meaning.weight;
     if (meaning.field == "price" && !is_retail && options.purpose == Purpose::delivery) meaning = {};
     for (const auto& given : options.columns)
@@ -362,54 +544,100 @@ Column column_of(Meaning meaning, const ColumnName& name, const std::string& tex
                       name.remark == "s",
                   meaning.weight,
                   is_retail};
-    if (const auto country = country_marked(name.remark); column.field == "price" && !country.empty())
-        column.weight +=
-            country == country_of(options.locale, options.currency) ? country_weight : -country_weight;
-    if (column.field == "price" && is_currency_mark(name.remark)) {
-        column.currency = name.remark;
-        if (!marks_currency(name.remark, options.currency)) column.weight -= currency_weight;
-    }
+    if (column.field != "price") return column;
+    column.currency = name.sense.currency;
+    if (!column.currency.empty() && !marks_currency(column.currency, options.currency))
+        column.weight -= currency_weight;
+    const bool is_home =
+        lower_ascii(name.sense.country) == lower_ascii(country_of(options.locale, options.currency));
+    if (!name.sense.country.empty() && !(is_home && name.sense.has(Sense::list)))
+        column.weight += is_home ? country_weight : -country_weight;
     return column;
 }
 
 /// When `other` leaves open that `taken` has the `field`. Nothing if it cannot have that field.
-std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Column& other,
+std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Column& other, const Sample& rows,
                                    const CatalogFileOptions& options) {
     using enum Rival::Asks;
-    const std::string key = key_of(other.name), stem = stem_of(other.name);
+    const Sense hints = hints_in(other.name);
     const bool are_copies = field == "stock" && lists_quantities(options.purpose),
-               is_delivery = are_copies && options.purpose == Purpose::delivery;
-    if (other.field == field && (other.rank < guessed_rank || taken.rank >= guessed_rank))
-        return other.weight >= taken.weight ? values : is_delivery && other.weight == 0 ? fewer : never;
-    // A name such as "Supplied" or "Counted" leaves nothing open, unless there was a second count.
-    const bool is_open = are_copies ? taken.weight <= 0 || has_any_part(key, "recount second nachzaehl")
+               is_delivery = are_copies && options.purpose == Purpose::delivery,
+               says_taken = hints.has(Sense::supplied | Sense::counted) ||
+                            mentions(other.name, "recount* second final nachzaehl*");
+    // A name such as "Supplied" or "Counted" leaves nothing open, unless another name says the same.
+    const bool is_open = are_copies ? taken.weight <= 0 || says_taken
                                     : taken.field == "cost" || options.purpose == Purpose::prices ||
                                           std::ranges::count(options.updates, field) > 0;
-    if (other.field == "status" && other.weight > 0 && are_copies && !is_delivery && is_open) return values;
+    if (other.field == "price" && field == "price" && hints.has(Sense::fresh) && other.weight >= -1)
+        return is_open ? values : never;
+    if (other.field == field && (other.rank < guessed_rank || taken.rank >= guessed_rank))
+        return other.weight >= taken.weight ? values : is_delivery && other.weight == 0 ? fewer : never;
+    if (other.field == "status" && other.weight > 0 && are_copies && !is_delivery && taken.weight <= 0)
+        return values;
     if (!other.field.empty() && other.field != field) return std::nullopt;
     if (is_delivery && is_open &&
-        (is_among(stem, backorder_stems) || (taken.weight < 0 && is_among(stem, ordered_stems))))
+        (other.kind == "backorder" || (taken.weight < 0 && other.kind == "ordered")))
         return copies;
-    if (resembled_field(key) == field)
-        return is_open && !has_any_part(key, "old prev alter cent prixht exvat") ? values : never;
-    const bool is_other_number =
-        key.empty() || is_among(key, "no nr ln po ek ust item row") || !usual_field(other.name).empty() ||
-        !resembled_field(key).empty() ||
-        has_any_part(key, "price preis prix cost trade wholesale net total amount value wert summe gesamt "
-                          "disc rabatt remise "
-                          "vat tax mwst tva marg order bestell command invoice line pos box carton size "
-                          "weight gewicht page "
-                          "seite edition auflage code min max sold version reserved waiting");
-    return is_open && (taken.field == "cost" || !is_other_number) ? std::optional(numbers) : std::nullopt;
+    if (taken.field == "cost") return hints.has(Sense::price) && other.kind.empty() ? values : numbers;
+    if (!other.kind.empty() && other.kind != field && other.field != field) return std::nullopt;
+    if (hints.has(field == "price" ? Sense::price : Sense::copies)) return is_open ? values : never;
+    int balance = 0;
+    for (const TextRecord* row : rows)
+        if (number_at(*row, other.index))
+            balance +=
+                could_be(field, taken, other.index, *row, says_taken ? Purpose::count : options.purpose) ? 1
+                                                                                                         : -1;
+    return is_open && balance >= 0 ? std::optional(numbers) : std::nullopt;
 }
 
-void add_rivals(Columns& columns, const Column& other, const CatalogFileOptions& options) {
+/// Without a name for the quantity, each column that could be it is a candidate, and the others' rival.
+void guess_quantity(std::vector<Column>& all, const Sample& rows, const CatalogFileOptions& options) {
+    if (options.columns.contains("stock") || options.defaults.contains("stock") ||
+        std::ranges::count(all, "stock", &Column::field) > 0)
+        return;
+    const auto is_count = [](std::string_view text) {
+        return parse_count(text, 0).value_or(1'000) < 1'000 && !has_cents(text);
+    };
+    for (Column& column : all)
+        if (column.field.empty() && is_among(column.kind, " stock") &&
+            std::ranges::any_of(column.name, is_ascii_letter) &&
+            !hints_in(column.name).has(~(Sense::copies | Sense::supplied | Sense::counted)) &&
+            has_mostly(rows, column.index, is_count))
+            column = {.index = column.index,
+                      .name = column.name,
+                      .field = "stock",
+                      .rank = guessed_rank,
+                      .currency = "",
+                      .weight = -3,
+                      .kind = "stock"};
+}
+
+/// Column::kind. `meaning` is that of the name, for any purpose.
+Field kind_of(const ColumnName& name, const std::string& text, Field meaning, const Sample& rows,
+              std::size_t index) {
+    if (const Field kind = kind_of(name); !kind.empty()) return kind;
+    if (meaning == "stock") return "copies";
+    if (!meaning.empty() && meaning != "status") return "detail";
+    if (hints_in(text).has(Sense::price | Sense::copies | Sense::supplied | Sense::counted)) return "";
+    const auto is_percent = [&](const TextRecord* row) {
+        return !text_at(*row, index).empty() &&
+               (row->cells[index].display.ends_with('%') || text_at(*row, index).ends_with('%'));
+    };
+    if (has_any_part(text, "%") || (!rows.empty() && std::ranges::all_of(rows, is_percent))) return "percent";
+    return is_among(folded(name.remark), "g kg lb lbs oz cm mm") || (name.key.empty() && index == 0) ||
+                   is_running_number(rows, index)
+               ? "detail"
+               : "";
+}
+
+void add_rivals(Columns& columns, const Column& other, const Sample& rows,
+                const CatalogFileOptions& options) {
     if (other.field.empty() && columns.system != System::unknown && columns.system != System::own) return;
     for (const Field field : {"price", "stock"}) {
         const auto taken = std::ranges::find(
             columns.taken, field, [](const Column& column) { return group_of(option_field(column.field)); });
         if (taken == columns.taken.end() || taken->index == other.index) continue;
-        const auto asks = rivalry(field, *taken, other, options);
+        const auto asks = rivalry(field, *taken, other, rows, options);
         if (asks && field == "stock") columns.confirms = false;
         if (asks && !options.columns.contains(std::string(taken->field)))
             columns.rivals.push_back({field, taken->index, other.index, *asks});
@@ -423,6 +651,16 @@ std::string key_of(std::string_view name) {
     std::erase_if(key,
                   [](char c) { return !is_ascii_letter(c) && !is_digit(c) && c != '?' && (c & 0x80) == 0; });
     return key;
+}
+
+bool mentions(std::string_view text, std::string_view words) {
+    const std::string words_apart = replaced(text, ". ", " | "); // a full stop leaves two hyphens
+    std::string joined = "-";
+    for (const std::string_view word : split(words_apart, " _-/.,:;()[]*!?'\"\n"))
+        if (!word.empty()) joined += key_of(word) + '-';
+    return std::ranges::any_of(split(words, " "), [&](std::string_view word) {
+        return joined.find(replaced('-' + std::string(word) + '-', "*-", "")) != std::string::npos;
+    });
 }
 
 std::string_view text_at(const TextRecord& row, std::size_t index) {
@@ -467,16 +705,20 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         return parse_count(text, ',').value_or(parse_count(text, '.').value_or(amount_max)) >=
                lowest_day_number;
     };
-    std::vector<Column> candidates;
     for (std::size_t i = 0; i < names.size(); ++i) {
-        Meaning meaning = meaning_of(columns.system, parsed[i], names[i].text);
+        const std::string& name = names[i].text;
+        Meaning meaning = meaning_of(columns.system, parsed[i], name);
+        const Field kind = kind_of(parsed[i], name, meaning.field, rows, i);
         if (meaning.field.empty() && is_unknown && !rows.empty())
-            meaning = guessed_meaning(key_of(names[i].text), rows, i, has_isbn);
-        meaning =
-            for_purpose(meaning, parsed[i], names[i].text, options.purpose, has_mostly(rows, i, is_word));
-        Column& column =
-            candidates.emplace_back(column_of(meaning, parsed[i], names[i].text, is_invoice, options));
+            meaning = guessed_meaning(name, rows, i, has_isbn);
+        meaning = for_purpose(meaning, parsed[i], name, options.purpose, has_mostly(rows, i, is_word));
+        Column& column = columns.all.emplace_back(column_of(meaning, parsed[i], name, is_invoice, options));
         column.index = i;
+        column.kind =
+            meaning.field == "stock" ? "stock"
+            : is_invoice && !lists_quantities(options.purpose) && is_among(parsed[i].key, total_names)
+                ? "total"
+                : kind;
         if (column.field.empty() && is_unknown && options.purpose == Purpose::delivery)
             column.usual = usual_value(rows, i);
         columns.confirms |=
@@ -492,6 +734,10 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
             meaning.weight > 0)
             columns.remarks.back().field = "other-count";
     }
+    if (is_unknown && lists_quantities(options.purpose)) guess_quantity(columns.all, rows, options);
+    std::erase_if(columns.remarks,
+                  [&](const Column& column) { return columns.all[column.index].field == "stock"; });
+    std::vector<Column> candidates = columns.all;
     std::ranges::stable_sort(candidates, {}, [](const Column& column) {
         return std::tuple(column.is_empty && column.weight > 0 ? 0 : -column.weight, column.is_empty,
                           column.rank);
@@ -515,7 +761,7 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         }
     }
     for (const Column& column : candidates)
-        add_rivals(columns, column, options);
+        add_rivals(columns, column, rows, options);
     columns.keeps_cost = is_invoice && std::ranges::any_of(columns.taken, [](const Column& column) {
                              return group_of(column.field) == "price" && !column.is_retail;
                          });
@@ -537,8 +783,11 @@ RawBook Columns::empty_book(const TextRecord& row) const {
     for (const Column& column : remarks) // a gap among the ticks or days under "Received" says something, too
         if (const std::string text = excerpt(text_at(row, column.index), Remark::bytes_max);
             !text.empty() || column.weight > 0)
-            book.remarks.push_back({column.usual.value_or(text) == text ? column.field : "odd",
-                                    excerpt(column.name), text.empty() ? "-" : text});
+            book.remarks.push_back({column.field.empty() && !column.kind.empty() ? "detail"
+                                    : column.usual.value_or(text) == text        ? column.field
+                                                                                 : "odd",
+                                    excerpt(replaced(replaced(column.name, ",", " "), "=", " ")),
+                                    text.empty() ? "-" : text});
     book.is_confirmed = confirms;
     book.keeps_cost = keeps_cost;
     book.is_own = system == System::own;
@@ -549,6 +798,34 @@ RawBook Columns::empty_book(const TextRecord& row) const {
 const Column* Columns::find(Field field) const {
     const auto found = std::ranges::find(taken, field, &Column::field);
     return found == taken.end() ? nullptr : &*found;
+}
+
+Field Columns::field_at(std::size_t index) const {
+    const auto found = std::ranges::find(taken, index, &Column::index);
+    return found == taken.end() ? "" : found->field;
+}
+
+const Rival* Columns::open_rival(std::vector<Rival>& so_far, const TextRecord& row,
+                                 const CatalogFileOptions& options) const {
+    using enum Rival::Asks;
+    for (Rival& rival : so_far) {
+        if (rival.asks == never || is_detail(rival.field, options)) continue;
+        const std::string_view first = text_at(row, rival.taken), second = text_at(row, rival.other);
+        const double one = number_at(row, rival.taken).value_or(-1),
+                     other = number_at(row, rival.other).value_or(-1);
+        const bool counts = rival.asks == numbers
+                                ? could_be(rival.field, all[rival.taken], rival.other, row, Purpose::count)
+                            : rival.asks == fewer ? other >= 0 && other < one
+                                                  : !second.empty() && (rival.asks != copies || other != 0);
+        const bool is_cost = all[rival.taken].field == "cost",
+                   is_same =
+                       rival.asks != copies && (first == second || (one >= 0 && one == other && !is_cost));
+        rival.has_value |= counts;
+        rival.differs |= !is_same && (counts || lists_quantities(options.purpose));
+        rival.is_computed = rival.is_computed && !is_cost && files::is_computed(rival, all, row);
+        if (rival.has_value && rival.differs && !rival.is_computed) return &rival;
+    }
+    return nullptr;
 }
 
 std::size_t Columns::score() const {

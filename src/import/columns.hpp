@@ -22,7 +22,10 @@ struct Column {
     int weight = 0;         ///< of a price or stock: how clearly the name says so. It counts before the rank.
     bool is_retail = false; ///< of a price: it cannot be a purchase price
     bool is_empty = false;  ///< of a price or stock, in the first rows of a table
-    std::optional<std::string> usual{}; ///< of an unknown column: the value of most of those rows
+    /// Whatever is taken from it, its whole name or its values show that it has a "price", another "amount",
+    /// a "percent", the "stock", "ordered" or other "copies", a "backorder" or a "detail". Else empty.
+    Field kind{};
+    std::optional<std::string> usual{}; ///< of an unknown column: the value that is no remark
 };
 
 /// A column that could give the price or the stock instead of the one that is taken.
@@ -32,11 +35,12 @@ struct Rival {
     /// When the user has to choose: never, if it has other values, any copies, other numbers, or fewer
     /// copies.
     enum class Asks { never, values, copies, numbers, fewer } asks = Asks::never;
-    bool has_value = false, differs = false; ///< in the rows so far
+    bool has_value = false, differs = false, is_computed = true; ///< in the rows so far
 };
 
 struct Columns {
     System system = System::unknown;
+    std::vector<Column> all;          ///< by index
     std::vector<Column> taken;        ///< by rank; some fields have several
     std::vector<std::string> ignored; ///< names
     std::string duplicate;            ///< a name that leaves open which of two columns to take
@@ -50,6 +54,11 @@ struct Columns {
     RawBook empty_book(const TextRecord& row) const;
     /// The best column of a field, or null.
     const Column* find(Field field) const;
+    /// The field that is taken from a column; else empty.
+    Field field_at(std::size_t index) const;
+    /// Updates `so_far` with a row. Returns the first that differs, unless arithmetic explains it; else null.
+    const Rival* open_rival(std::vector<Rival>& so_far, const TextRecord& row,
+                            const CatalogFileOptions& options) const;
     /// The number of different fields of a book.
     std::size_t score() const;
     /// Whether there is an id, an ISBN, a SKU or a title.
@@ -81,6 +90,10 @@ Field usual_field(std::string_view name);
 
 /// Lower-case letters, digits and question marks: "In stock?" is no number of copies.
 std::string key_of(std::string_view name);
+
+/// Whether `text` has one of the `words`, such as "due", "back-order" or "cancel*". It may only raise a
+/// question.
+bool mentions(std::string_view text, std::string_view words);
 
 /// `text` for comparison: case-folded, without surrounding blanks.
 std::string folded(std::string_view text);

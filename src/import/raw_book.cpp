@@ -12,11 +12,26 @@
 namespace bookstore::shop::files {
 namespace {
 
-/// A text that begins like this is a question in any column. It decides nothing.
-constexpr std::string_view undelivered_words =
-    "backorder onbackorder onorder cancel outofstock outofprint soldout notyet notship notsuppl notdeliver "
-    "notavail notinstock unavail tofollow pending reprinting discontinued storn nachliefer rueckstand "
-    "vorgemerkt vergriffen nichtliefer nichtgeliefer annul manquant epuise reliquat nonlivr";
+constexpr std::string_view doubtful_words =
+    "not short* missing only later next follow due dues backorder* back-order* on-order outstanding pending "
+    "await* "
+    "cancel* damaged returns returned credit* unavail* out-of sold-out reprinting discontinued coming "
+    "expected "
+    "separately by-post second recount* bo op os oos oop nyp nicht folgt folgen fehl* spaeter nachliefer* "
+    "nachzaehl* rueckst* offen* vorgemerkt* vergriffen* storn* remission* remittend* retour* annul* manqu* "
+    "epuis* reliquat* "
+    "suivre attente non-livr* non-serv* pendiente* agotad* falta* no-servid* nalever* niet";
+
+/// Whether the day in `text` is certain, and is not after (for `ends`: before) `today`.
+bool includes_today(std::string text, bool ends, std::string_view today) {
+    if (text.size() > 3 && text.find_last_of("./-") == text.size() - 3 && text.find_first_of("./-") < 3)
+        text.insert(text.size() - 2, "20"); // 01.03.27
+    return std::ranges::all_of(
+        std::array{DateOrder::day_first, DateOrder::month_first}, [&](DateOrder order) {
+            const std::string day = parse_date_cell(text, order).date;
+            return !day.empty() && (ends ? day >= today.substr(0, day.size()) : day <= today);
+        });
+}
 
 /// Replaces line ends and tabs by spaces: long titles are often broken to fit a column.
 std::string on_one_line(std::string text) {
@@ -98,7 +113,8 @@ std::uint64_t Notes::own_line(std::uint64_t line) {
 }
 
 void Notes::add_remark(RowRemark remark) {
-    if (remarks.size() < RowRemark::count_max) return remarks.push_back(std::move(remark));
+    if (remarks.size() < RowRemark::count_max / (is_among(remark.outcome, "read text") ? 2 : 1))
+        return remarks.push_back(std::move(remark));
     count("more-remarks", remark.line, "further remarks, and rows that are left out, are not listed");
 }
 
@@ -137,49 +153,108 @@ bool says_not_delivered(std::string_view text) {
         "storniert vergriffen nichtlieferbar nichtgeliefert annule manquant epuise nonlivre");
 }
 
-bool includes_today(std::string text, bool ends, std::string_view today) {
-    if (text.size() > 3 && text.find_last_of("./-") == text.size() - 3 && text.find_first_of("./-") < 3)
-        text.insert(text.size() - 2, "20"); // 01.03.27
-    return std::ranges::all_of(
-        std::array{DateOrder::day_first, DateOrder::month_first}, [&](DateOrder order) {
-            const std::string day = parse_date_cell(text, order).date;
-            return !day.empty() && (ends ? day >= today.substr(0, day.size()) : day <= today);
-        });
+bool sounds_doubtful(std::string_view text) {
+    return mentions(replaced(lower_ascii(text), "next page", ""), doubtful_words) || says_not_delivered(text);
+}
+
+std::string_view price_doubt(std::string_view text, const CatalogFileOptions& options) {
+    constexpr std::string_view from =
+        "from effective valid starting change* increase* ab zum partir compter au desde vanaf";
+    constexpr std::string_view until = "until till to through ends expires bis jusqu* hasta tot";
+    constexpr std::string_view months =
+        "jan* enero feb* fevr* mar march maerz mars marzo apr* avril abril may mai mayo jun* jui* jul* "
+        "aug* aout agosto sep* oct* okt* nov november novembre noviembre dec decem* dez* diciembre next "
+        "naechst*";
+    const auto words = split(text, " ,:;()");
+    for (auto word = words.begin(); word != words.end(); ++word) {
+        const std::string mark = lower_ascii(word->substr(0, word->find('.')));
+        if (is_among(
+                mark,
+                "usd eur gbp chf cad aud jpy $ € £ euros pounds sterling dollars") && // other codes are words
+            !options.currency.empty() &&
+            !marks_currency(mark, options.currency))
+            return "heading-currency";
+        const bool ends = mentions(*word, until);
+        if (!ends && !mentions(*word, from)) continue;
+        std::string day;
+        for (auto part = word + 1; part != words.end() && part - word < 8 && !mentions(*part, until);
+             ++part) {
+            if (!part->empty() && is_digit(part->front())) // "1st"
+                day = join({day, std::string(part->substr(0, part->find_first_of("snrte")))}, " ");
+            else if (mentions(*part, months) || (!day.empty() && part->size() > 3 && day.size() < 4))
+                day = join({day, std::string(*part)}, " ");
+            else if (!is_among(*part, " de of") && (part->size() > 3 || day.size() > 3))
+                break;
+        }
+        const bool is_day =
+            mentions(day, months) || std::ranges::count_if(day, is_digit) > 4 || has_any_part(day, "202 203");
+        if (is_day && !includes_today(day, ends, options.today)) return "heading-period";
+    }
+    return mentions(text, "net-price* excl-vat excl--vat ex-vat excluding-vat nettopreis* einkaufspreis* "
+                          "zzgl--mwst zzgl-mwst "
+                          "prix-ht sin-iva")
+               ? "heading-net"
+               : "";
 }
 
 namespace {
 
-/// What a remark says about a delivery. Naming the column of quantities answers `open`, but not `doubtful`.
+bool is_figure(std::string_view text) {
+    const auto [number, mark] = split_quantity(text);
+    return number.find_first_not_of("0123456789.,-") == std::string::npos &&
+           (is_among(mark, " %") || is_currency_mark(mark));
+}
+
+/// What a remark says about a row. Naming the column of quantities answers `open`, but not `doubtful`.
 enum class Saying { nothing, came, missing, open, doubtful, other_paper };
 
-Saying saying_of(const Remark& remark, std::string_view today) {
+Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
+    using enum Saying;
     const auto& [role, column, text] = remark;
-    const std::string key = key_of(text);
+    const std::string key = key_of(text), day = text.size() > 5 ? parse_date_cell(text).date : "";
     const auto digits = std::ranges::count_if(text, is_digit);
     if (role == "total") // a credit
-        return digits > 0 && has_any_part(text, "- ( − CR") && !has_any_part(text, ",- .-") ? Saying::open
-                                                                                            : Saying::nothing;
-    if (role == "title" || role == "text") return Saying::other_paper; // such as a credit note
-    if (role == "heading")
-        return text.ends_with(':') && says_not_delivered(text) ? Saying::missing : Saying::doubtful;
+        return digits > 0 && has_any_part(text, "- ( − CR") && !has_any_part(text, ",- .-") ? open : nothing;
+    if (role == "title" || role == "text") return other_paper; // such as a credit note
+    if (role == "heading") return text.ends_with(':') && says_not_delivered(text) ? missing : doubtful;
+    if (role == "detail")
+        return options.purpose == Purpose::delivery && says_not_delivered(text) ? doubtful : nothing;
+    const bool is_day =
+        (!day.empty() && (day.size() > 4 || digits > 4)) || (digits == 6 && split(text, "./").size() == 3);
+    if (options.purpose == Purpose::prices) {
+        if (is_day && day != options.today)
+            return includes_today(text, false, options.today) ? open : doubtful;
+        return price_doubt(text, options).empty() ? nothing : doubtful;
+    }
+    if (options.purpose == Purpose::count && role != "remark") return nothing;
     if (const auto truth = parse_truth(key); truth && digits == 0 && role == "status")
-        return *truth ? Saying::came : Saying::missing;
-    if (is_among(role, "status remark") && says_not_delivered(text)) return Saying::missing;
-    if (std::ranges::any_of(split(undelivered_words, " "),
-                            [&](auto word) { return key.starts_with(word); }) ||
-        is_among(key, role == "status" ? "bo op os 0" : "bo op os oos oop nyp"))
-        return Saying::doubtful;
-    if (role.empty() && !has_any_part(key_of(column), "status availability")) return Saying::nothing;
-    if (const std::string day = parse_date_cell(text).date; day.size() > 4)
-        return !today.empty() && day > today ? Saying::open : Saying::nothing;
-    if ((digits >= 4 && text.find(' ') == std::string::npos) ||
-        (role == "odd" && digits > 0 &&
-         (std::ranges::none_of(text, is_ascii_letter) || is_currency_mark(split_quantity(text).mark))))
-        return Saying::nothing; // a reference or an amount
-    return is_among(key, "shipped supplied delivered dispatched despatched sent received invoiced complete "
-                         "completed ok active instock available geliefert lieferbar versandt livre expedie")
-               ? Saying::came
-               : Saying::open;
+        return *truth ? came : missing;
+    if (is_among(role, "status remark") && says_not_delivered(text))
+        return options.purpose == Purpose::count ? nothing : missing;
+    if (sounds_doubtful(text) || (role == "status" && key == "0")) return doubtful;
+    if (role.empty() && !mentions(column, "status availability")) return nothing;
+    if (is_day) return !options.today.empty() && day > options.today ? open : nothing;
+    const auto words = split(text, " ");
+    const auto is_reference = [](std::string_view word) {
+        return std::ranges::count_if(word, is_digit) >= 3;
+    };
+    if (role == "odd"
+            ? is_figure(text) || (digits > 0 && words.size() == 1) || std::ranges::any_of(words, is_reference)
+            : words.size() <= 3 && std::ranges::any_of(words, is_reference))
+        return nothing; // a reference or an amount
+    return is_among(
+               key,
+               "shipped supplied delivered dispatched despatched sent received invoiced complete "
+               "completed ok active instock available geliefert lieferbar versandt livre expedie servido")
+               ? came
+               : open;
+}
+
+std::string answer_for(const CatalogFileOptions& options, const std::string& key) {
+    if (key.empty() || is_digit(key.front())) return options.rows.contains(key) ? options.rows.at(key) : "";
+    const auto found =
+        std::ranges::find(options.rows, folded(key), [](const auto& one) { return folded(one.first); });
+    return found == options.rows.end() ? "" : found->second;
 }
 
 /// A book that lacks a recount may have been counted once.
@@ -191,12 +266,26 @@ bool is_other_count(const Remark& remark) {
 void judge_row(const RawBook& book, const CatalogFileOptions& options, bool is_confirmed, RowRemark& into) {
     const bool is_delivery = options.purpose == Purpose::delivery;
     std::set<Saying> said;
+    bool is_general = book.keeps_cost; // no answer for a column settles the row
     for (const Remark& remark : book.remarks) {
-        const Saying saying = saying_of(remark, options.today);
-        if (is_delivery || is_among(remark.role, "remark heading title text")) said.insert(saying);
-        if ((saying > Saying::came || remark.role == "remark") && into.text.size() < Remark::bytes_max)
-            into.text = join({into.text, join({remark.column, remark.text}, ": ")}, "; ");
+        Saying saying = saying_of(remark, options);
+        const std::string text = join({remark.column, remark.text}, ": ");
+        const bool is_text =
+            !is_among(remark.role, "detail total") && saying == Saying::nothing && !is_figure(remark.text);
+        if (saying > Saying::came)
+            into.text = excerpt(join({text, into.text}, "; "), 2 * Remark::bytes_max);
+        else if ((is_text || remark.role == "remark") && into.text.size() < Remark::bytes_max)
+            into.text = join({into.text, text}, "; ");
+        const bool has_key =
+            !remark.column.empty() && !is_digit(remark.column[0]) && folded(remark.column) != "all";
+        const std::string answer =
+            has_key && saying >= Saying::open ? answer_for(options, remark.column) : "";
+        if (answer == "take" || (answer == "ignore" && saying == Saying::open)) continue;
+        if (saying >= Saying::open && (into.column.empty() || answer == "skip")) into.column = remark.column;
+        is_general |= saying >= Saying::open && !has_key;
+        said.insert(saying);
     }
+    if (is_general) into.column.clear();
     const Saying worst = said.empty() ? Saying::nothing : *said.rbegin();
     const bool is_open = worst > Saying::open || (worst == Saying::open && !is_confirmed);
     if (!lists_quantities(options.purpose) && (book.keeps_cost || is_open)) into.outcome = "asked";
@@ -218,9 +307,6 @@ void judge_row(const RawBook& book, const CatalogFileOptions& options, bool is_c
 }
 
 void take_answer(RawBook& book, const CatalogFileOptions& options, Notes& notes) {
-    const auto answer_for = [&](const std::string& key) {
-        return options.rows.contains(key) ? options.rows.at(key) : "";
-    };
     const bool is_price = !lists_quantities(options.purpose);
     const std::string line = std::to_string(book.line);
     const std::string_view code = book.codes.empty() ? book.text("id") : book.codes.front().second;
@@ -231,12 +317,16 @@ void take_answer(RawBook& book, const CatalogFileOptions& options, Notes& notes)
     const bool is_free =
         options.purpose == Purpose::prices && parse_grouped(split_quantity(row.number).number, 2, 0) == 0;
     book.keeps_cost |= is_free;
-    judge_row(book, options, book.is_confirmed && answer_for("all").empty(), row);
+    judge_row(book, options, book.is_confirmed && answer_for(options, "all").empty(), row);
     const bool is_text = !book.remarks.empty() && book.remarks.front().role == "text";
     if (is_text) row.outcome = "asked";
     book.keeps_cost |= is_price && row.outcome == "asked";
-    const std::string answer =
-        answer_for(row.outcome == "asked" && !options.rows.contains(line) ? "all" : line);
+    if (row.outcome != "asked") row.column.clear();
+    const std::string answer = row.outcome != "asked" || options.rows.contains(line)
+                                   ? answer_for(options, line)
+                               : answer_for(options, row.column) == "skip" ? "skip"
+                                                                           : answer_for(options, "all");
+    book.if_known = book.if_known && !options.rows.contains(line);
     if (!answer.empty() && answer != "ask") row.outcome = answer == "skip" || is_text ? "left-out" : "read";
     if (!answer.empty() && is_digit(answer.front())) book.cells["stock"] = {row.number = answer};
     if (const auto other = std::ranges::find_if(book.remarks, is_other_count);
@@ -260,7 +350,8 @@ void take_answer(RawBook& book, const CatalogFileOptions& options, Notes& notes)
                         "=take, --rows=" + line + "=skip or --rows=" + line + "=COPIES",
                     row.text);
     }
-    if (!row.text.empty() || options.rows.contains(line) || (!is_price && row.outcome != "read"))
+    if (!row.text.empty() || book.if_known || options.rows.contains(line) ||
+        (!is_price && row.outcome != "read"))
         notes.add_remark(std::move(row));
 }
 

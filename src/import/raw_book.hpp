@@ -38,8 +38,8 @@ struct NotUtf8 : std::runtime_error {
 
 struct Remark {
     static constexpr std::size_t bytes_max = 200;
-    /// "status", "remark", "total", "heading", "title", or "text" for a line without a book. In an unknown
-    /// column: "odd" if most rows have another value, else empty.
+    /// "status", "remark", "total", "heading", "title", or "text" for a line without a book. In another
+    /// column: "detail" if it has a Column::kind, "odd" unless the value is Column::usual, else empty.
     Field role;
     std::string column, text;
 };
@@ -59,6 +59,7 @@ struct RawBook {
     bool is_own = false;         ///< from the shop's export
     bool lists_supplied = false; ///< the name of the stock's column says that these copies came
     bool left_out = false;       ///< BookRow::left_out
+    bool if_known = false;       ///< BookRow::if_known
     bool is_confirmed = false;   ///< Columns::confirms
     std::vector<Remark> remarks;
 
@@ -123,8 +124,10 @@ void add_authors(RawBook& book, std::string_view text, bool commas, Notes& notes
 
 /// Whether the text is exactly a status that means "none came", such as "Cancelled".
 bool says_not_delivered(std::string_view text);
-/// Whether the day in `text` is certain, and is not after (for `ends`: before) `today`.
-bool includes_today(std::string text, bool ends, std::string_view today);
+/// Whether the text may mean that copies did not come, or were counted before.
+bool sounds_doubtful(std::string_view text);
+/// The code of a note if the text may mean that prices are not today's selling prices; else empty.
+std::string_view price_doubt(std::string_view text, const CatalogFileOptions& options);
 
 /// Whether a flaw in this field or role costs only its value, and not the row.
 bool is_detail(Field field, const CatalogFileOptions& options);

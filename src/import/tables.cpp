@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 #include <deque>
+#include <set>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
@@ -17,6 +18,11 @@ namespace bookstore::shop::files {
 namespace {
 
 using Rows = std::function<std::optional<TextRecord>()>;
+/// Opens the next sheet, and returns its name.
+using Sheets = std::function<std::optional<std::string>()>;
+
+/// So many rows below a header show what its columns hold.
+constexpr std::size_t sample_rows_max = 20;
 
 std::string line_of(const TextRecord& row) {
     return "line " + std::to_string(row.line) + ": ";
@@ -105,10 +111,8 @@ void describe_columns(const Columns& columns, const std::vector<Cell>& names, co
             if (trimmed(name).empty() || notes.columns.size() == columns_max) continue;
             described = notes.columns.insert(described, {name, "", {}});
         }
-        const auto taken = std::ranges::find(columns.taken, i, &Column::index);
-        if (taken != columns.taken.end()) described->field = option_field(taken->field);
-        const auto remark = std::ranges::find(columns.remarks, i, &Column::index);
-        if (remark != columns.remarks.end() && is_among(remark->field, "remark status"))
+        if (const Field field = columns.field_at(i); !field.empty()) described->field = option_field(field);
+        if (!columns.remarks.empty() && is_among(columns.all[i].field, "remark status"))
             described->field = "remark";
         for (const TextRecord* row : rows) {
             if (text_at(*row, i).empty() || described->values.size() == FileColumn::values_max) continue;
@@ -118,44 +122,46 @@ void describe_columns(const Columns& columns, const std::vector<Cell>& names, co
     }
 }
 
+std::string question_of(const Rival& rival, const std::vector<Cell>& names, Purpose purpose) {
+    return "both " + shown(names[rival.taken].text) + " and " + shown(names[rival.other].text) +
+           (rival.field == "price" ? " could be the price; choose one with --columns=price=NAME"
+                                   : " are quantities; choose one with --columns=stock=NAME") +
+           (lists_quantities(purpose) ? " (and --rows for lines that need the other, or a sum)" : "");
+}
+
 /// Throws as soon as the rows show that a second column could be the price or the stock, and differs.
 void compare_rivals(Columns& columns, const std::vector<Cell>& names, const TextRecord& row,
                     const CatalogFileOptions& options, Notes& notes) {
-    using enum Rival::Asks;
-    for (Rival& rival : columns.rivals) {
-        if (rival.asks == never || is_detail(rival.field, options)) continue;
-        const bool is_stock = rival.field == "stock";
-        const auto value_of = [&](std::string_view text) {
-            return is_stock ? parse_count(text, 0) : parse_grouped(split_quantity(text).number, 2, 0);
-        };
-        const std::string_view first = text_at(row, rival.taken), second = text_at(row, rival.other);
-        const std::int64_t taken = value_of(first).value_or(-1), other = value_of(second).value_or(-1);
-        const std::string digits = split_quantity(second).number;
-        const bool is_near = columns.find("cost") == nullptr && other / 2 <= taken && taken / 2 <= other;
-        const bool fits =
-            other >= 0 && !second.ends_with('%') &&
-            (is_stock ? other < 1'000
-                      : is_near || (digits.size() > 3 && digits.find_first_of(".,") == digits.size() - 3));
-        const bool counts = rival.asks == numbers ? fits
-                            : rival.asks == fewer ? other >= 0 && other < taken
-                                                  : !second.empty() && (rival.asks != copies || other != 0);
-        const bool is_same =
-            rival.asks != copies &&
-            (first == second || (taken >= 0 && taken == other && columns.find("cost") == nullptr));
-        rival.has_value |= counts;
-        rival.differs |= !is_same && (counts || lists_quantities(options.purpose));
-        if (!rival.has_value || !rival.differs) continue;
-        note_rival(rival, names, notes);
-        throw CatalogFileError(
-            join({"both", shown(names[rival.taken].text), "and", shown(names[rival.other].text),
-                  is_stock ? "are quantities; choose one with --columns=stock=NAME"
-                           : "could be the price; choose one with --columns=price=NAME",
-                  is_stock && lists_quantities(options.purpose)
-                      ? "(and --rows for lines that need the other, or a sum)"
-                      : ""},
-                 " "),
-            "ambiguous-columns");
-    }
+    const Rival* rival = columns.open_rival(columns.rivals, row, options);
+    if (rival == nullptr) return;
+    note_rival(*rival, names, notes);
+    throw CatalogFileError(question_of(*rival, names, options.purpose), "ambiguous-columns");
+}
+
+/// Whether any cell has an ISBN-13, also a wrong or destroyed one.
+bool has_isbn(const TextRecord& row) {
+    return std::ranges::any_of(row.cells, [](const Cell& cell) {
+        const std::string text = replaced(cell.text.substr(0, 1'000), "-", "");
+        return parse_isbn_cell(unwrapped(text), false).destroyed || parse_isbn(text) ||
+               std::ranges::any_of(split(text, " ,;|\t\r\n\"'"), [](std::string_view word) {
+                   return word.size() >= 12 && is_among(word.substr(0, 3), "978 979");
+               });
+    });
+}
+
+/// The cells that are not empty.
+std::vector<std::string> texts_in(const std::vector<Cell>& cells) {
+    std::vector<std::string> texts;
+    for (const Cell& cell : cells)
+        if (!is_among(trimmed(cell.text), " -"))
+            texts.push_back(excerpt(trimmed(cell.text), Remark::bytes_max));
+    return texts;
+}
+
+std::multiset<std::string> keys_of(const std::vector<Cell>& names) {
+    std::multiset<std::string> keys;
+    std::ranges::transform(texts_in(names), std::inserter(keys, keys.end()), key_of);
+    return keys;
 }
 
 /// "Subtotal" or "Summe"; outside the column of titles also "Novels total".
@@ -169,135 +175,60 @@ bool is_label_of_totals(std::string_view text, bool is_title) {
     return !is_title && (is_among(words.front(), labels) || is_among(words.back(), labels));
 }
 
-bool is_other_currency(std::string_view mark, const CatalogFileOptions& options) {
-    return !options.currency.empty() && !lists_quantities(options.purpose) && is_currency_mark(mark) &&
-           !marks_currency(mark, options.currency);
-}
-
-/// Notes a title such as "Credit note", "Trade prices" or "All prices in GBP". True if it is a question.
-bool note_title(const std::string& title, std::uint64_t line, const CatalogFileOptions& options,
-                Notes& notes) {
-    const auto note = [&](const char* code, const char* words, const char* text) {
-        const bool applies = has_any_part(key_of(title), words);
-        if (applies) notes.count(code, line, text, title);
-        return applies;
-    };
-    if (lists_quantities(options.purpose))
-        return options.purpose == Purpose::delivery &&
-               note("heading-no-delivery",
-                    "creditnote creditmemo returns orderconfirm "
-                    "quotation proforma gutschrift remission retour "
-                    "auftragsbest remittende ruecksend returnnote",
-                    "the heading may mean that no copies came; a file cannot take copies away");
-    bool asks =
-        note("heading-net",
-             "tradeprice netprice wholesaleprice exclvat exvat nettopreis einkaufspreis zzglmwst prixht",
-             "the heading names trade or net prices, but they are read as selling prices");
-    bool is_dated = note("heading-period", "validfrom validuntil effective gueltigab gueltigbis apartirdu",
-                         "the heading says when the file is valid, but prices change at once");
-    const std::string day = title.substr(std::min(title.find_first_of(decimal_digits), title.size()));
-    is_dated &= day.size() <= 4 ||
-                !includes_today(day, has_any_part(key_of(title), "until gueltigbis"), options.today);
-    for (const std::string_view word : split(title, " ,.:;()")) { // many other codes are also words
-        if (!is_among(word, "USD EUR GBP CHF CAD AUD JPY $ € £") || !is_other_currency(word, options))
-            continue;
-        notes.count("heading-currency", line, "the heading names another currency, and no price is converted",
-                    word);
-        asks = true;
-    }
-    return options.purpose == Purpose::prices && (asks || is_dated);
-}
-
 class TableReader {
 public:
     /// `separator` is 0 for a workbook. Reads the first rows.
-    TableReader(Rows rows, char separator, const CatalogFileOptions& options, Notes& notes)
+    TableReader(Rows rows, Sheets sheets, char separator, const CatalogFileOptions& options, Notes& notes)
         : rows_(std::move(rows)),
+          sheets_(std::move(sheets)),
           separator_(separator),
           options_(options),
           notes_(notes),
           mapper_(columns_, notes) {
-        while (ahead_.size() <= header_rows_max && read_ahead()) {
-        }
         find_header();
     }
 
-    bool has_books() const { return columns_.identify_books() && columns_.score() > 1; }
+    bool has_books() const {
+        return (columns_.identify_books() && columns_.score() > 1) ||
+               (columns_.score() > 0 && std::ranges::any_of(ahead_, has_isbn));
+    }
 
     /// Throws CatalogFileError if the header is unusable. `format` is e.g. "CSV".
-    void start(const std::string& format) {
+    void start(const std::string& format, const std::string& sheet = "") {
         if (ahead_.empty()) return;
-        Sample sample;
-        for (std::size_t i = header_end_; i < ahead_.size(); ++i)
-            sample.push_back(&ahead_[i]);
-        columns_ = columns_named(names_, options_, sample);
-        describe_columns(columns_, names_, sample, notes_);
-        check_header(ahead_[header_first_]);
-        constexpr std::array origins{"",
-                                     "",
-                                     ", exported by Shopify",
-                                     ", exported by WooCommerce",
-                                     ", exported by Square",
-                                     ", exported by Goodreads",
-                                     ", exported by Amazon",
-                                     ", exported by Wix"};
-        notes_.add("format",
-                   "The file is " + format + origins.at(static_cast<std::size_t>(columns_.system)) + ".",
-                   separator_ == 0 ? "xlsx" : "CSV");
+        constexpr std::array origins{"",       "",          "Shopify", "WooCommerce",
+                                     "Square", "Goodreads", "Amazon",  "Wix"};
+        notes_.add(
+            "format",
+            "The file is " +
+                join({format, origins.at(static_cast<std::size_t>(columns_.system))}, ", exported by ") + ".",
+            separator_ == 0 ? "xlsx" : "CSV");
         if (header_first_ > 0)
             notes_.add("header-line",
                        "The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
                            "; the lines above it are skipped.",
                        std::to_string(ahead_[header_first_].line));
-        for (std::size_t i = 0; i < header_first_; ++i) {
-            std::string text;
-            for (const Cell& cell : ahead_[i].cells) {
-                if (note_title(cell.text, ahead_[i].line, options_, notes_)) title_ = excerpt(cell.text);
-                text = excerpt(join({text, cell.text}, " "), Remark::bytes_max);
-            }
-            if (options_.purpose != Purpose::catalogue)
-                notes_.add_remark({ahead_[i].line, "", "", text, "text"});
-        }
         if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
-        note_columns(columns_, names_, notes_);
-        for (; top_.size() < header_end_; ahead_.pop_front())
-            top_.push_back(std::move(ahead_.front()));
+        first_keys_ = keys_of(names_);
+        open_table(sheet);
     }
 
     std::optional<RawBook> next() {
-        while (!ahead_.empty() || read_ahead()) {
+        for (;;) {
+            const bool has_row = !ahead_.empty() || read_ahead();
+            const auto sheet = has_row ? "" : sheets_();
+            if (!sheet) return std::nullopt;
+            if (!has_row || is_other_header(ahead_.front())) {
+                if (auto question = continue_with(*sheet)) return question;
+                continue;
+            }
             TextRecord row = std::move(ahead_.front());
             ahead_.pop_front();
-            if (RawBook question; row.problem.empty() && skips(row, question)) {
-                if (question.remarks.empty()) continue;
-                return question;
-            }
-            copies_ += copies_in(row).value_or(0);
-            std::string problem = row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
-            if (!problem.empty()) {
-                RawBook refused;
-                refused.line = row.line;
-                refused.refuse(row.problem.empty() ? (row.last_line > row.line ? "quote" : "cell-count")
-                                                   : row.code,
-                               "", std::move(problem));
-                return refused;
-            }
-            fill_merged_cells(row);
-            compare_rivals(columns_, names_, row, options_, notes_);
-            if (ahead_.empty() && columns_.system == System::wix) read_ahead();
-            if (auto book = mapper_.book_of(row, ahead_.empty() ? nullptr : &ahead_.front())) {
-                book->from_spreadsheet = true;
-                if (row.is_hidden)
-                    notes_.count("filtered-row", row.line, "a hidden row is read like the others",
-                                 text_at(row, 0));
-                if (!title_.empty()) book->remarks.push_back({"title", "", title_});
-                if (!heading_.empty()) book->remarks.push_back({"heading", "", heading_});
-                if (std::ranges::any_of(book->remarks, says_not_delivered, &Remark::text))
-                    missing_copies_ += copies_in(row).value_or(0);
+            if (is_skipped_)
+                show_text(row);
+            else if (auto book = book_of(row))
                 return book;
-            }
         }
-        return std::nullopt;
     }
 
 private:
@@ -307,29 +238,204 @@ private:
         return row.has_value();
     }
 
-    /// Whether the row is no book. A line of text becomes the heading of the following rows. It
-    /// fills `question` in a price list, and if it is indented or a footnote.
+    std::string show_text(const TextRecord& row, const char* outcome = "text") {
+        std::string text = excerpt(join(texts_in(row.cells), " "), Remark::bytes_max);
+        if (options_.purpose != Purpose::catalogue || !options_.rows.empty() ||
+            outcome != std::string("text"))
+            notes_.add_remark({row.line, "", "", text, outcome});
+        return text;
+    }
+
+    /// Takes the header that find_header() has found, with the rows above it.
+    void open_table(const std::string& sheet) {
+        Sample sample, books;
+        for (std::size_t i = header_end_;
+             i < ahead_.size() && sample.size() < sample_rows_max && !is_other_header(ahead_[i]); ++i) {
+            sample.push_back(&ahead_[i]);
+            if (has_isbn(ahead_[i]) && options_.purpose != Purpose::catalogue) books.push_back(&ahead_[i]);
+        }
+        columns_ = columns_named(names_, options_, books.empty() ? sample : books);
+        has_isbns_ = !books.empty() && columns_.system == System::unknown &&
+                     (columns_.find("isbn") != nullptr || columns_.find("barcode") != nullptr);
+        describe_columns(columns_, names_, sample, notes_);
+        check_header(ahead_[header_first_]);
+        take_title(sheet, ahead_.front().line);
+        if (!sheet.empty()) heading_ = sounds_doubtful(sheet) ? sheet : "";
+        for (std::size_t i = 0; i < header_first_; ++i) {
+            for (const Cell& cell : ahead_[i].cells)
+                take_title(cell.text, ahead_[i].line);
+            const std::string text = show_text(ahead_[i]);
+            if (i + 1 == header_first_ && split(text, " ").size() < 5 && std::ranges::none_of(text, is_digit))
+                take_heading(text);
+        }
+        note_columns(columns_, names_, notes_);
+        for (top_.clear(); top_.size() < header_end_; ahead_.pop_front())
+            top_.push_back(std::move(ahead_.front()));
+    }
+
+    /// Goes on with the next sheet, or below a second header. Other columns are a question.
+    std::optional<RawBook> continue_with(const std::string& sheet) {
+        find_header();
+        is_skipped_ = true;
+        if (!sheet.empty() && !has_books() && std::ranges::none_of(ahead_, has_isbn)) {
+            if (!ahead_.empty())
+                notes_.add("other-sheet", "The sheet " + shown(sheet) + " has no books.", sheet);
+            for (ahead_.clear(); rows_();) {
+            }
+            return std::nullopt;
+        }
+        const TextRecord header = ahead_[header_first_];
+        const std::string line = std::to_string(header.line),
+                          key = options_.rows.contains(line) ? line : "all";
+        if (!sheet.empty())
+            notes_.count("sheet", header.line, "the header of the sheet " + shown(sheet), sheet);
+        const bool is_same =
+            keys_of(names_) == first_keys_ && !mentions(sheet, "all summary total* gesamt* recap* resumen");
+        const std::string answer = is_same && key == "all"       ? "take"
+                                   : options_.rows.contains(key) ? options_.rows.at(key)
+                                                                 : "ask";
+        is_skipped_ = answer != "take";
+        const std::string text = is_same && key == "all" ? ""
+                                                         : show_text(header, answer == "ask" ? "asked"
+                                                                             : is_skipped_   ? "left-out"
+                                                                                             : "text");
+        if (is_skipped_)
+            ahead_.erase(ahead_.begin(), ahead_.begin() + static_cast<std::ptrdiff_t>(header_end_));
+        else
+            open_table(sheet);
+        if (answer != "ask") return std::nullopt;
+        RawBook question;
+        question.line = header.line;
+        question.refuse("unclear-table", "",
+                        "another table of books begins with " + shown(text) + "; leave it out with --rows=" +
+                            line + "=skip, or read it with --rows=" + line + "=take",
+                        text);
+        return question;
+    }
+
+    bool is_other_header(const TextRecord& row) const {
+        if (std::ranges::any_of(row.cells, begins_with_digit, &Cell::text) ||
+            texts_in(row.cells).size() < 2 || (!is_skipped_ && is_in_top(row)) ||
+            std::ranges::equal(texts_in(row.cells), texts_in(names_), {}, key_of, key_of))
+            return false;
+        const Columns found = columns_named(row.cells, options_);
+        return found.find("isbn") != nullptr || found.find("barcode") != nullptr ||
+               (found.identify_books() && found.score() > 1);
+    }
+
+    /// Notes a text such as "Credit note", "Trade prices" or "All prices in GBP". True if it is a question.
+    bool notes_doubt(const std::string& text, std::uint64_t line) {
+        const Column* price = columns_.find("price");
+        std::string_view code = lists_quantities(options_.purpose) ? "" : price_doubt(text, options_);
+        if (price != nullptr && code == "heading-currency" && !price->currency.empty()) code = "";
+        if (price != nullptr && !price->is_retail && code.empty() &&
+            mentions(text, "trade-price* wholesale-price*"))
+            code = "heading-net";
+        if (options_.purpose == Purpose::delivery)
+            code = mentions(text, "credit-note credit-memo returns return-note order-confirm* quotation "
+                                  "proforma pro-forma gutschrift* "
+                                  "remission* retour* auftragsbest* remittende* ruecksend* avoir abono")
+                       ? "heading-no-delivery"
+                       : "";
+        if (code.empty()) return false;
+        notes_.count(code, line,
+                     code == "heading-net"
+                         ? "the heading names trade or net prices, but they are read as selling prices"
+                     : code == "heading-period"
+                         ? "the heading says when the file is valid, but prices change at once"
+                     : code == "heading-currency"
+                         ? "the heading names another currency, and no price is converted"
+                         : "the heading may mean that no copies came; a file cannot take copies away",
+                     text);
+        return options_.purpose != Purpose::catalogue;
+    }
+
+    void take_title(const std::string& text, std::uint64_t line) {
+        if (notes_doubt(text, line)) title_ = excerpt(text);
+    }
+
+    /// Below a doubtful heading, a harmless one may begin only a part of its rows.
+    void take_heading(const std::string& text) {
+        if (!lists_quantities(options_.purpose)) return;
+        heading_ = sounds_doubtful(text) ? text : replaced(heading_, ":", "");
+    }
+
+    /// Nothing for a row that is no book and no question.
+    std::optional<RawBook> book_of(TextRecord& row) {
+        RawBook other;
+        other.line = row.line;
+        if (row.problem.empty() && skips(row, other))
+            return other.remarks.empty() ? std::nullopt : std::optional(other);
+        const bool if_known = has_isbns_ && row.problem.empty() && !has_code(row);
+        copies_ += copies_in(row).value_or(0);
+        const std::string problem =
+            row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
+        if (!problem.empty())
+            other.refuse(row.problem.empty() ? (row.last_line > row.line ? "quote" : "cell-count") : row.code,
+                         "", problem);
+        if (!problem.empty() && !if_known) return other;
+        fill_merged_cells(row);
+        if (std::vector<Rival> rivals = columns_.rivals; !if_known)
+            compare_rivals(columns_, names_, row, options_, notes_);
+        else if (const Rival* rival = columns_.open_rival(rivals, row, options_))
+            other.refuse("ambiguous-columns", "", question_of(*rival, names_, options_.purpose));
+        if (ahead_.empty() && columns_.system == System::wix) read_ahead();
+        auto book = mapper_.book_of(row, ahead_.empty() ? nullptr : &ahead_.front());
+        if (!book) return book;
+        book->from_spreadsheet = true;
+        book->if_known = if_known;
+        std::ranges::move(other.problems, std::back_inserter(book->problems));
+        for (const std::string& text : if_known ? texts_in(row.cells) : std::vector<std::string>())
+            if (std::ranges::count_if(text, is_ascii_letter) > 2 && text != book->text("sku"))
+                book->put("title", {text});
+        if (row.is_hidden)
+            notes_.count("filtered-row", row.line, "a hidden row is read like the others", text_at(row, 0));
+        if (!title_.empty()) book->remarks.push_back({"title", "", title_});
+        if (!heading_.empty()) book->remarks.push_back({"heading", "", heading_});
+        if (if_known || std::ranges::any_of(book->remarks, says_not_delivered, &Remark::text))
+            missing_copies_ += copies_in(row).value_or(0);
+        last_book_ = if_known ? 0 : row.line;
+        for (const Column& column : columns_.all)
+            if (!if_known && titles_.size() < RowRemark::count_max &&
+                options_.purpose != Purpose::catalogue &&
+                (is_among(column.field, "title description") ||
+                 (column.field.empty() && columns_.find("title") == nullptr)))
+                titles_.insert(key_of(text_at(row, column.index).substr(0, Remark::bytes_max)));
+        return book;
+    }
+
+    /// Whether the row is no book. A line of text may become the heading of the following rows. It fills
+    /// `question` if it casts doubt on a price list, or on a row above it.
     bool skips(const TextRecord& row, RawBook& question) {
         const bool is_empty = repeats_top(row) || has_only_formulas(row), is_total = looks_like_totals(row);
-        const std::string text = is_empty || is_total ? "" : lone_text(row);
-        after_totals_ = is_total || (after_totals_ && (is_empty || !text.empty()));
+        const bool is_text = !is_empty && !is_total && is_only_text(row);
+        after_totals_ = is_total || (after_totals_ && (is_empty || is_text));
         if (is_total) compare_total(row);
-        if (!text.empty() && options_.purpose != Purpose::catalogue) {
-            const bool is_price = options_.purpose == Purpose::prices;
-            if (!is_price) heading_ = text;
-            question.line = row.line;
-            if (is_price || text.starts_with('*') ||
-                (text_at(row, 0).empty() && !text.ends_with(':') && !after_totals_))
+        if (is_text && options_.purpose != Purpose::catalogue) {
+            const std::string text = excerpt(join(texts_in(row.cells), " "), Remark::bytes_max);
+            const bool is_footnote =
+                text.starts_with('*') ||
+                (text_at(row, 0).empty() && !text.ends_with(':') && last_book_ + 1 == row.line);
+            take_heading(text);
+            const auto is_named = [&,
+                                   key = key_of(join(texts_in(row.cells), " "))](const std::string& title) {
+                return std::ranges::count_if(title, is_ascii_letter) > 5 && titles_.count(title) == 1 &&
+                       has_any_part(key, title);
+            };
+            if (std::ranges::any_of(titles_, is_named) ||
+                (options_.purpose == Purpose::prices ? notes_doubt(text, row.line)
+                                                     : is_footnote && sounds_doubtful(text)))
                 question.remarks.push_back({"text", "", text});
             else
-                notes_.add_remark({row.line, "", "", text, "text"});
+                show_text(row);
         } else if (is_empty || after_totals_) {
+            if (is_total || options_.rows.contains(std::to_string(row.line))) show_text(row);
             notes_.count("skipped-row", row.line,
                          is_empty ? "a repeated header, or a row without a book, is skipped"
                                   : "a row of totals, or a remark below it, is skipped",
                          text_at(row, 0));
         }
-        return is_empty || after_totals_ || !text.empty();
+        return is_empty || after_totals_ || is_text;
     }
 
     std::optional<std::int64_t> copies_in(const TextRecord& row) const {
@@ -355,8 +461,7 @@ private:
     /// A merged cell holds for each of its rows, but its copies exist only once.
     void fill_merged_cells(TextRecord& row) const {
         for (const auto& [index, cell] : row.merged) {
-            const auto column = std::ranges::find(columns_.taken, index, &Column::index);
-            if (column != columns_.taken.end() && option_field(column->field) == "stock") continue;
+            if (option_field(columns_.field_at(index)) == "stock") continue;
             row.cells.resize(std::max(row.cells.size(), index + 1));
             row.cells[index] = cell;
         }
@@ -367,10 +472,13 @@ private:
         const auto has_name = [&](const Column& column) {
             return key_of(text_at(row, column.index)) == key_of(column.name);
         };
-        return std::ranges::all_of(columns_.taken, has_name) ||
-               std::ranges::any_of(top_, [&](const TextRecord& above) {
-                   return std::ranges::equal(above.cells, row.cells, {}, &Cell::text, &Cell::text);
-               });
+        return std::ranges::all_of(columns_.taken, has_name) || is_in_top(row);
+    }
+
+    bool is_in_top(const TextRecord& row) const {
+        return std::ranges::any_of(top_, [&](const TextRecord& above) {
+            return std::ranges::equal(above.cells, row.cells, {}, &Cell::text, &Cell::text);
+        });
     }
 
     /// Formulas that were filled down below the last book give zeros and errors.
@@ -381,37 +489,64 @@ private:
             const auto [number, mark] = split_quantity(text);
             if (!begins_with_digit(number) || !(mark.empty() || mark == "%" || is_currency_mark(mark)))
                 return false;
-            const bool is_taken = std::ranges::count(columns_.taken, i, &Column::index) > 0;
-            if (number.find_first_not_of(is_taken ? "0.," : "0123456789.,") != std::string::npos)
+            if (number.find_first_not_of(columns_.field_at(i).empty() ? "0123456789.," : "0.,") !=
+                std::string::npos)
                 return false;
         }
         return true;
     }
 
-    /// The only cell of a row, such as "Printed on Monday", unless it may be a book that lacks its number.
-    std::string lone_text(const TextRecord& row) const {
-        const auto is_filled = [](const Cell& cell) { return !trimmed(cell.text).empty(); };
-        if (names_.size() < 2 || std::ranges::count_if(row.cells, is_filled) != 1) return "";
-        const auto index =
-            static_cast<std::size_t>(std::ranges::find_if(row.cells, is_filled) - row.cells.begin());
-        const std::string_view text = text_at(row, index);
-        const auto column = std::ranges::find(columns_.taken, index, &Column::index);
-        const bool may_be_book = column != columns_.taken.end() && !text.ends_with(':') &&
-                                 is_among(column->field, "title sku") &&
-                                 (options_.defaults.contains("stock") ||
-                                  (columns_.find("isbn") == nullptr && columns_.find("barcode") == nullptr));
-        // A code, or a whole row with another separator.
-        const bool is_code = has_any_part(text, "978 979") || std::ranges::none_of(text, is_ascii_letter) ||
-                             (std::ranges::any_of(text, is_digit) &&
-                              (text.find(' ') == std::string_view::npos ||
-                               (is_digit(text.back()) && has_any_part(text, ", ; \t"))));
-        const bool is_text =
-            after_totals_ || (options_.purpose != Purpose::catalogue && !may_be_book && !is_code);
-        return is_text ? excerpt(text, Remark::bytes_max) : "";
+    /// Whether the row has a code, or a cell that is a whole row with another separator.
+    bool has_code(const TextRecord& row) const {
+        for (std::size_t i = 0; i < names_.size(); ++i) {
+            const std::string_view text = row.merged.contains(i) ? row.merged.at(i).text : text_at(row, i);
+            const auto parts = split(text, ",;\t");
+            if (parts.size() > 2 && parse_count(parts.back(), 0) && begins_with_digit(parts.back()))
+                return true;
+            if (is_among(columns_.field_at(i), "id isbn barcode sku") && !has_any_part(text, "@ : /") &&
+                std::ranges::any_of(text, is_digit) &&
+                (text.find(' ') == std::string_view::npos ||
+                 std::ranges::count_if(text, is_ascii_letter) < 2))
+                return true;
+            if (is_among(columns_.field_at(i), "isbn barcode") &&
+                (text.starts_with('#') || parse_isbn_cell(text, false).isbn))
+                return true;
+        }
+        return has_isbn(row);
     }
 
-    /// The header is the first row, or pair of rows, with the most known names.
+    /// Whether the row is a heading, a footer or a sum, and cannot be a book that lacks its code or its
+    /// number.
+    bool is_only_text(const TextRecord& row) const {
+        const std::vector<std::string> texts = texts_in(row.cells);
+        if (names_.size() > 1 && texts.size() == 1 && after_totals_) return true;
+        if (options_.purpose == Purpose::catalogue || names_.size() < 2 || has_code(row)) return false;
+        const auto has = [&](std::string_view fields) {
+            return std::ranges::any_of(columns_.taken, [&](const Column& column) {
+                return is_among(column.field, fields) && !text_at(row, column.index).empty();
+            });
+        };
+        const bool has_codes = columns_.find("isbn") != nullptr || columns_.find("barcode") != nullptr;
+        if (has("title sku") && !texts.back().ends_with(':') &&
+            (options_.defaults.contains("stock") || !has_codes))
+            return false;
+        if (std::ranges::none_of(join(texts, ""), is_ascii_letter) && !has("title") && has_isbns_ &&
+            copies_in(row))
+            return copies_in(row) == copies_ || copies_in(row) == copies_ - missing_copies_;
+        const bool has_number = has(options_.purpose == Purpose::prices ? "price cost" : "stock");
+        return has_isbns_
+                   ? !has_number || texts.size() == 1 || std::ranges::none_of(join(texts, ""), is_digit)
+                   : texts.size() == 1 && std::ranges::any_of(texts[0], is_ascii_letter);
+    }
+
+    /// Reads the first rows. The header is the first row, or pair of rows, with the most known names.
     void find_header() {
+        while (ahead_.size() < header_rows_max + sample_rows_max && read_ahead()) {
+        }
+        columns_ = {};
+        names_.clear();
+        header_first_ = 0;
+        header_end_ = 1;
         const auto consider = [&](std::vector<Cell> names, std::size_t first, std::size_t end, bool on_tie) {
             Columns columns = columns_named(names, options_);
             if (columns.score() + (on_tie ? 1 : 0) <= columns_.score()) return;
@@ -421,7 +556,7 @@ private:
             header_end_ = end;
         };
         const std::size_t count = std::min(ahead_.size(), header_rows_max);
-        for (std::size_t i = 0; i < count; ++i)
+        for (std::size_t i = 0; i < count && !(columns_.identify_books() && has_isbn(ahead_[i])); ++i)
             if (ahead_[i].problem.empty()) consider(ahead_[i].cells, i, i + 1, i == 0);
         const std::size_t best = header_first_;
         if (best > 0) consider(merged_names(ahead_[best - 1], ahead_[best]), best - 1, best + 1, false);
@@ -469,11 +604,16 @@ private:
                 line_of(header) + "no column is named " + join(missing, ", ") + "; it names " +
                     join(names, ", ") +
                     (options_.partial ? ". `--columns=" : ". `bookstorectl import --columns=") +
-                    (missing.front() == "price" ? "price" : "title") + "=NAME,...` takes other names",
+                    (missing.front() == "price" ? "price" : "title") +
+                    "=NAME,...` takes other names, in one of the first " + std::to_string(header_rows_max) +
+                    " rows",
                 "no-column");
-        // A workbook stores 12.00 as 12, so its cells do not tell an amount from the smallest unit.
+        // A workbook stores 12.00 as 12, and a supplier's list knows nothing of the smallest unit.
+        const bool is_ours = separator_ != 0 &&
+                             (columns_.find("id") != nullptr || columns_.system == System::own ||
+                              (columns_.find("topic") != nullptr && options_.purpose == Purpose::catalogue));
         const Column* cost = columns_.find("cost");
-        if (cost != nullptr && separator_ == 0 && options_.decimals > 0 && !options_.columns.contains("cost"))
+        if (cost != nullptr && !is_ours && options_.decimals > 0 && !options_.columns.contains("cost"))
             throw CatalogFileError(
                 line_of(header) + "the column " + shown(cost->name) +
                     " may have amounts or the smallest unit of the currency; name it Price if it "
@@ -511,8 +651,7 @@ private:
         const auto line_ends = std::ranges::count_if(lines, [](char c) { return c == '\n' || c == '\r'; });
         const auto separators = std::ranges::count(lines, separator_), per_row = std::ssize(names_) - 1;
         if (line_ends == 0 || separators < per_row || per_row < 1) return false;
-        const auto column = std::ranges::find(columns_.taken, index, &Column::index);
-        if (column != columns_.taken.end() && column->field != "description") return true;
+        if (!is_among(columns_.field_at(index), " description")) return true;
         return columns_.system == System::unknown && separators % per_row == 0 &&
                separators <= line_ends * per_row &&
                std::ranges::any_of(split(lines, std::string(1, separator_)), [](std::string_view cell) {
@@ -528,8 +667,7 @@ private:
             std::string_view text = text_at(row, i);
             if (text.empty()) continue;
             if (text.ends_with(':')) text.remove_suffix(1);
-            const auto column = std::ranges::find(columns_.taken, i, &Column::index);
-            const Field field = column == columns_.taken.end() ? "" : column->field;
+            const Field field = columns_.field_at(i);
             const bool is_amount =
                 !is_among(field, is_title ? "topic isbn barcode" : "title topic") && !parse_isbn(text);
             is_title = is_title || field == "title";
@@ -542,18 +680,22 @@ private:
     }
 
     Rows rows_;
+    Sheets sheets_;
     char separator_;
     const CatalogFileOptions& options_;
     Notes& notes_;
     std::deque<TextRecord> ahead_;
     std::vector<TextRecord> top_;                   ///< the header and the rows above it
-    std::size_t header_first_ = 0, header_end_ = 1; ///< places in ahead_, until start()
+    std::size_t header_first_ = 0, header_end_ = 1; ///< places in ahead_, until open_table()
     std::vector<Cell> names_;
     Columns columns_;
     RowMapper mapper_;
     std::int64_t copies_ = 0, missing_copies_ = 0, totalled_copies_ = 0; ///< in the rows so far
-    bool after_totals_ = false;
-    std::string title_, heading_; ///< a title that is a question; the latest line of text
+    std::multiset<std::string> first_keys_;                              ///< of the first table
+    std::multiset<std::string> titles_; ///< the keys of the first texts that may be titles
+    std::uint64_t last_book_ = 0;       ///< its line
+    bool after_totals_ = false, has_isbns_ = false, is_skipped_ = false;
+    std::string title_, heading_; ///< those that are a question
 };
 
 /// The number of a member as the JSON text has it, if it has a fraction and no exponent. The parsed value
@@ -613,8 +755,9 @@ private:
             if (parts[i + 1].starts_with(":[{"))
                 notes_.add("one-list", "Only the first list is read, and not " + shown(parts[i]) + ".",
                            excerpt(parts[i]));
-            if (i + 2 < parts.size() && usual_field(parts[i]) == "currency" &&
-                is_other_currency(parts[i + 2], options_))
+            if (i + 2 < parts.size() && usual_field(parts[i]) == "currency" && !options_.currency.empty() &&
+                !lists_quantities(options_.purpose) && is_currency_mark(parts[i + 2]) &&
+                !marks_currency(parts[i + 2], options_.currency))
                 throw CatalogFileError("has prices in " + shown(parts[i + 2]) +
                                        ", but the shop's currency is " + options_.currency);
         }
@@ -697,7 +840,7 @@ private:
         std::string key;
         for (const Cell& name : names)
             (key += std::to_string(name.text.size()) + ':') += name.text;
-        if (const auto found = known_.find(key); ++objects_read_ > header_rows_max && found != known_.end())
+        if (const auto found = known_.find(key); ++objects_read_ > sample_rows_max && found != known_.end())
             return found->second;
         known_bytes_ += key.size();
         if (known_bytes_ > known_bytes_max) {
@@ -724,8 +867,8 @@ private:
 RawBooks read_csv(TextReader& text, const CatalogFileOptions& options, Notes& notes) {
     const auto csv = std::make_shared<CsvReader>(
         text, [&](const std::vector<Cell>& names) { return columns_named(names, options).score(); });
-    const auto table =
-        std::make_shared<TableReader>([csv] { return csv->next(); }, csv->separator(), options, notes);
+    const auto table = std::make_shared<TableReader>(
+        [csv] { return csv->next(); }, [] { return std::nullopt; }, csv->separator(), options, notes);
     table->start("CSV");
     return [table] { return table->next(); };
 }
@@ -733,22 +876,26 @@ RawBooks read_csv(TextReader& text, const CatalogFileOptions& options, Notes& no
 RawBooks read_xlsx(TextReader& bytes, const CatalogFileOptions& options, Notes& notes) {
     const auto workbook =
         std::make_shared<Workbook>([&](char* buffer, std::size_t size) { return bytes.read(buffer, size); });
-    const auto open = [&](std::size_t sheet) {
-        workbook->open_sheet(sheet);
-        return std::make_shared<TableReader>([workbook] { return workbook->next(); }, '\0', options, notes);
-    };
     const std::vector<std::string>& sheets = workbook->sheets();
+    const auto open = [&](std::size_t first) {
+        workbook->open_sheet(first, 0);
+        // Each further sheet counts its lines from the next full thousand.
+        const Sheets others = [workbook, first,
+                               next = std::size_t{0}]() mutable -> std::optional<std::string> {
+            if (next == first) ++next;
+            if (next == workbook->sheets().size()) return std::nullopt;
+            workbook->open_sheet(next, (workbook->last_line() / 1'000 + 1) * 1'000);
+            return workbook->sheets()[next++];
+        };
+        return std::make_shared<TableReader>([workbook] { return workbook->next(); }, others, '\0', options,
+                                             notes);
+    };
     std::size_t sheet = 0;
     auto table = open(sheet);
     while (!table->has_books() && ++sheet < sheets.size())
         table = open(sheet);
     if (sheet == sheets.size()) table = open(sheet = 0);
-    table->start("an xlsx workbook");
-    if (sheets.size() > 1)
-        notes.add("one-sheet",
-                  "Of its " + std::to_string(sheets.size()) + " sheets only " + shown(sheets[sheet]) +
-                      " is read.",
-                  sheets[sheet]);
+    table->start("an xlsx workbook", sheets[sheet]);
     return [table] { return table->next(); };
 }
 

@@ -170,7 +170,8 @@ CatalogFileError not_utf8_error(const std::string& subject, std::string_view tex
     return error;
 }
 
-TextReader::TextReader(ByteSource source, const std::string& encoding) : source_(std::move(source)) {
+TextReader::TextReader(ByteSource source, const std::string& encoding, bool guesses)
+    : source_(std::move(source)), guesses_(guesses) {
     if (!encoding.empty()) converter_.adoptInstead(open_converter(encoding));
 }
 
@@ -244,6 +245,9 @@ std::string_view TextReader::without_mark(std::string_view bytes) {
     }
     const std::string_view whole_lines = bytes.substr(0, ended_ ? bytes.size() : bytes.rfind('\n'));
     looks_like_utf8_ = converter_.isValid() && !base::is_ascii(whole_lines) && base::normalise(whole_lines);
+    if (guesses_ && !converter_.isValid() && !base::normalise(whole_lines))
+        guessed_ = not_utf8_error("", "", whole_lines).encoding;
+    if (!guessed_.empty()) converter_.adoptInstead(open_converter(guessed_));
     return bytes;
 }
 

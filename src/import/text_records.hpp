@@ -21,7 +21,7 @@ inline constexpr std::size_t record_bytes_max = 1u << 20;
 inline constexpr std::size_t skipped_bytes_max = 16u << 20;
 inline constexpr std::size_t columns_max = 1'024;
 /// The names of the columns are within this many rows from the top.
-inline constexpr std::size_t header_rows_max = 20;
+inline constexpr std::size_t header_rows_max = 50;
 
 /// The error for `text`, which is not UTF-8. `subject` is e.g. "line 2: title". `sample` is more of the file,
 /// from which the encoding is guessed.
@@ -33,10 +33,10 @@ class TextReader {
 public:
     static constexpr int end = -1;
 
-    /// `encoding` applies to files without a byte order mark; empty: UTF-8, or the one that XML declares.
-    /// Throws std::invalid_argument for an unknown encoding. Reading throws CatalogFileError when the file is
-    /// not text.
-    TextReader(ByteSource source, const std::string& encoding);
+    /// `encoding` applies to files without a byte order mark; empty: UTF-8, the one that XML declares, or if
+    /// it `guesses`, the likely one. Throws std::invalid_argument for an unknown encoding. Reading throws
+    /// CatalogFileError when the file is not text.
+    TextReader(ByteSource source, const std::string& encoding, bool guesses);
 
     /// Returns the next byte, or `end`; '\n' for CRLF, LF and CR. Throws CatalogFileError when the text does
     /// not match the encoding, and the source's exceptions.
@@ -81,6 +81,7 @@ public:
     bool is_zip() const { return zip_; }
     /// Whether the file is read in another encoding although its beginning is UTF-8 beyond ASCII.
     bool looks_like_utf8() const { return looks_like_utf8_; }
+    const std::string& guessed_encoding() const { return guessed_; }
 
     std::uint64_t line() const { return line_; } ///< line of the next byte, from 1
 
@@ -91,7 +92,8 @@ private:
 
     ByteSource source_;
     icu::LocalUConverterPointer converter_; ///< null for UTF-8
-    std::string raw_, text_;
+    std::string raw_, text_, guessed_;
+    bool guesses_;
     std::size_t at_ = 0; ///< offset in text_
     std::uint64_t line_ = 1;
     bool started_ = false, ended_ = false, after_return_ = false, zip_ = false, looks_like_utf8_ = false;

@@ -160,7 +160,7 @@ void Workbook::read_directory(const std::string& main) {
         if (target == targets.end() || is_among(element->attribute("state"), "hidden veryHidden")) continue;
         if (names_.size() == sheets_max)
             refuse_large("of more than " + std::to_string(sheets_max) + " sheets");
-        names_.push_back(excerpt(element->attribute("name")));
+        names_.push_back(excerpt(first_of({element->attribute("name"), "?"})));
         parts_.push_back(target->second);
     }
     if (names_.empty()) throw CatalogFileError("is a workbook without a visible sheet");
@@ -246,7 +246,8 @@ void Workbook::continue_merges(TextRecord& record) {
             open_merges_[merge.column] = {merge.last_row, record.cells[merge.column]};
 }
 
-void Workbook::open_sheet(std::size_t index) {
+void Workbook::open_sheet(std::size_t index, std::uint64_t lines_before) {
+    lines_before_ = lines_before;
     read_layout(parts_.at(index));
     rows_.emplace(part(parts_.at(index)), "row");
     row_ = 0;
@@ -257,7 +258,7 @@ std::optional<TextRecord> Workbook::next() {
         TextRecord record;
         row_ =
             std::max<std::uint64_t>(row_ + 1, stored_number<std::uint32_t>(row->attribute("r")).value_or(0));
-        record.line = row_;
+        record.line = last_line();
         record.is_hidden = is_among(row->attribute("hidden"), "1 true");
         std::size_t next_column = 0, bytes = 0;
         for (const XmlElement* element : row->all("c")) {

@@ -37,8 +37,9 @@ public:
 
     /// The names of the visible sheets; at least one.
     const std::vector<std::string>& sheets() const { return names_; }
-    void open_sheet(std::size_t index);
-    /// The next row of the open sheet that is not empty. Its `line` is the row's number.
+    void open_sheet(std::size_t index, std::uint64_t lines_before);
+    std::uint64_t last_line() const { return lines_before_ + row_; }
+    /// The next row of the open sheet that is not empty. Its `line` is `lines_before` plus its number.
     std::optional<TextRecord> next();
 
 private:
@@ -82,7 +83,7 @@ private:
     std::map<std::size_t, std::pair<std::uint64_t, Cell>> open_merges_; ///< last row and value, by column
     bool from_1904_ = false;
     std::optional<XmlReader> rows_; ///< refers to archive_
-    std::uint64_t row_ = 0;
+    std::uint64_t row_ = 0, lines_before_ = 0;
 };
 
 } // namespace bookstore::shop::files

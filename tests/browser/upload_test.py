@@ -14,7 +14,7 @@ class Upload(unittest.TestCase):
     def setUpClass(cls) -> None:
         require_browser()
         books = [{'title': title, 'topic': 'Novels', 'cost': 1000, 'stock': 5}
-                 for title in ('Emma', 'Kim', 'Shirley', 'Villette', 'Ivanhoe', 'Walden')]
+                 for title in ('Emma', 'Kim', 'Shirley', 'Villette', 'Ivanhoe', 'Walden', 'Middlemarch')]
         books[0] |= {'stock': 0, 'orderable': 5}
         cls.shop = cls.enterClassContext(Shop(1, 1, 1, CHECKOUT, books=books))
         cls.shop.start()
@@ -39,7 +39,7 @@ class Upload(unittest.TestCase):
         office = self.office
         self.order(item=1, quantity=2, wait=True)
         note = ('Title,Qty,Packed,Notes\nEmma,9,3,Backorder filled\nKim,2,2,Not sent\n'
-                'Shirley,6,6,only 4 <b>sent</b>\nVillette,1,1,\n,,,Thank you\n')
+                'Shirley,6,6,only 4 <b>sent</b>\nVillette,1,1,\n,,,Comes later\n')
         self.upload('delivery', note)
         office.click('.doubt button', 'Packed')
         office.find('.remarks tr', 'only 4 <b>sent</b>')
@@ -55,10 +55,23 @@ class Upload(unittest.TestCase):
         self.assertEqual([1, 5, 9, 5], self.save('stock', 1, 2, 3, 4))
 
         self.upload('delivery', note)
-        office.find('.remarks button', 'Take 3')
+        office.find('.notice', 'Rows without an answer: 2.')
+        office.click('button', 'Forget the answers')
         office.click('button', 'Leave them all out')
         office.click('button', 'Take back the answer for all rows')
         office.find('.notice', 'Rows without an answer: 4.')
+
+    def test_a_layout_is_asked_about_once(self) -> None:
+        note = 'ISBN,Title,Qty,Report\n9780141439587,Odes,0,\n,Middlemarch,2,{}\n,Postage,1,\n'
+        self.upload('delivery', note.format('signed'))
+        self.office.click('.doubt button', 'changes nothing')
+        self.office.find('.remarks tr', 'Postage')
+        self.assertEqual([7], self.save('stock', 7))
+        self.upload('delivery', note.format('with a bookmark').replace(',2,', ',3,'))
+        self.office.find('.remarks tr', 'with a bookmark')
+        self.assertEqual([10], self.save('stock', 7))
+        self.upload('delivery', note.format('Not sent'))
+        self.office.find('.notice', 'Rows without an answer: 1.')
 
     def test_only_a_confirmed_price_is_taken(self) -> None:
         self.upload('prices', 'Title,Price,Valid from\nEmma,11,2999-01-01\nKim,0,\nShirley,10,2999-01-01\n')

@@ -45,6 +45,24 @@ class Questions(unittest.TestCase):
                            for option in re.findall(r'--\w+=[\w=]+', said)]
                 self.assertEqual(outcomes, [self.ctl(command, file, option)[1] for option in options], said)
 
+    def test_a_row_without_a_code_counts_only_if_the_shop_has_its_title(self) -> None:
+        file = 'ISBN,Title,Qty\n9780141439587,Kim,0\n,Emma,2\n,Postage,1\n,Postage,1\n,Total units,4'
+        said, book = self.ctl('restock', file, '--add-new', '--defaults=topic=t,price=9.90')
+        self.assertEqual((1000, 7), book)
+        self.assertRegex(said, r'6 +Total units +4 +left-out')
+        self.assertEqual(['Emma'], [book['title'] for book in self.shop.get('/v1/books').json()['books']])
+
+    def test_an_unreadable_price_counts_only_if_the_shop_has_its_book(self) -> None:
+        self.assertEqual((1235, 5), self.ctl('price', 'id,Price\n1,12.3456\n99,TBC', '--round-prices')[1])
+        self.assertIn("price 'TBC'", self.ctl('price', 'id,Price\n1,TBC', status=1)[0])
+
+    def test_a_column_is_one_question(self) -> None:
+        file = 'id,Qty,My report\n1,2,torn\n1,3,Due 15 Jan\n1,1,'
+        self.assertEqual(1, self.ctl('restock', file, status=1)[0].count("--rows='My report'=take"))
+        self.assertEqual((1000, 11), self.ctl('restock', file, '--rows=My report=take')[1])
+        self.assertEqual((1000, 6), self.ctl('restock', file, '--rows=my report=skip')[1])
+        self.ctl('restock', file, '--rows=Other=take', status=2)
+
     def test_an_answer_needs_its_line(self) -> None:
         self.assertEqual((1000, 5), self.ctl('restock', 'id,Qty\n1,2', '--rows=3=skip', status=2)[1])
 

@@ -41,6 +41,7 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'ahead': 'false', 'cannot_mail': 'false', 'locked_out': 'false',
             'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*', 'sort': 'title', 'in_stock': 'true', 'stock_max': 1, 'listed': 'true', 'ids': '2,1',
             'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true',
+            'round_prices': 'true',
             'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
             'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv',
             'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about',

@@ -60,18 +60,20 @@ struct FileNote {
 
 /// A row with free text beside or above it, or one whose number is not taken as it stands.
 struct RowRemark {
-    static constexpr std::size_t count_max = 1'000; ///< further ones are only counted, in a note
+    static constexpr std::size_t count_max = 1'000; ///< then a note counts them; only questions pass half
 
     std::uint64_t line = 0;
     std::string book;    ///< its title, else its code
     std::string number;  ///< the quantity, or the price of a price list
     std::string text;    ///< "Notes: signed"
     std::string outcome; ///< "read", "asked", "not-delivered" or "left-out"; "text" for a line without a book
+    std::string column{}; ///< raises the question; a key of CatalogFileOptions::rows
 
     static constexpr auto fields() {
         using R = RowRemark;
         return list(field("line", &R::line), field("book", &R::book), field("number", &R::number),
-                    field("text", &R::text), field("outcome", &R::outcome));
+                    field("text", &R::text), field("outcome", &R::outcome),
+                    field("column", &R::column, {.optional = true}));
     }
 };
 
@@ -110,14 +112,16 @@ struct CatalogFileOptions {
     /// Maps a field to the value of empty cells, written as in a cell. Not for id, title, isbn and sku.
     std::map<std::string, std::string> defaults;
     /// Maps a line to "take", "skip" or its copies. "all" stands for the other rows that are a question;
-    /// with "ask" for it, a chosen column of quantities answers none of them.
+    /// with "ask" for it, a chosen column of quantities answers none of them. Maps a RowRemark::column to
+    /// "take", "skip" or "ignore", which takes its rows unless their remark sounds like a status.
     std::map<std::string, std::string> rows;
     /// "price" and "stock", if known books take them from a catalogue. A similar column is then a question.
     std::vector<std::string> updates;
     /// Numbers books without an id, beginning here and continuing after the highest id so far. If not set,
     /// such books keep the id 0.
     std::optional<std::uint64_t> first_id;
-    int decimals = 2; ///< of the shop's currency
+    int decimals = 2;           ///< of the shop's currency
+    bool rounds_prices = false; ///< to `decimals`
     /// The shop's ISO 4217 code. It selects among the prices of ONIX, and prices that are marked with another
     /// currency are refused. Empty: unknown.
     std::string currency;
@@ -164,6 +168,9 @@ struct BookRow {
     bool keeps_cost = false; ///< the price can start a new book, but must not replace one that the shop has
     std::uint64_t exported = 0; ///< the column "version" of the shop's own export
     bool left_out = false;      ///< by CatalogFileOptions::rows, or as uncounted. The row has no values.
+    /// The row and its problems count only if the shop has its book. It lacks a code among rows with ISBNs,
+    /// or it has an unreadable price in a price list.
+    bool if_known = false;
 };
 
 /// The problem "repeated".

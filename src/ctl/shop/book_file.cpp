@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include <bookstore/base/money.hpp>
+#include <bookstore/base/text.hpp>
 
 #include "ctl/shop_api.hpp"
 
@@ -40,6 +41,7 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
 shop::CatalogFileOptions file_options(const Options& options) {
     shop::CatalogFileOptions wanted;
     wanted.encoding = options.setting("encoding").value_or("");
+    wanted.rounds_prices = options.has("round-prices");
     wanted.columns = parse_pairs(options, "columns");
     wanted.defaults = parse_pairs(options, "defaults");
     wanted.rows = parse_pairs(options, "rows");
@@ -57,8 +59,19 @@ void require_answered_lines(const Options& options, const shop::CatalogFile& row
     answers.erase("all");
     for (const shop::RowRemark& remark : rows.remarks())
         answers.erase(std::to_string(remark.line));
-    if (!answers.empty() && rows.remarks().size() < shop::RowRemark::count_max)
-        throw UsageError("--rows: no book begins in line " + answers.begin()->first);
+    for (const auto& answer : answers) {
+        const std::string& key = answer.first;
+        const auto is_named = [&](std::string name) {
+            std::ranges::replace_if(name, [](char c) { return c == ',' || c == '='; }, ' ');
+            return base::fold(name, base::Umlauts::spelled_out) ==
+                   base::fold(key, base::Umlauts::spelled_out);
+        };
+        const bool is_line = key.find_first_not_of("0123456789") == std::string::npos;
+        if (is_line && rows.remarks().size() < shop::RowRemark::count_max / 2)
+            throw UsageError("--rows: no book begins in line " + key);
+        if (!is_line && std::ranges::none_of(rows.columns(), is_named, &shop::FileColumn::name))
+            throw UsageError("--rows: no column is named " + key);
+    }
 }
 
 shop::CatalogFile open_rows(shop::ByteSource source, shop::CatalogFileOptions options) {

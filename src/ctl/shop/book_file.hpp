@@ -19,7 +19,7 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
 /// --columns, --defaults, --encoding and --first-id. Throws UsageError.
 shop::CatalogFileOptions file_options(const Options& options);
 
-/// Throws UsageError if --rows names a line that `rows`, read to their end, do not have.
+/// Throws UsageError if --rows names a line or a column that `rows`, read to their end, do not have.
 void require_answered_lines(const Options& options, const shop::CatalogFile& rows);
 
 /// Sets the locale, the currency and its decimals. Returns why the shop could not be asked; the decimals are

@@ -95,6 +95,20 @@ public:
     // `total`: the number of rows. Both functions count refused rows and go on. They throw CommandFailed and
     // CatalogFileError for problems that every row would have.
 
+    /// Before the preview: leaves out each row with BookRow::if_known whose book the shop does not have.
+    awaitable<void> leave_out_unknown(CatalogFile rows) {
+        constexpr std::size_t batch_rows = 50;
+        std::vector<BookRow> batch;
+        while (auto row = rows.next()) {
+            if (row->number % rows_between_signals == 0) co_await check_interruption(context_);
+            if (row->if_known && !chosen_.contains(row->line)) batch.push_back(std::move(*row));
+            if (batch.size() == batch_rows) co_await look_up(std::exchange(batch, {}));
+        }
+        if (!batch.empty()) co_await look_up(std::move(batch));
+        for (shop::RowRemark& remark : report_.remarks)
+            if (unknown_lines_.contains(remark.line)) remark.outcome = "left-out";
+    }
+
     /// `counted`: see ImportBooks.
     awaitable<void> preview(CatalogFile rows, std::uint64_t total, bool counted) {
         counted_ = counted && (report_.purpose == shop::Purpose::count ||
@@ -274,6 +288,29 @@ private:
         return std::nullopt;
     }
 
+    /// The preview of a price list adds no book, and judges each row alone.
+    awaitable<void> look_up(std::vector<BookRow> batch) {
+        std::vector<std::string> books;
+        books.reserve(batch.size());
+        for (BookRow& row : batch) {
+            std::erase(row.members, "description");
+            books.push_back(record::to_json(shop::to_patch(row)));
+        }
+        auto request = request_to(http::Verb::post, "/v1/book-batches?dry_run=true",
+                                  R"({"purpose":"prices","books":[)" + boost::join(books, ",") + "]}");
+        const http::Response response = co_await send_to_upgraded(context_.shop, std::move(request));
+        require_success(response);
+        const auto answer = parse<shop::Imported>(response);
+        if (answer.results.size() != batch.size()) fail_shape("it has not one result for each book");
+        for (std::size_t i = 0; i < batch.size(); ++i) {
+            const shop::ImportResult& result = answer.results[i];
+            if (result.reason != "unknown" && (result.reason != "repeated" || result.item != ItemId{}))
+                continue;
+            unknown_lines_.insert(batch[i].line);
+            if (!quantities_ && !batch[i].book.isbn.empty()) ++report_.unknown;
+        }
+    }
+
     awaitable<void> send_differences() {
         report_.corrections.emplace();
         for (const Waiting& one : corrected_) {
@@ -305,7 +342,7 @@ private:
     }
 
     std::optional<Waiting> select_valid(BookRow row) {
-        if (row.number <= skip_ || row.left_out) return std::nullopt;
+        if (row.number <= skip_ || row.left_out || unknown_lines_.contains(row.line)) return std::nullopt;
         const bool repeats = !row.problems.empty() && row.problems.front().code == "repeated";
         if (repeats) ++report_.repeated;
         if ((repeats || row.problems.empty()) && ++report_.valid <= ImportReport::books_max)
@@ -533,6 +570,7 @@ private:
     std::uint64_t skip_;
     std::size_t batch_books_;
     std::map<std::uint64_t, std::optional<ItemId>> chosen_;
+    std::set<std::uint64_t> unknown_lines_; ///< see leave_out_unknown()
     std::string purpose_members_;
     bool quantities_;
     std::string key_; ///< of a delivery or a count; a correction can be repeated without one
@@ -560,7 +598,7 @@ private:
 struct FileSurvey {
     std::uint64_t rows = 0;
     std::uint64_t highest_id = 0;
-    bool counts_shelf = false;
+    bool counts_shelf = false, has_if_known = false;
 };
 
 awaitable<FileSurvey> survey(Context& context, CatalogFile rows, ImportReport& report) {
@@ -568,6 +606,7 @@ awaitable<FileSurvey> survey(Context& context, CatalogFile rows, ImportReport& r
     FileSurvey found;
     while (const auto row = rows.next()) {
         found.highest_id = std::max(found.highest_id, number(row->book.id));
+        found.has_if_known = found.has_if_known || row->if_known;
         if (++found.rows % rows_between_signals != 0) continue;
         progress.show(context.scheduler.now(), "rows read", found.rows);
         co_await check_interruption(context);
@@ -609,6 +648,7 @@ awaitable<int> preview_and_save(Context& context, std::string name, shop::Purpos
     if (!no_shop.empty())
         report.notes.emplace_back(
             "no shop has named its currency, so prices have two decimals; see --currency");
+    if (file.has_if_known) co_await importer.leave_out_unknown(open_rows(input.open(), wanted));
     if (!context.json() || quantities)
         (quantities ? context.err : context.out) << report.reading(context.style) << std::flush;
     // A row without an id must not take the id of a later row.

@@ -145,6 +145,7 @@ constexpr CommandOption import_options[] = {
     {"list", "", "Lists the last imports."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ntitle=Titel,stock=Bestand."},
     {"defaults", "FIELD=TEXT,...", "Values that new books lack, e.g.\ntopic=books,price=9.90,stock=1."},
+    {"round-prices", "", "Rounds prices that have more decimals than the currency."},
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
     {"first-id", "N", "Numbers new books without an id: N, N + 1 and so on."},
     {"currency", "CODE", "For --dry-run without a shop, e.g. JPY."},

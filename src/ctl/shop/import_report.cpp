@@ -1,9 +1,11 @@
 #include "ctl/shop/import_report.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include <boost/algorithm/string/join.hpp>
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 
@@ -86,6 +88,18 @@ std::vector<shop::RowProblem> by_line(std::vector<shop::RowProblem> problems) {
     return problems;
 }
 
+std::string column_question(const std::string& column, const std::vector<std::uint64_t>& lines,
+                            shop::Purpose purpose) {
+    const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c > 0x7f; };
+    const std::string option = "--rows=" + (std::ranges::all_of(column, is_plain)
+                                                ? column
+                                                : "'" + boost::replace_all_copy(column, "'", "'\\''") + "'");
+    return "line " + std::to_string(lines.front()) + " and " + std::to_string(lines.size() - 1) +
+           " more: the column '" + column + "' has remarks, so the " +
+           (lists_quantities(purpose) ? "quantities" : "prices") + " may not hold; answer with " + option +
+           "=take or " + option + "=skip, or for a single row with its line in place of the name";
+}
+
 boost::json::object difference_json(const BookDifference& one) {
     boost::json::object in_shop, in_file;
     for (const std::string& member : one.members) {
@@ -165,7 +179,7 @@ void ImportReport::refuse(const shop::BookRow& row, std::vector<shop::RowProblem
     ++refused;
     first_refused = std::min(first_refused, row.number);
     for (shop::RowProblem& reason : reasons) {
-        has_open_text |= reason.code == "unclear-text";
+        has_open_text |= reason.code == "unclear-text" || reason.code == "unclear-table";
         if (problems.size() < problems_max)
             problems.push_back(std::move(reason));
         else
@@ -278,9 +292,21 @@ std::string ImportReport::reading(const Style& style) const {
 }
 
 std::string ImportReport::problems_text() const {
+    std::map<std::string, std::vector<std::uint64_t>> asked; // by column
+    std::map<std::uint64_t, std::string> column_of;
+    for (const shop::RowRemark& row : remarks)
+        if (!row.column.empty()) column_of[row.line] = row.column;
+    const std::vector<shop::RowProblem> sorted = by_line(problems);
+    for (const shop::RowProblem& problem : sorted)
+        if (problem.code.starts_with("unclear-") && column_of.contains(problem.line))
+            asked[column_of[problem.line]].push_back(problem.line);
+    std::erase_if(asked, [](const auto& column) { return column.second.size() == 1; });
     std::string out;
-    for (const shop::RowProblem& problem : by_line(problems))
-        out += printable(to_string(problem)) + "\n";
+    for (const auto& [column, lines] : asked)
+        out += printable(column_question(column, lines, purpose)) + "\n";
+    for (const shop::RowProblem& problem : sorted)
+        if (!problem.code.starts_with("unclear-") || !asked.contains(column_of[problem.line]))
+            out += printable(to_string(problem)) + "\n";
     if (problems_not_shown > 0)
         out += "and " + quantity_of(problems_not_shown, "more problem", "more problems") + "\n";
     if (std::ranges::count_if(problems, [](const auto& one) { return one.code.starts_with("unclear-"); }) > 1)

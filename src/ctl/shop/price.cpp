@@ -37,7 +37,9 @@ boost::asio::awaitable<int> price(Context& context) {
 constexpr CommandOption price_options[] = {
     {"file", "FILE", "A price list. Known books take its prices, and nothing else."},
     {"dry-run", "", "With --file: only shows what would change."},
-    {"rows", "LINE=ANSWER,...", "Takes or skips a line, e.g. 2=take,all=skip."},
+    {"rows", "LINE=ANSWER,...",
+     "Takes or skips a line, or those with a remark in a\ncolumn, e.g. 2=take,Notes=take,all=skip."},
+    {"round-prices", "", "Rounds prices that have more decimals than the currency."},
     {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g. price=RRP."},
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},

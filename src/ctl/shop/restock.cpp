@@ -153,7 +153,8 @@ constexpr CommandOption stock_options[] = {
     {"dry-run", "", "Only shows what the file would change."},
     {"add-new", "", "Adds the file's unknown titles."},
     {"rows", "LINE=ANSWER,...",
-     "The answer for a line: take, skip or its copies, e.g.\n2=4,7=skip,all=take. all: the other questions."},
+     "The answer for a line: take, skip or its copies, e.g.\n2=4,7=skip,all=take. all: the other "
+     "questions.\nNotes=take answers for the column Notes."},
     {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new,9=skip."},
     {"reason", "TEXT", "For the journal, e.g. the number of the delivery note."},
     {"key", "K", "With --file: the same key again changes nothing more."},

@@ -3,7 +3,7 @@
 import type {Book, Import, Problem} from '../common/api';
 import {Refusal} from '../common/request';
 import {signal} from '../common/signal';
-import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, sentence_of} from './book_file';
+import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, remember_answers, sentence_of} from './book_file';
 import {Correction, differences, read_booked} from './booked';
 import {byte_count, shown_value} from './fields';
 import {make, new_key, persist, staff_request, unless_upgrading} from './session';
@@ -149,6 +149,24 @@ function body_of(batch: Row[], {defaults, counts_shelf}: Contents, {purpose, add
 
 const dry_run = (body: object) => staff_request<Imported>('v1/book-batches?dry_run=true', {method: 'POST', body, timeout_ms: 20_000});
 
+/** Leaves out each line of `if_known` whose book the shop does not have. The preview of a price list adds no book. */
+async function without_unknown(contents: Contents): Promise<Contents> {
+    const {if_known = [], rows, problems, refused = 0, remarks} = contents, unknown = new Set<number>();
+    for (const batch of batches(if_known)) {
+        const {results} = await persist(() => dry_run({purpose: 'prices', books: batch.map(row => row.book)}));
+        for (const [index, {reason, item}] of results.entries())
+            if (reason === 'unknown' || (reason === 'repeated' && !item)) unknown.add(batch[index].line);
+    }
+    const counts = ({line}: {line: number}) => !unknown.has(line), kept = rows.filter(counts);
+    return {
+        ...contents,
+        rows: kept,
+        problems: problems?.filter(counts),
+        refused: refused - (unknown.size - (rows.length - kept.length)),
+        remarks: remarks?.map(remark => counts(remark) ? remark : {...remark, outcome: 'left-out'}),
+    };
+}
+
 async function ask_level(): Promise<Level> {
     const books = [{id: 1}], with_fields = await unless_upgrading(dry_run({books, fields: ['cost']}));
     return {planned: (with_fields ?? await dry_run({books})).planned ?? false, takes_fields: with_fields !== undefined};
@@ -165,7 +183,7 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
     try {
         const level = await persist(ask_level), is_catalogue = answers.purpose === 'catalogue';
         if (!level.takes_fields && !is_catalogue) return show({name: 'upgrading'});
-        const contents = await read_as_remembered(file, answers);
+        const contents = await without_unknown(await read_as_remembered(file, answers));
         // The staff's answer replaces what the row says about its book's id and version.
         const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined, exported: undefined}, match: matches[row.line]} : row);
         const {imports} = answers.purpose === 'delivery' ? await persist(() => staff_request<{imports: Import[]}>('v1/imports')) : {imports: []};
@@ -256,6 +274,7 @@ export async function save_upload(chosen: string[]) {
         if (outcome.problem || stopped) break;
         id = outcome.answer.import ?? id;
     }
+    if (!stopped) remember_answers(file, preview.contents, answers);
     const having = (result: Result['result']) => saved.filter(row => row.result === result);
     const open = preview.open.map(row => refusal_of({...row, reason: row.reason === 'outdated' ? row.reason : 'ambiguous'}));
     const refused = [...preview.refused, ...open, ...having('refused').map(refusal_of)];

@@ -1,7 +1,7 @@
 /** The parts of a preview that take an answer with one press: remarks on rows, and the copies of open orders. */
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
-import {Remark, lists_quantities} from './book_file';
+import {Remark, forget_layout, lists_quantities} from './book_file';
 import {count_text} from './numbers';
 import {Card, Paged, Switch} from './parts';
 import {t} from './texts';
@@ -10,7 +10,7 @@ import {OrderCopies, Preview, name_of, revise, upload} from './upload';
 const words = t.remarks;
 
 /** Without `answer`, the line is read as the file has it. */
-const answer_row = (line: number | 'all', answer?: string) => revise({rows: {...upload.value!.answers.rows, [line]: answer}});
+const answer_row = (line: number | string, answer?: string) => revise({rows: {...upload.value!.answers.rows, [line]: answer}});
 
 export function LeaveOut({line}: {line: number}) {
     return (
@@ -20,14 +20,16 @@ export function LeaveOut({line}: {line: number}) {
     );
 }
 
-function RemarkRow({remark: {line, book, number, text, outcome}}: {remark: Remark}) {
-    const {purpose, rows} = upload.value!.answers, is_answered = rows?.[line] !== undefined;
+function RemarkRow({remark: {line, book, number, text, outcome}, contents}: {remark: Remark; contents: Preview['contents']}) {
+    const {purpose, rows} = upload.value!.answers, is_answered = (rows?.[line] ?? contents.recalled?.[line]) !== undefined;
+    const is_table = contents.problems?.some(problem => problem.line === line && problem.code === 'unclear-table');
     const button = (label: string, answer?: string) => <button type="button" class="button compact" onClick={() => answer_row(line, answer)}>{label}</button>;
     const enter = (input: HTMLInputElement) => { if (input.value && input.reportValidity()) answer_row(line, input.value); };
     return (
         <tr>
             <td>
                 <bdi>{book}</bdi>
+                {is_table && <p>{words.other_table}</p>}
                 <p><strong><bdi>{text}</bdi></strong></p>
                 <p class="soft small">{t.row} {line} <span class={outcome === 'asked' ? 'pill warn' : 'pill'}>{words.outcomes[outcome]}{outcome === 'read' && ` ${number}`}</span></p>
             </td>
@@ -36,7 +38,8 @@ function RemarkRow({remark: {line, book, number, text, outcome}}: {remark: Remar
                 {!is_answered && outcome !== 'text' && (
                     <div class="buttons">
                         {outcome !== 'read' && /\d/.test(number) && button(words.take(number), 'take')}
-                        {(outcome === 'read' || outcome === 'asked') && button(book || number ? words.skip : words.checked, 'skip')}
+                        {(outcome === 'read' || outcome === 'asked') && button(book || number || is_table ? words.skip : words.checked, 'skip')}
+                        {is_table && button(words.read_table, 'take')}
                         {lists_quantities(purpose) && book && (
                             <input class="field" inputMode="numeric" pattern="[0-9]+" placeholder={words.other} aria-label={`${words.other}: ${t.row} ${line}`} onChange={event => enter(event.currentTarget)} />
                         )}
@@ -47,19 +50,29 @@ function RemarkRow({remark: {line, book, number, text, outcome}}: {remark: Remar
     );
 }
 
-export function Remarks({preview: {remarks}}: {preview: Preview}) {
-    const asked = remarks.filter(({outcome}) => outcome === 'asked').length, {purpose, rows} = upload.value!.answers;
-    const button = (label: string, answer?: string) => <button type="button" class="button" onClick={() => answer_row('all', answer)}>{label}</button>;
+export function Remarks({preview: {remarks, contents}}: {preview: Preview}) {
+    const open = remarks.filter(({outcome}) => outcome === 'asked'), asked = open.length, {purpose, rows = {}} = upload.value!.answers;
+    const button = (label: string, answer?: string, key = 'all') => <button key={key + label} type="button" class="button" onClick={() => answer_row(key, answer)}>{label}</button>;
+    const columns = [...new Set(open.flatMap(({column}) => column ?? []))];
+    const answered = Object.keys(rows).filter(key => rows[key] && key !== 'all' && !/^\d/.test(key));
+    const forget = () => { forget_layout(contents, purpose); revise({}); };
     return (
         <>
+            {contents.recalled && (
+                <Notice kind="info"><p>{words.recalled}</p><div class="buttons"><button type="button" class="button" onClick={forget}>{words.forget}</button></div></Notice>
+            )}
             {asked > 0 && (
                 <Notice kind="warn">
                     <p>{purpose === 'prices' ? words.ask_prices : words.ask_copies} {words.open(count_text(asked))}</p>
-                    {asked > 1 && !rows?.['all'] && <div class="buttons doubt">{button(words.take_all, 'take')}{button(words.skip_all, 'skip')}</div>}
+                    {columns.map(column => (
+                        <div key={column} class="buttons doubt">{button(words.take_column(column), 'take', column)}{button(words.skip_column(column), 'skip', column)}</div>
+                    ))}
+                    {asked > 1 && open.some(({column}) => !column) && !rows['all'] && <div class="buttons doubt">{button(words.take_all, 'take')}{button(words.skip_all, 'skip')}</div>}
                 </Notice>
             )}
-            {rows?.['all'] && <div class="buttons">{button(words.revoke_all)}</div>}
-            <Paged title={words.title} kind="remarks" all={remarks} heads={[t.which.in_file, words.answer]} draw={page => page.map(remark => <RemarkRow key={remark.line} remark={remark} />)} />
+            {rows['all'] && <div class="buttons">{button(words.revoke_all)}</div>}
+            {answered.length > 0 && <div class="buttons">{answered.map(column => button(words.revoke_column(column), undefined, column))}</div>}
+            <Paged title={words.title} kind="remarks" all={remarks} heads={[t.which.in_file, words.answer]} draw={page => page.map(remark => <RemarkRow key={remark.line} remark={remark} contents={contents} />)} />
         </>
     );
 }

@@ -249,7 +249,7 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
 }
 
 function Previewed({preview}: {preview: Preview}) {
-    const {purpose, add_new} = upload.value!.answers;
+    const {purpose, add_new, round_prices} = upload.value!.answers;
     const {added, differing, same, refused_count, contents: {defaults, coded_notes = [], lacks_titles}} = preview;
     const asked = new Set(preview.remarks.filter(({outcome}) => outcome === 'asked').map(({line}) => line)), refused = preview.refused.filter(({line}) => !asked.has(line));
     const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', ...warnings].includes(code)).map(note_text); // these are shown above
@@ -280,6 +280,9 @@ function Previewed({preview}: {preview: Preview}) {
             <Surprises preview={preview} />
             <OpenRows preview={preview} />
             <UnknownBooks preview={preview} />
+            {(round_prices !== undefined || preview.contents.problems?.some(({code}) => code === 'decimals')) && (
+                <Card><Switch name="round-prices" label={t.remarks.round} hint="" checked={!!round_prices} change={on => revise({round_prices: on})} /></Card>
+            )}
             {lacks_titles && <Notice kind="info">{t.no_titles}</Notice>}
             {renames && <Notice kind="warn">{t.renames}</Notice>}
             {empty.length > 0 && <Card title={add_new ? t.asks.new_books : t.asks.some_rows}><Questions missing={empty} /></Card>}

@@ -335,7 +335,7 @@ TEST_CASE("a currency is noticed outside the price", "[import]") {
     }
     CHECK(all_of(R"({"currency": "EUR", "items": [{"id":1,"price":5}]})", prices).books.size() == 1);
     CHECK_THAT(contents("id,price,Currency code\n1,5,USD", prices).problems.at(0), Contains("is in 'USD'"));
-    CHECK_THAT(all_of("ALL prices in GBP\nISBN,Price\n#,5", prices).notes, Contains("('GBP'): the heading"));
+    CHECK_THAT(all_of("ALL prices in GBP\nISBN,Price\n#,5", prices).notes, Contains("GBP'): the heading"));
 }
 
 TEST_CASE("a member that one object passes over does not count in another", "[import]") {

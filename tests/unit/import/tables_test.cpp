@@ -44,8 +44,9 @@ TEST_CASE("notes name the columns taken and doubtful values", "[import]") {
 
 TEST_CASE("tables beyond the limits are refused", "[import]") {
     const std::string rows = "title,topic,price\nEmma,t,1";
-    CHECK(contents(times(19, "remark\n") + rows).books.size() == 1);
-    CHECK_THROWS_WITH(contents(times(20, "remark\n") + rows), Contains("no column is named title"));
+    CHECK(contents(times(49, "remark\n") + rows).books.size() == 1);
+    CHECK_THROWS_WITH(contents(times(50, "remark\n") + rows),
+                      Contains("no column is named title") && Contains("first 50 rows"));
     CHECK(contents(rows + times(16'000, ",")).books.size() == 1);
     CHECK(contents(rows + times(1'022, ",") + "x").problems == Texts{"line 2: has more than 1024 columns"});
 }
@@ -281,7 +282,7 @@ TEST_CASE("the selling price and the copies are found among similar columns", "[
           "Inventory #,Title,Price,On hand\n7731,Emma,8.99,3",
           "Stock (No.),Book #,Name,SRP,Copies\n7731,2,Emma,8.99,3",
           "Titel;Preis (D);Preis (A);Bestand\nEmma;8,70;8,99;3",
-          "Titre;Prix HT;Prix TTC;Qté\nEmma;8,52;8,99;3", "Title,US SRP,Stock,Qty\nEmma,8.99,3,3",
+          "Titre;Prix HT;Prix TTC;Qté\nEmma;8,52;8,99;3", "Title,SRP,Stock,Qty\nEmma,8.99,3,3",
           "Title\tISBN\tPrice\tQty\nEmma\t[]\t8.99\t3",
           "Title,Price,Qty\nSub-total,0,0\nEmma,8.99,3\nGrand total:,8.99,3\nPage 1 of 1",
           "Topic,Title,Price,Qty\nbooks,Emma,8.99,3\nbooks Total,,8.99,3",
@@ -298,7 +299,7 @@ TEST_CASE("the selling price and the copies are found among similar columns", "[
 TEST_CASE("the caller chooses between columns whose names do not decide", "[import]") {
     const auto [file, field, other] = GENERATE(table<const char*, std::string, std::string>(
         {{"Title,Price,RRP\nEmma,5,7.00", "price", "RRP"},
-         {"Title,Cost,Ticket\nEmma,5,7.00", "price", "Ticket"},
+         {"Title,Topic,Cost,Ticket\nEmma,t,5,7.00", "price", "Ticket"},
          {"Title,Price,Stock,Qty\nEmma,1,5,7.00", "stock", "Qty"},
          {R"({"title":"Emma","price":5,"msrp":"7.00"})", "price", "msrp"}}));
     INFO(file);

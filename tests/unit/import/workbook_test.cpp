@@ -84,10 +84,48 @@ TEST_CASE("the first visible sheet with books is read, also from a pipe", "[impo
     CHECK(read.problems.empty());
     CHECK(read.lines == Texts{",Emma,books,12.99,0,true,,978-0141439587,,,,'2003-05-06,,",
                               ",'1984,books,8.00,0,true,,,,,,'2003-05,,"});
-    CHECK_THAT(read.notes, Contains("only 'Stock' is read") && Contains("Line 8 ('1984'): a hidden row"));
+    CHECK_THAT(read.notes, Contains("'Read me' has no books") && Contains("Line 8 ('1984'): a hidden row"));
     CHECK(contents(zipped(workbook_parts(emma_row, "", "date1904='1'")), shop_in("USD"))
               .books.at(0)
               .published == "2007-05-07");
+}
+
+TEST_CASE("sheets with the same columns are read, and other sheets of books are a question",
+          "[import][xlsx]") {
+    const auto read = [](const std::string& name, const std::string& column, const std::string& answer = "") {
+        Parts parts = workbook_parts("");
+        const auto sheet = [](const std::string& names, const std::string& title, const std::string& copies) {
+            return "<s><row>" + text_cell("Title") + text_cell(names) + "</row><row>" + text_cell(title) +
+                   text_cell(copies) + "</row></s>";
+        };
+        parts["xl/1.xml"] = sheet("Qty", "Emma", "2");
+        parts["xl/3.xml"] = sheet(column, "Kim", "3");
+        std::string& book = parts["xl/workbook.xml"];
+        book.replace(book.find("Stock"), 5, name);
+        CatalogFileOptions options;
+        options.purpose = Purpose::delivery;
+        if (!answer.empty()) options.rows["1001"] = answer;
+        const Contents all = contents(zipped(parts), options);
+        std::string text;
+        for (const Book& one : all.books)
+            text += one.title + std::to_string(one.stock) + " ";
+        return text + (all.problems.empty() ? "" : all.problems.front().substr(0, 9));
+    };
+    CHECK(read("Box 2", "QTY") == "Emma2 Kim3 ");
+    CHECK(read("Back orders", "Qty") == "Emma2 line 1002");
+    CHECK(read("Summary", "Qty") == "Emma2 line 1001");
+    CHECK(read("Box 2", "Copies") == "Emma2 line 1001");
+    CHECK(read("Box 2", "Copies", "take") == "Emma2 Kim3 ");
+    CHECK(read("Box 2", "Copies", "skip") == "Emma2 ");
+}
+
+TEST_CASE("a sheet of books is found by its ISBNs", "[import][xlsx]") {
+    Parts parts = workbook_parts("");
+    parts["xl/3.xml"] = "<s><row>" + text_cell("Article") + text_cell("Qty") + "</row><row>" +
+                        text_cell("9780141439587") + text_cell("3") + "</row></s>";
+    CatalogFileOptions options;
+    options.purpose = Purpose::delivery;
+    CHECK(contents(zipped(parts), options).books.at(0).stock == 3);
 }
 
 TEST_CASE("cells that a spreadsheet has converted or not computed refuse their row", "[import][xlsx]") {

@@ -90,7 +90,7 @@ struct FileSummary {
 /// Throws shop::CatalogFileError.
 http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
                          const std::atomic<bool>& cancelled) {
-    std::string body = R"({"rows":[)";
+    std::string body = R"({"rows":[)", if_known;
     FileSummary summary;
     std::size_t rows = 0;
     for (auto row = file.next(); row; row = file.next()) {
@@ -98,18 +98,22 @@ http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
         if (++rows > limits.rows_max)
             return too_many_books("The file has more than " + std::to_string(limits.rows_max) + " rows");
         if (row->left_out) continue;
+        const auto append_row = [&](std::string& list) {
+            if (list.ends_with('}')) list += ',';
+            list.append(R"({"line":)").append(std::to_string(row->line)).append(R"(,"book":)");
+            record::append_json(list, shop::to_patch(*row));
+            list += '}';
+        };
+        if (row->if_known) append_row(if_known);
         if (!row->problems.empty()) {
             ++summary.refused;
             for (shop::RowProblem& problem : row->problems)
                 if (summary.problems.size() < limits.problems_max)
                     summary.problems.push_back({std::move(problem)});
-            continue;
+        } else {
+            append_row(body);
         }
-        if (body.back() != '[') body += ',';
-        body.append(R"({"line":)").append(std::to_string(row->line)).append(R"(,"book":)");
-        record::append_json(body, shop::to_patch(*row));
-        body += '}';
-        if (body.size() > limits.answer_bytes_max)
+        if (body.size() + if_known.size() > limits.answer_bytes_max)
             return too_many_books("The books in the file take more than " +
                                   std::to_string(limits.answer_bytes_max) + " bytes");
     }
@@ -121,6 +125,7 @@ http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
     summary.remarks = file.remarks();
     summary.doubts = file.doubts();
     summary.counts_shelf = file.counts_shelf();
+    if (!if_known.empty()) body.append(R"(],"if_known":[)").append(if_known);
     body.append("],").append(record::to_members(summary)).append("}");
     return http::json_response(std::move(body));
 }
@@ -136,10 +141,11 @@ void BookFileOptions::read(http::Parameters& given) {
             given.refuse(std::string(name) + " must be FIELD=TEXT[,FIELD=TEXT]..., each field once.");
     }
     encoding = given.text({"encoding"}).value_or("");
-    const auto flag =
-        given.text({.name = "partial", .type = "boolean", .initial = "false"}).value_or("false");
-    if (flag != "true" && flag != "false") given.refuse("partial must be true or false.");
-    partial = flag == "true";
+    for (const auto& [name, into] : {std::pair{"partial", &partial}, {"round_prices", &rounds_prices}}) {
+        const auto flag = given.text({.name = name, .type = "boolean", .initial = "false"}).value_or("false");
+        if (flag != "true" && flag != "false") given.refuse(std::string(name) + " must be true or false.");
+        *into = flag == "true";
+    }
     if (partial) updates = {"price"};
     std::string wanted(shop::purpose_names.front());
     given.choice("purpose", wanted, shop::purpose_names);

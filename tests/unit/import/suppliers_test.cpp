@@ -1,0 +1,273 @@
+// Suppliers' ordinary files pass at once. Any other file gives the same numbers, or a question.
+#include <random>
+
+#include <catch2/catch.hpp>
+#include <unicode/unistr.h>
+
+#include <bookstore/base/text.hpp>
+
+#include "reading.hpp"
+
+namespace bookstore::shop::suppliers_test {
+namespace {
+
+using enum Purpose;
+using Pairs = std::map<std::string, std::string>;
+using Table = std::vector<Texts>;
+
+/// #, @ and ^ become ISBNs, and | a line end.
+CatalogFile opened(Purpose purpose, std::string_view file, Pairs rows = {}) {
+    CatalogFileOptions options = shop_in("EUR");
+    options.purpose = purpose;
+    options.merges_repeats = true;
+    options.today = "2030-06-05";
+    options.locale = "de-DE";
+    options.rows = std::move(rows);
+    const std::map<char, std::string> codes{
+        {'#', "9780141439587"}, {'@', "9780141439518"}, {'^', "9780141439471"}, {'|', "\n"}};
+    std::string text;
+    for (const char c : file)
+        text += codes.contains(c) ? codes.at(c) : std::string(1, c);
+    return {bytes(text), options};
+}
+
+/// Each book's number, or "?" for a question; else the code of the file's error. The shop has only "Emma",
+/// and the books with the first two ISBNs.
+std::string numbers(Purpose purpose, std::string_view file, Pairs rows = {}) {
+    std::string all;
+    try {
+        CatalogFile read = opened(purpose, file, std::move(rows));
+        while (const auto row = read.next()) {
+            const bool is_known = row->book.title == "Emma" || row->book.isbn.starts_with("97801414395");
+            if (row->left_out || (row->if_known && !is_known)) continue;
+            const bool is_open = !row->problems.empty() || (purpose == prices && row->keeps_cost);
+            all += all.empty() ? "" : " ";
+            all +=
+                is_open ? "?" : std::to_string(lists_quantities(purpose) ? row->book.stock : row->book.cost);
+        }
+    } catch (const CatalogFileError& error) {
+        return error.code;
+    }
+    return all;
+}
+
+std::vector<RowRemark> remarks_in(Purpose purpose, std::string_view file) {
+    CatalogFile read = opened(purpose, file);
+    while (read.next()) {
+    }
+    return read.remarks();
+}
+
+void check_all(const std::vector<std::tuple<Purpose, std::string, std::string>>& files) {
+    for (const auto& [purpose, file, expected] : files) {
+        INFO(file);
+        CHECK(numbers(purpose, file) == expected);
+    }
+}
+
+TEST_CASE("no part of its name dismisses a column", "[import]") {
+    for (const std::string name : {"Updated Price", "Price change", "Internet price", "Online", "Typed"})
+        CHECK(numbers(prices, "ISBN,Price," + name + "|#,10,11") == "ambiguous-columns");
+    for (const std::string name : {"Total Shipped", "Net qty", "In boxes", "Order filled", "Posted"})
+        CHECK(numbers(delivery, "ISBN,Qty," + name + "|#,3,1|@,5,2") == "ambiguous-columns");
+    check_all({{count, "ISBN,Stock,Total counted|#,3,2", "ambiguous-columns"},
+               {count, "ISBN,Stock,Physical stock|#,3,2", "2"},
+               {count, "ISBN,Counted,Final|#,3,2", "ambiguous-columns"},
+               {prices, "ISBN,Retail price,New price|#,10,11", "ambiguous-columns"},
+               {prices, "ISBN,Preis alt,Preis neu|#,10,11", "1100"},
+               {catalogue, R"({"title":"Emma","sellPrice":9.5,"categoryName":"Novels"})", "950"}});
+    CHECK(opened(catalogue, "title,sellPrice,categoryName|Emma,9,Novels").next().value().book.topic ==
+          "Novels");
+}
+
+TEST_CASE("arithmetic, percentages, weights and running numbers explain a column", "[import]") {
+    check_all({{prices, "ISBN,RRP,Discount,Yours|#,10.00,35%,6.50|@,20.00,40%,12.00", "1000 2000"},
+               {prices, "ISBN,RRP,Discount,Yours|#,10.00,35%,6.50|@,20.00,40%,19.00", "ambiguous-columns"},
+               {prices, "ISBN,PVP,IVA,Base|#,10.40,4,10.00", "1040"},
+               {prices, "ISBN,RRP,Qty,Sum|#,10.00,2,20.00|@,8.00,1,8.00", "1000 800"},
+               {count, "ISBN,Stock,RRP,Worth|#,2,10,20|@,1,8,8", "2 1"},
+               {delivery, "ISBN,Ordered,Qty,Owed|#,5,3,2|@,4,4,0", "3 4"},
+               {delivery, "ISBN,Ordered,Qty,Backordered|#,5,3,2|@,4,4,", "3 4"},
+               {delivery, "ISBN,Ordered,Qty,Rcvd|#,4,4,0|@,3,3,3", "ambiguous-columns"},
+               {delivery, "ISBN,Qty,Terms,Mass (kg)|#,5,5%,1|@,4,7%,2", "5 4"},
+               {delivery, "Seq,ISBN,Qty|1,#,5|2,@,4|3,^,9", "5 4 9"},
+               {delivery, "Seq,ISBN,Qty|1,#,5|2,@,4|2,^,9", "ambiguous-columns"}});
+}
+
+TEST_CASE("the only column that can be the quantity is the quantity", "[import]") {
+    check_all({{delivery, "ISBN,Units|#,3|@,2", "3 2"},
+               {delivery, "ISBN;Cantidad;Dto.|#;3;5|@;2;5", "3 2"},
+               {delivery, "ISBN;Antal;Pris|#;3;12,50|@;2;9,00", "3 2"},
+               {delivery, "ISBN;Antal;Sendt|#;3;3|@;2;1", "ambiguous-columns"},
+               {delivery, "ISBN;Ordered;Owing|#;3;1", "ambiguous-columns"}});
+    for (const std::string name : {"Due", "Qty still on order", "Qty in stock", "Pages", "Unit cost"})
+        CHECK(numbers(delivery, "ISBN," + name + "|#,3") == "no-number");
+}
+
+TEST_CASE("a row without a code is a book only if the shop has its title", "[import]") {
+    for (const std::string row :
+         {",Total units,5", ",Postage,1", "SHIP,Carriage,1", ",VAT 20%,", "Fiction,,", "Box 2 of 3", ",,2",
+          "Thank you, and, please, come again", "Gross weight,,3.5 kg"}) {
+        const std::string file = "ISBN,Title,Qty|#,Kim,2|" + row + "|@,Odes,3";
+        INFO(file);
+        CHECK(numbers(delivery, file) == "2 3");
+        CHECK(remarks_in(delivery, file).at(0).line == 3);
+    }
+    check_all({{delivery, "ISBN,Title,Qty|#,Kim,2|,Emma,4", "2 4"},
+               {delivery, "ISBN,Qty|#,2|Emma,4", "2 4"},
+               {delivery, "ISBN,Title,Qty,Rcvd|#,Kim,2,2|,Emma,4,3", "2 ?"},
+               {delivery, "ISBN,Title,Qty|#,Kim,2|,,7", "2 ?"},
+               {delivery, "ISBN,Title,Qty|#,Kim,2|9780141439588,Odes,7", "2 ?"},
+               {delivery, "ISBN,Title,Qty|#,Kim,2|To follow|Fiction|@,Odes,3", "2 ?"},
+               {delivery, "ISBN,Concepto,Qty|#,Paper Moons,2|Total,,2|«Paper Moons» sale aparte", "2 ?"},
+               {delivery, "Title,Qty|Kim,2|Odes,3", "2 3"},
+               {prices, "ISBN,Price|#,9|^,TBC", "900"},
+               {prices, "ISBN,Price|#,9|@,TBC", "900 ?"}});
+    CHECK(numbers(delivery, "ISBN,Title,Qty|#,Kim,2|,Zine,4", {{"3", "take"}}) == "2 4");
+}
+
+TEST_CASE("remarks are one question for their column, and references are none", "[import]") {
+    const char* file = "ISBN,Qty,Report|#,3,|@,2,signed|^,1,Due 15 Jan";
+    CHECK(numbers(delivery, file) == "3 ? ?");
+    const RowRemark remark = remarks_in(delivery, file).at(1);
+    CHECK(Texts{remark.text, remark.column} == Texts{"Report: Due 15 Jan", "Report"});
+    CHECK(numbers(delivery, file, {{"report", "take"}}) == "3 2 1");
+    CHECK(numbers(delivery, file, {{"Report", "skip"}, {"3", "1"}}) == "3 1");
+    CHECK(numbers(delivery, file, {{"Report", "ignore"}}) == "3 2 ?");
+    CHECK(numbers(delivery, "Credit note|ISBN,Qty,Notes|#,3,torn", {{"Notes", "take"}}) == "?");
+    check_all({{delivery, "ISBN,Qty,Report|#,3,|@,2,Not sent|^,1,Due 15 Jan", "3 ? ?"},
+               {delivery, "ISBN,Qty,Yours|#,3,PO 4711|@,2,PO 4711|^,1,Web 4790", "3 2 1"},
+               {delivery, "ISBN,Qty,Order ref|#,3,Stock|@,2,Stock|^,1,Mrs Roe", "3 2 1"}});
+    CHECK(remarks_in(prices, "ISBN,Price,Flag|#,3,Prize winner").at(0).text == "Flag: Prize winner");
+    const auto many =
+        remarks_in(prices, "id,Price,Flag|" + times(600, "1,3,Prize winner|") + "2,3,from July");
+    CHECK((many.size() == RowRemark::count_max / 2 + 1 && many.back().outcome == "asked"));
+}
+
+TEST_CASE("countries and dates make a price doubtful", "[import]") {
+    for (const std::string name : {"US SRP", "Price (UK)", "preis ch", "RRP_GBP", "CAN Price"})
+        CHECK(numbers(prices, "EAN," + name + "|#,27.00") == "?");
+    check_all({{prices, "EAN,€ (A),€ (D),CHF (UVP)|#,11,10,14", "1000"},
+               {prices, "EAN,Prix (FR)|#,11", "1100"},
+               {prices, "ISBN,Price,Date of change|#,22.00,2099-06-01", "?"},
+               {prices, "ISBN,Price,Starts|#,22.00,01.07.30", "?"},
+               {prices, "ISBN,Price,Expiry|#,22.00,2029-06-01", "?"},
+               {prices, "ISBN,Price,Day|#,22.00,2030-06-05", "2200"},
+               {prices, "Valid from 1st May 2030 until 30 June 2030|ISBN,Price|#,22", "2200"},
+               {prices, "Valid from 1st May 2030 until 31 May 2030|ISBN,Price|#,22", "?"},
+               {prices, "A partir del 1 de agosto de 2030|ISBN,PVP|#,22", "?"},
+               {prices, "Tarif au 1er février 2030|ISBN,Prix|#,22", "2200"},
+               {prices, "ISBN,RRP|#,22|Free over 100 net. Prices may change.", "2200"},
+               {prices, "ISBN,RRP|#,22|Prices excl. VAT", "2200 ?"},
+               {prices, "Trade price list|ISBN,RRP|#,22|Order from Marsh Books, from 5 copies", "2200"},
+               {prices, "ISBN,Title,Cost|#,Paper Moons,12", "cost-unit"},
+               {catalogue, "ISBN,Title,Cost|#,Paper Moons,12", "cost-unit"}});
+}
+
+TEST_CASE("a second header with other columns is a question", "[import]") {
+    const char* dues = "ISBN,Title,Qty|#,Kim,2|ISBN,Title,Due|@,Odes,3|ISBN,Title,Qty|^,Maps,4";
+    CHECK(numbers(delivery, dues) == "2 ? 4");
+    for (const char* key : {"3", "all"})
+        CHECK(numbers(delivery, dues, {{key, "skip"}}) == "2 4");
+    CHECK(numbers(delivery, dues, {{"3", "take"}}) == "2 ? 4");
+    const char* wider = "ISBN,Qty|#,2|Title,ISBN,RRP,Supplied|Odes,@,9,3";
+    CHECK(numbers(delivery, wider) == "2 ?");
+    CHECK(numbers(delivery, wider, {{"3", "take"}}) == "2 3");
+    CHECK(numbers(delivery, "ISBN,Qty|#,2|Qty,ISBN|3,@") == "2 3");
+}
+
+TEST_CASE("computed prices are rounded on request", "[import]") {
+    CatalogFileOptions options = shop_in("EUR");
+    const char* file = "Title;Price\nEmma;12,3456\nKim;9,995\nOdes;1.300";
+    CHECK_THAT(contents(file, options).problems.at(0), Catch::Contains("--round-prices"));
+    options.rounds_prices = true;
+    const Contents read = contents(file, options);
+    CHECK(std::vector{read.books.at(0).cost, read.books.at(1).cost, read.books.at(2).cost} ==
+          std::vector<std::int64_t>{1'235, 1'000, 130'000});
+    CHECK(contents("Title;Price\nOdes;1.300", options).books.empty());
+}
+
+std::string written(const Table& table, char separator = ';') {
+    std::string file;
+    for (const Texts& row : table) {
+        for (const std::string& cell : row)
+            (file += cell) += separator;
+        file.back() = '\n';
+    }
+    return file;
+}
+
+/// The first column names the books, and the second has their numbers.
+const std::vector<std::tuple<Purpose, Table, std::string>> passing{
+    {delivery,
+     {{"ISBN", "Qté livrée", "Titre"}, {"#", "4", "Été"}, {"@", "2", "Kim"}, {"^", "7", "Odes"}},
+     "4 2 7"},
+    {delivery, {{"EAN", "Qty", "RRP"}, {"#", "4", "9.50"}, {"@", "2", "12.00"}, {"^", "7", "8.00"}}, "4 2 7"},
+    {count, {{"ISBN", "Gezählt", "Bestand"}, {"#", "4", "5"}, {"@", "0", "1"}, {"^", "7", "7"}}, "4 0 7"},
+    {prices,
+     {{"ISBN", "Preis (D)", "Titel"}, {"#", "9.50", "Öl"}, {"@", "12", "Kim"}, {"^", "8", "Odes"}},
+     "950 1200 800"},
+    {catalogue,
+     {{"Title", "Price", "ISBN"}, {"Emma", "9.50", "#"}, {"Kim", "12", "@"}, {"Odes", "8", "^"}},
+     "950 1200 800"}};
+
+TEST_CASE("separator, encoding, letter case and title change nothing", "[import]") {
+    for (auto [purpose, table, expected] : passing) {
+        CAPTURE(written(table));
+        for (const char separator : {',', ';', '\t'})
+            CHECK(numbers(purpose, written(table, separator)) == expected);
+        for (const std::string& title :
+             {std::string("Tern Books Ltd|Account 4711;3 May 2030||"), times(21, "Tern|")})
+            CHECK(numbers(purpose, title + written(table)) == expected);
+        std::string windows(1'000, '\0');
+        const auto text = icu::UnicodeString::fromUTF8(written(table));
+        windows.resize(
+            static_cast<std::size_t>(text.extract(0, text.length(), windows.data(), 1'000, "windows-1252")));
+        CHECK(numbers(purpose, windows) == expected);
+        std::string upper;
+        CHECK(numbers(purpose, icu::UnicodeString(text).toUpper().toUTF8String(upper)) == expected);
+        CHECK(numbers(purpose, base::lower_ascii(written(table))) == expected);
+    }
+}
+
+TEST_CASE("a rearranged file gives the same numbers, or a question", "[import]") {
+    const Texts names{"Extra", "Updated", "Total sent", "Net figure", "Online", "Type B", "Check", "Zahl"},
+        remarks{"", "", "signed", "Not sent", "PO 4711", "Due 15 Jan", "Paperback"},
+        lines{"Fiction",  "Box 2", "Total;13", ";;Postage", "Thank you", "Backorders now supplied:",
+              "VAT;;4.20"};
+    const unsigned seed = GENERATE(1u, 2u);
+    std::mt19937 random(seed);
+    const auto any = [&](const Texts& texts) { return texts.at(random() % texts.size()); };
+    int same = 0, asked = 0;
+    for (int round = 0; round < 200; ++round) {
+        auto [purpose, table, expected] = passing.at(random() % (passing.size() - 1));
+        const auto add = [&, &rows = table](const std::string& name, const auto& value) {
+            for (Texts& row : rows)
+                row.push_back(&row == &rows.front() ? name : value(row));
+        };
+        if (random() % 3 == 0 && purpose != count) { // the usual name goes to numbers that do not hold
+            add(purpose == prices ? "Price" : "Quantity",
+                [&](const Texts&) { return any({"9", "10", "11"}); });
+            table[0][1] = any(names);
+        } else if (random() % 3 == 0) {
+            table[0][1] = purpose == count ? "Total counted" : any(names);
+        }
+        if (random() % 3 == 0) add("Report", [&](const Texts&) { return any(remarks); });
+        if (random() % 3 == 0) add("Terms", [&](const Texts&) { return any({"35%", "40%"}); });
+        if (random() % 4 == 0) add("Other", [&](const Texts&) { return any({"1", "7", "11.00", "320"}); });
+        const auto first = random() % table[0].size(), second = random() % table[0].size();
+        for (Texts& row : table)
+            std::swap(row[first], row[second]);
+        for (auto added = random() % 3; added > 0; --added)
+            table.insert(table.begin() + static_cast<int>(random() % (table.size() + 1)), {any(lines)});
+        const std::string file = written(table), read = numbers(purpose, file);
+        const bool asks = read.find_first_not_of("0123456789 ") != std::string::npos;
+        CAPTURE(seed, round, file, read);
+        CHECK((read == expected || asks));
+        ++(asks ? asked : same);
+    }
+    CHECK((same > 40 && asked > 40));
+}
+
+} // namespace
+} // namespace bookstore::shop::suppliers_test
