@@ -37,7 +37,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'quoteSample': {'notice': 'Hello'},
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
-EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
+EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'report': 'daily', 'file': ICON,
             'ahead': 'false', 'cannot_mail': 'false', 'locked_out': 'false',
             'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*', 'sort': 'title', 'in_stock': 'true', 'stock_max': 1, 'listed': 'true', 'ids': '2,1',
             'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true',
@@ -58,6 +58,7 @@ NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('ge
 FORM = {'Content-Type': 'application/x-www-form-urlencoded'}
 LARGE = ' ' * 70_000
 REFUSALS = [
+    ('reportDailyBackup', 404, dict(report='weekly')),
     ('searchTopic', 413, dict(topic='long')),
     ('lookup', 404, dict(item=99_999)),
     ('buyByGet', 404, dict(item=99_999)),
@@ -173,7 +174,7 @@ REFUSALS = [
 # The findings need a token only on the public listener (tests/unit/api/staff_test.cpp).
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
            ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
-           ('reportBackupBegun', 503), ('reportBackupStored', 503), ('readBookFile', 503), ('reportSales', 422)}
+           ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422)}
 
 
 def resolved(thing):

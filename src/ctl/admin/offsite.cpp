@@ -130,7 +130,7 @@ public:
     }
 
     /// `words`: separated by blanks.
-    awaitable<bool> attempt_words(std::string words, std::string last = "") {
+    awaitable<bool> attempt_words(const std::string& words, const std::string& last = "") {
         std::istringstream stream(words);
         std::vector<std::string> all{std::istream_iterator<std::string>(stream), {}};
         if (!last.empty()) all.push_back(last);

@@ -90,10 +90,6 @@ Handling read_commands(BackupSource& source, http::Request& request, LogPosition
     co_return http::Response{200, "application/octet-stream", {}, replication::encode(page)};
 }
 
-Handling refuse_report() {
-    co_return http::problem(404, "The reports are daily, offsite-stored, offsite-failed and offsite-ended.");
-}
-
 template <BackupSource::Report report>
 Handling record_report(BackupSource& source, http::Request&) {
     const bool recorded = co_await source.record(report);
@@ -103,11 +99,11 @@ Handling record_report(BackupSource& source, http::Request&) {
 
 Handling record_named_report(BackupSource& source, http::Request& request, ReportPath path) {
     using enum BackupSource::Report;
-    if (path.name == "daily") return record_report<daily>(source, request);
-    if (path.name == "offsite-stored") return record_report<offsite_stored>(source, request);
-    if (path.name == "offsite-failed") return record_report<offsite_failed>(source, request);
-    if (path.name == "offsite-ended") return record_report<offsite_ended>(source, request);
-    return refuse_report();
+    if (path.name == "daily") co_return co_await record_report<daily>(source, request);
+    if (path.name == "offsite-stored") co_return co_await record_report<offsite_stored>(source, request);
+    if (path.name == "offsite-failed") co_return co_await record_report<offsite_failed>(source, request);
+    if (path.name == "offsite-ended") co_return co_await record_report<offsite_ended>(source, request);
+    co_return http::problem(404, "The reports are daily, offsite-stored, offsite-failed and offsite-ended.");
 }
 
 Handling record_follower(BackupSource& source, http::Request& request, BackupSource::FollowerReport report) {
