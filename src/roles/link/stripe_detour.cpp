@@ -1,8 +1,11 @@
 #include "roles/link/stripe_detour.hpp"
 
+#include <deque>
+
 #include <prometheus/gauge.h>
 
 #include <bookstore/net/loop.hpp>
+#include <bookstore/net/promise.hpp>
 
 #include "roles/link/stripe_link.hpp"
 
@@ -16,16 +19,28 @@ bool is_stripe_failure(const outside::Reply& reply) {
     return reply.status == 0 || reply.status >= 500;
 }
 
-/// Frontends read sessions, refunds and disputes, and change only sessions. No caller gets more from the key.
+/// Frontends read sessions, refunds, disputes and charges, and change only sessions. No caller gets more.
 bool is_call_of_frontend(const StripeCall& wanted) {
     const std::string_view path = std::string_view(wanted.path).substr(0, wanted.path.find('?'));
     if (path.find_first_of(".%\\") != std::string_view::npos) return false;
     return path.starts_with(stripe::Session::path) ||
-           (!wanted.is_post &&
-            (path.starts_with(stripe::Refund::path) || path.starts_with(stripe::Dispute::path)));
+           (!wanted.is_post && (path.starts_with(stripe::Refund::path) ||
+                                path.starts_with(stripe::Dispute::path) || path.starts_with("/v1/charges/")));
 }
 
 } // namespace
+
+/// One call, which several hosts may make at once. Its running attempts own it.
+struct StripeDetour::Race {
+    outside::HttpCall request;
+    base::TimePoint deadline;
+    std::deque<std::optional<net::Endpoint>> untried; ///< nothing: this host
+    std::size_t running = 0;
+    outside::Reply best{.problem = "this host cannot connect, and no other got an answer",
+                        .cannot_connect = true};
+    net::Promise<outside::Reply> result;
+    std::unique_ptr<base::Timer> next_timer;
+};
 
 StripeDetour::StripeDetour(NodeContext& node)
     : node_(node),
@@ -53,22 +68,69 @@ boost::asio::awaitable<outside::Reply> StripeDetour::call(outside::HttpCall requ
 /// Every call to Stripe can be repeated: it reads, expires a session, or has an idempotency key.
 boost::asio::awaitable<outside::Reply> StripeDetour::route(outside::HttpCall request, bool tries_here_first,
                                                            base::TimePoint deadline) {
-    const std::vector<net::Endpoint> others = other_frontends();
-    outside::Reply reply{.problem = "this host cannot connect, and no other got an answer",
-                         .cannot_connect = true};
-    if (tries_here_first && !others.empty()) reply = co_await call_here(request, true, deadline);
+    auto race = std::make_shared<Race>();
+    race->request = std::move(request);
+    race->deadline = deadline;
+    for (const net::Endpoint& other : other_frontends())
+        race->untried.emplace(other == last_helper_ ? race->untried.begin() : race->untried.end(), other);
+    race->untried.emplace(tries_here_first ? race->untried.begin() : race->untried.end());
+    net::Promise<outside::Reply> result = race->result;
+    begin_attempt(race);
+    race.reset(); // a waiter must not hold its own promise
+    outside::Reply reply = co_await std::move(result).wait();
 
+    if (!is_stripe_failure(reply)) failing_.Set(0);
+    if (is_stripe_failure(reply)) schedule_probe();
+    co_return reply;
+}
+
+/// A slow attempt is not given up, because it may still be the first to succeed. The next one joins it.
+void StripeDetour::begin_attempt(const std::shared_ptr<Race>& race) {
+    const std::optional<net::Endpoint> host = race->untried.front();
+    race->untried.pop_front();
+    ++race->running;
+    if (!race->untried.empty())
+        race->next_timer =
+            node_.scheduler.after(node_.config.http.request_time / 3, [this, weak = std::weak_ptr(race)] {
+                if (const auto slow = weak.lock()) go_on(slow);
+            });
+    net::spawn(node_.executor, "Stripe call", [this, race, host] { return attempt(race, host); });
+}
+
+void StripeDetour::go_on(const std::shared_ptr<Race>& race) {
+    if (race->best.cannot_connect && !race->untried.empty() && node_.scheduler.now() < race->deadline)
+        begin_attempt(race);
+    else if (race->running == 0)
+        race->result.set(race->best);
+}
+
+boost::asio::awaitable<void> StripeDetour::attempt(std::shared_ptr<Race> race,
+                                                   std::optional<net::Endpoint> host) {
+    std::optional<outside::Reply> reply;
+    if (host)
+        reply = co_await call_through(*host, race->request, race->deadline);
+    else
+        reply = co_await call_here(race->request, race->deadline);
+    --race->running;
+    if (race->result.given()) co_return;
+    if (reply && (race->best.cannot_connect || reply->status != 0)) race->best = std::move(*reply);
+    // Stripe may answer 409 or 429 only because another attempt is running.
+    if (const int status = race->best.status; status != 0 && status != 409 && status != 429)
+        race->result.set(race->best);
+    else
+        go_on(race);
+}
+
+boost::asio::awaitable<std::optional<outside::Reply>>
+StripeDetour::call_through(net::Endpoint other, outside::HttpCall request, base::TimePoint deadline) {
     StripeCall wanted{request.verb == http::Verb::post,
                       request.url.substr(node_.config.stripe.api_url.size()), request.body, ""};
     for (const auto& [name, value] : request.headers)
         if (name == "Idempotency-Key") wanted.idempotency_key = value;
-    const auto goes_on = [&] { return reply.cannot_connect && node_.scheduler.now() < deadline; };
-    for (std::size_t first = failed_peers_, next = first; next < first + others.size() && goes_on(); ++next) {
-        const net::Endpoint& other = others[next % others.size()];
-        auto answer = co_await call_process(node_.transport, other, method::call_stripe, wanted, deadline);
-        failed_peers_ = answer ? next : next + 1;
-        if (!answer) continue;
-        reply = {static_cast<int>(answer->status), std::move(answer->body)};
+    auto answer = co_await call_process(node_.transport, other, method::call_stripe, wanted, deadline);
+    if (!answer) co_return std::nullopt;
+    last_helper_ = other;
+    if (is_cut_off_) { // otherwise Stripe may only have been slow
         if (log_limit_.pass(node_.scheduler.now()))
             base::log::warning("this host cannot connect to Stripe: calling it through another frontend",
                                {{"through", net::to_string(other)}});
@@ -77,16 +139,12 @@ boost::asio::awaitable<outside::Reply> StripeDetour::route(outside::HttpCall req
                    "When this frontend last called Stripe through another one")
             .Set(base::unix_seconds(node_.scheduler.wall_now()));
     }
-    if (goes_on()) reply = co_await call_here(std::move(request), false, deadline);
-
-    if (!is_stripe_failure(reply)) failing_.Set(0);
-    if (is_stripe_failure(reply)) schedule_probe();
+    outside::Reply reply{static_cast<int>(answer->status), std::move(answer->body)};
     co_return reply;
 }
 
-boost::asio::awaitable<outside::Reply> StripeDetour::call_here(outside::HttpCall request, bool is_brief,
+boost::asio::awaitable<outside::Reply> StripeDetour::call_here(outside::HttpCall request,
                                                                base::TimePoint deadline) {
-    if (is_brief) request.connect_time = std::min(request.connect_time, node_.config.http.request_time / 3);
     outside::Reply reply = co_await node_.outside->call(std::move(request), deadline);
     is_cut_off_ = reply.cannot_connect;
     if (is_cut_off_) schedule_probe();
@@ -100,7 +158,7 @@ Call<StripeAnswer> StripeDetour::call_for_other(StripeCall wanted, base::TimePoi
                                   std::move(wanted.path), std::move(wanted.body),
                                   std::move(wanted.idempotency_key)};
     outside::HttpCall own = stripe::to_call(request, node_.config.stripe);
-    outside::Reply reply = co_await call_here(std::move(own), true, deadline);
+    outside::Reply reply = co_await call_here(std::move(own), deadline);
     if (reply.status == 0) co_return reply.cannot_connect ? base::Errc::unreachable : base::Errc::timed_out;
     StripeAnswer answer{static_cast<std::uint64_t>(reply.status), std::move(reply.body)};
     co_return answer;

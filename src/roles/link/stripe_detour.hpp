@@ -25,12 +25,18 @@ public:
     }
 
 private:
+    struct Race;
+
     /// `tries_here_first`: also if this host could not connect the last time.
     boost::asio::awaitable<outside::Reply> route(outside::HttpCall request, bool tries_here_first,
                                                  base::TimePoint deadline);
-    /// `is_brief`: gives up connecting early, so that another host has time left.
-    boost::asio::awaitable<outside::Reply> call_here(outside::HttpCall request, bool is_brief,
-                                                     base::TimePoint deadline);
+    void begin_attempt(const std::shared_ptr<Race>& race);
+    void go_on(const std::shared_ptr<Race>& race);
+    boost::asio::awaitable<void> attempt(std::shared_ptr<Race> race, std::optional<net::Endpoint> host);
+    /// Nothing: `other` has no answer from Stripe.
+    boost::asio::awaitable<std::optional<outside::Reply>>
+    call_through(net::Endpoint other, outside::HttpCall request, base::TimePoint deadline);
+    boost::asio::awaitable<outside::Reply> call_here(outside::HttpCall request, base::TimePoint deadline);
     Call<StripeAnswer> call_for_other(StripeCall wanted, base::TimePoint deadline);
     std::vector<net::Endpoint> other_frontends() const;
     void schedule_probe();
@@ -38,8 +44,8 @@ private:
 
     NodeContext node_;
     prometheus::Gauge& failing_;
-    bool is_cut_off_ = false;      ///< this host's last call could not connect
-    std::size_t failed_peers_ = 0; ///< so that the next call begins behind them
+    bool is_cut_off_ = false;   ///< this host's last call could not connect
+    net::Endpoint last_helper_; ///< is asked before the other frontends
     bool is_stopped_ = false;
     std::unique_ptr<base::Timer> probe_timer_; ///< null: no probe is due
     base::LogLimit log_limit_{std::chrono::minutes(10)};

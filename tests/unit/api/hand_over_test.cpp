@@ -88,6 +88,36 @@ TEST_CASE("a frontend that cannot connect to Stripe sells by card through anothe
     CHECK(base::unix_seconds(shop.now()) - base::unix_seconds(before) < 1); // it has tried no other
 }
 
+TEST_CASE("a slow way to Stripe still sells, and is not called a fault", "[api][hand-over]") {
+    Shop shop({.frontends = 3, .settings = paying + "[http]\nrequest-ms = 3000\n", .books = one_book});
+    const base::Duration delay = base::milliseconds(GENERATE(1'200, 2'500));
+    const bool is_connecting = GENERATE(true, false);
+    (is_connecting ? shop.outside.slow_connect_time : shop.outside.answer_time) = delay;
+    const std::string session = begin_by_card(shop);
+    shop.run_for(base::seconds(5));
+    CHECK(shop.outside.stripe.pay(session, shop.now()));
+    CHECK_THAT(shop.staff.get("/v1/findings").response.body, !Catch::Contains("cannot-connect"));
+}
+
+TEST_CASE("the object of every thin event is read through another frontend", "[api][hand-over]") {
+    Shop shop({.frontends = 2, .settings = paying});
+    shop.outside.unconnected = {"frontend-0"};
+    for (const auto& [type, path] : {std::pair{"checkout.session.completed", "/v1/checkout/sessions/x_1"},
+                                     std::pair{"refund.failed", "/v1/refunds/x_1"},
+                                     std::pair{"charge.dispute.created", "/v1/disputes/x_1"},
+                                     std::pair{"charge.refunded", "/v1/charges/x_1"}}) {
+        const std::string event =
+            R"({"related_object": {"id": "x_1"}, "type": "v1.)" + std::string(type) + "\"}";
+        shop.guest.with("Stripe-Signature", shop.outside.stripe.signature(event, shop.now()))
+            .post("/v1/stripe/events", event)
+            .expect(200);
+        std::string urls;
+        for (const outside::HttpCall& call : shop.outside.stripe_calls)
+            urls += call.url;
+        CHECK_THAT(urls, Catch::Contains(path));
+    }
+}
+
 TEST_CASE("the owner learns that Stripe fails for all hosts, and that it is back", "[api][hand-over]") {
     const std::string owner = "owner@books.example";
     Shop shop({.frontends = 2, .settings = calling_out + "alerts = " + owner + "\n" + calm_timers});
@@ -96,7 +126,7 @@ TEST_CASE("the owner learns that Stripe fails for all hosts, and that it is back
     shop.run_for(minutes(2));
     buy_on_invoice(shop, 1);
     REQUIRE(shop.outside.mails_to(owner).size() == 1);
-    CHECK_THAT(shop.outside.mails_to(owner)[0].text, Catch::Contains("Stripe cannot be reached"));
+    CHECK_THAT(shop.outside.mails_to(owner)[0].text, Catch::Contains("A server cannot reach Stripe"));
     shop.outside.stripe_failure.reset();
     shop.run_for(base::seconds(25));
     CHECK_THAT(shop.staff.get("/v1/findings").response.body, !Catch::Contains("stripe-unreachable"));

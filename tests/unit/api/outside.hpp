@@ -36,6 +36,9 @@ struct Outside {
     std::set<std::string> unconnected; ///< these processes can connect to none of the servers
     base::Duration connect_time{};     ///< until they know it
 
+    base::Duration slow_connect_time{}; ///< of the HTTP calls that can connect
+    base::Duration answer_time{};       ///< after the server has handled such a call
+
     int webhook_status = 204;
     std::vector<outside::HttpCall> webhooks; ///< every attempt
 

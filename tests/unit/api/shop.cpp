@@ -109,8 +109,14 @@ public:
 
     awaitable<outside::Reply> call(outside::HttpCall request, base::TimePoint /*deadline*/) override {
         if (is_unconnected()) co_return co_await fail_to_connect(request.connect_time);
-        co_await net::sleep_until(loop_, loop_.now() + latency);
-        co_return world_.outside.answer(request, world_.clock.wall(world_.schedule.now()));
+        const base::Duration connecting = std::min(world_.outside.slow_connect_time, request.connect_time);
+        co_await net::sleep_until(loop_, loop_.now() + latency + connecting);
+        outside::Reply reply{.problem = "cannot connect in time", .cannot_connect = true};
+        if (connecting < request.connect_time)
+            reply = world_.outside.answer(request, world_.clock.wall(world_.schedule.now()));
+        if (world_.outside.answer_time > base::Duration{})
+            co_await net::sleep_until(loop_, loop_.now() + world_.outside.answer_time);
+        co_return reply;
     }
 
     awaitable<outside::Reply> send(cluster::MailSettings /*server*/, outside::Mail mail,
