@@ -381,10 +381,11 @@ void check_stuck_work(const Facts& facts, Check& check) {
     }
     for (const Process& process : facts.processes)
         if (total(process, "bookstored_stripe_failing") > 0)
-            check.error("stripe-unreachable", place_of(process),
-                        "its calls to Stripe fail, and no other host can make them, so nobody can pay online",
-                        "see status.stripe.com, and check firewall and DNS of the hosts; journalctl -u " +
-                            unit_of(process) + " has the reason");
+            check.error(
+                "stripe-unreachable", place_of(process),
+                "its calls to Stripe fail, and no other frontend makes them, so online payments fail there",
+                "see status.stripe.com, and check firewall and DNS of the hosts; journalctl -u " +
+                    unit_of(process) + " has the reason");
     for (const Process& process : facts.processes)
         for (const Sample& sample : samples_of(process, "bookstored_unsent_mails"))
             if (const bool waits = label(sample, "status") == "waiting"; sample.value > 0)
