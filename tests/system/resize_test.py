@@ -310,6 +310,9 @@ class RemovedWhileDead(unittest.TestCase):
         wait_until(lambda: frontend.get('/v1/findings').json()['findings'] == [], what='its silence')
         self.assertIn('retired: ', frontend.readiness())
         self.assertIn('was removed from the shop', frontend.log.read_text())
+        for witness in (1, 2):
+            shop.frontend(witness).kill()
+        wait_until(lambda: frontend.get('/v1/findings').json()['findings'], what='its findings, once nobody says so')
 
 
 class Upgraded(unittest.TestCase):

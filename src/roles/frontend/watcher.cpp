@@ -30,6 +30,13 @@ findings::Process known_by_heartbeats(const cluster::ReplicaView& replica) {
     return process;
 }
 
+bool is_reported_as_retired(const findings::Facts& facts, const std::string& name) {
+    return std::ranges::any_of(facts.processes, [&](const findings::Process& process) {
+        const auto retired = member_or_default<std::vector<std::string>>(process.status, "retired");
+        return std::ranges::count(retired, name) > 0;
+    });
+}
+
 boost::json::value time_or_null(double seconds) {
     if (seconds == 0) return nullptr;
     return boost::json::value(base::to_iso8601(base::WallTime{std::llround(seconds * 1'000)}));
@@ -149,10 +156,6 @@ awaitable<void> Watcher::ask(std::string name, net::Endpoint endpoint) {
             known->take_metrics(report->metrics, asked, context_.scheduler.wall_now());
             boost::system::error_code ignored; // it stays null
             known->status = boost::json::parse(report->status, ignored);
-            const auto retired = member_or_default<std::vector<std::string>>(known->status, "retired");
-            if (std::ranges::count(retired, context_.config.name()) > 0 && !std::exchange(is_retired_, true))
-                base::log::warning(
-                    "this frontend was removed from the shop, and reports no findings; stop it");
         }
     }
     if (--calls_ > 0) co_return;
@@ -180,6 +183,11 @@ awaitable<void> Watcher::wait_for_answers() {
 
 std::vector<findings::Finding> Watcher::examine(boost::json::object status) {
     facts_.now = base::unix_seconds(context_.scheduler.wall_now());
+    const bool was_retired = is_retired_;
+    is_retired_ = !member_or_default<bool>(status["lease"], "live") &&
+                  is_reported_as_retired(facts_, context_.config.name());
+    if (is_retired_ && !was_retired)
+        base::log::warning("this frontend was removed from the shop, and reports no findings; stop it");
     const auto self = std::ranges::find(facts_.processes, context_.config.name(), &findings::Process::name);
     if (self == facts_.processes.end() || is_retired_) return {}; // it is retired
     status["paused"] = settings_.last()->settings.paused;
