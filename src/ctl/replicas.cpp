@@ -70,12 +70,6 @@ awaitable<base::result<http::Response>> send_to(Context& context, const net::End
 awaitable<std::optional<int>> ReplicaSnapshot::rank() {
     const auto answer =
         co_await send_to(*context_, replica_.endpoint, secret_, http::Verb::get, "/heartbeat");
-    if (answer && answer->status == 401 && secret_.empty()) {
-        const std::filesystem::path& file = context_->options.shop.secret_file;
-        throw CommandFailed(replica_.name() + " wants the cluster's credential" +
-                            (file.empty() ? "; give --config and --secret-file"
-                                          : ", but this user cannot read " + file.string() + "; use sudo"));
-    }
     if (!answer || answer->status != 200) co_return std::nullopt;
     const auto heartbeat = roles::parse_heartbeat(answer->body);
     if (!heartbeat || !heartbeat->ready) co_return std::nullopt;

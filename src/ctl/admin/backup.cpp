@@ -82,6 +82,21 @@ awaitable<BackupPart> copy(Context& context, ReplicaSnapshot& from, BackupTarget
     co_return part;
 }
 
+/// What a user without the cluster's credential must do, if a replica of `role` wants it. Otherwise empty.
+awaitable<std::string> credential_advice(Context& context, const std::vector<ReplicaAddress>& replicas,
+                                         std::string role) {
+    const std::string file = context.options.shop.secret_file.string();
+    const std::string advice = file.empty() ? "; give --config and --secret-file"
+                                            : ", but this user cannot read " + file + "; use sudo";
+    for (const ReplicaAddress& replica : replicas) {
+        if (replica.role != role) continue;
+        const auto answer = co_await send_to(context, replica.endpoint, "", http::Verb::get, "/heartbeat");
+        if (answer && answer->status == 401)
+            co_return replica.name() + " wants the cluster's credential" + advice;
+    }
+    co_return std::string();
+}
+
 /// Prefers followers, because the leader has more work. Waits up to --timeout for a replica that serves,
 /// because none does during an election.
 awaitable<ReplicaSnapshot> begin_snapshot(Context& context, const std::vector<ReplicaAddress>& replicas,
@@ -104,6 +119,10 @@ awaitable<ReplicaSnapshot> begin_snapshot(Context& context, const std::vector<Re
             } catch (const ReplicaUnavailable& failure) {
                 cause = std::string("; ") + failure.what();
             }
+        }
+        if (last_round && by_rank.empty() && secret.empty()) {
+            const std::string advice = co_await credential_advice(context, replicas, role);
+            if (!advice.empty()) throw CommandFailed(advice);
         }
         if (last_round)
             throw CommandFailed("no replica of the " + role + " group serves" + cause +
