@@ -4,7 +4,6 @@
 #include <array>
 #include <sstream>
 
-#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/url/parse.hpp>
 
 #include <bookstore/base/money.hpp>
@@ -177,8 +176,8 @@ void set_mail_greeting(Config& config, const std::string& text) {
 }
 
 void set_mail_login(Config& config, const std::string& text) {
-    constexpr std::array<std::string_view, 6> known{"", "PLAIN", "LOGIN", "CRAM-MD5", "DIGEST-MD5", "NTLM"};
-    config.mail.login = boost::to_upper_copy(text, std::locale::classic());
+    constexpr std::array<std::string_view, 6> known{"", "plain", "login", "cram-md5", "digest-md5", "ntlm"};
+    config.mail.login = base::lower_ascii(text);
     if (std::ranges::count(known, config.mail.login) == 0) throw std::invalid_argument(text);
 }
 

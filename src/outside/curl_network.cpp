@@ -6,6 +6,7 @@
 #include <set>
 #include <thread>
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <curl/curl.h>
@@ -248,7 +249,8 @@ private:
     /// offers a challenge never gets the password in plain text.
     void choose_login() {
         std::string options = is_encrypted() != quirks_.second_login ? "AUTH=PLAIN;AUTH=LOGIN" : "AUTH=*";
-        if (!server_.login.empty()) options = "AUTH=" + server_.login;
+        if (!server_.login.empty())
+            options = "AUTH=" + boost::to_upper_copy(server_.login, std::locale::classic());
         set(CURLOPT_LOGIN_OPTIONS, options.c_str());
         if (is_encrypted() || !quirks_.second_login) return;
         set(CURLOPT_USE_SSL, long{CURLUSESSL_ALL});

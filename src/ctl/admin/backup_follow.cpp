@@ -304,6 +304,8 @@ cluster::MailSettings BackupFollower::mail_settings() const {
     cluster::MailSettings mail{
         shop_.one("mail.server"), shop_.one("mail.user"), "", own("mail.password-file"),
         own("mail.ca-file"),      shop_.one("mail.from"), "", shop_.one("about.alerts")};
+    mail.greeting = shop_.one("mail.greeting");
+    mail.login = shop_.one("mail.login");
     if (!mail.ca_file.empty() && !exists(mail.ca_file))
         mail.ca_file = shop_.one("mail.ca-file"); // it is no secret
     for (const auto& file : {mail.password_file, mail.ca_file})
