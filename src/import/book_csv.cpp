@@ -26,16 +26,6 @@ bool begins_formula(std::string_view text) {
     return std::ranges::any_of(signs, [&](std::string_view sign) { return text.starts_with(sign); });
 }
 
-std::string quoted_cell(std::string text) {
-    if (text.find_first_of(",;\t\"\r\n") == std::string::npos) return text;
-    return '"' + files::replaced(text, "\"", "\"\"") + '"';
-}
-
-/// For a file that is read back: the reader removes only an apostrophe at the start.
-std::string book_text(const std::string& text) {
-    return quoted_cell(files::needs_apostrophe(text) ? '\'' + text : text);
-}
-
 } // namespace
 
 std::string csv_text(std::string_view text) {
@@ -44,7 +34,18 @@ std::string csv_text(std::string_view text) {
         if (may_begin_cell(text, at) && begins_formula(text.substr(at))) guarded += '\'';
         guarded += text[at];
     }
-    return quoted_cell(std::move(guarded));
+    if (guarded.find_first_of(",;\t\"\r\n") == std::string::npos) return guarded;
+    return '"' + files::replaced(guarded, "\"", "\"\"") + '"';
+}
+
+std::string without_csv_guards(std::string_view cell) {
+    std::string text;
+    for (std::size_t at = 0; at < cell.size(); ++at)
+        if (cell[at] != '\'' || !may_begin_cell(cell, at) || !begins_formula(cell.substr(at)))
+            text += cell[at];
+    if (cell.starts_with('\'') && !begins_formula(cell) && files::needs_apostrophe(text.substr(1)))
+        text.erase(0, 1);
+    return text;
 }
 
 std::string csv_price(std::int64_t amount, int decimals) {
@@ -67,15 +68,15 @@ std::string csv_cell(const Book& book, int decimals) {
     else if constexpr (F::name == "isbn") // with a hyphen it is no number, which a spreadsheet would round
         return value.size() > 3 ? value.substr(0, 3) + '-' + value.substr(3) : value;
     else if constexpr (F::name == "published") // a year may be a number
-        return value.size() == 4 && !value.starts_with('0') ? value : book_text(value);
+        return value.size() == 4 && !value.starts_with('0') ? value : csv_text(value);
     else if constexpr (F::name == "authors")
-        return book_text(files::join_exported_authors(value));
+        return csv_text(files::join_exported_authors(value));
     else if constexpr (std::is_same_v<typename F::Type, bool>)
         return value ? "true" : "false";
     else if constexpr (record::Number<typename F::Type>)
         return std::to_string(value);
     else
-        return book_text(value);
+        return csv_text(value);
 }
 
 } // namespace

@@ -14,6 +14,8 @@ inline constexpr std::string_view csv_byte_order_mark = "\xef\xbb\xbf";
 
 /// A cell that a spreadsheet shows as text and does not evaluate, whichever separator it assumes.
 std::string csv_text(std::string_view text);
+/// The text that csv_text() was given, from the cell without its quotes.
+std::string without_csv_guards(std::string_view cell);
 /// 1250 with two `decimals` is 12.50.
 std::string csv_price(std::int64_t amount, int decimals);
 

@@ -86,8 +86,8 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
         field, "id price cost stock location isbn barcode sku published listed orderable arrives surcharge");
     if (!cell.display.empty() && (!is_number || !cell.decimals)) cell = {cell.display};
     const bool is_own = columns_.system == System::own;
-    const bool has_apostrophes = is_own || columns_.system == System::woocommerce;
-    if (has_apostrophes && cell.text.starts_with('\'') &&
+    if (is_own) cell.text = without_csv_guards(cell.text);
+    if (columns_.system == System::woocommerce && cell.text.starts_with('\'') &&
         needs_apostrophe(std::string_view(cell.text).substr(1)))
         cell.text.erase(0, 1);
     if (field == "description" && !is_own)

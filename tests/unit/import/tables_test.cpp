@@ -225,7 +225,7 @@ TEST_CASE("an export reads back unchanged", "[import]") {
     const std::string text =
         GENERATE(as<std::string>{}, "Emma", "=1+1", "+1", "-ish", "@home", "'Tis", "'48", "''", "'=x", "1984",
                  "11/22/63", "May 5", "TRUE", "=\"1\"", "a, b; c|d", "a\\;b\\", "\"Quoted\"",
-                 "<b>x</b> &amp;", "Total", "Karl Marx, Friedrich Engels");
+                 "<b>x</b> &amp;", "Total", "Karl Marx, Friedrich Engels", "Ann;=1+1;", "a;'-b", "＝1");
     const int decimals = GENERATE(0, 2, 3);
     INFO(text);
     Book full{ItemId{7},
