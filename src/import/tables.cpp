@@ -142,7 +142,8 @@ void compare_rivals(Columns& columns, const std::vector<Cell>& names, const Text
 bool has_isbn(const TextRecord& row) {
     return std::ranges::any_of(row.cells, [](const Cell& cell) {
         const std::string text = replaced(cell.text.substr(0, 1'000), "-", "");
-        return parse_isbn_cell(unwrapped(text), false).destroyed || parse_isbn(text) ||
+        return (has_any_part(text, "+12") && parse_isbn_cell(unwrapped(text), false).destroyed) ||
+               parse_isbn(text) ||
                std::ranges::any_of(split(text, " ,;|\t\r\n\"'"), [](std::string_view word) {
                    return word.size() >= 12 && is_among(word.substr(0, 3), "978 979");
                });

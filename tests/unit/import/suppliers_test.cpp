@@ -106,8 +106,8 @@ TEST_CASE("the only column that can be the quantity is the quantity", "[import]"
 
 TEST_CASE("a row without a code is a book only if the shop has its title", "[import]") {
     for (const std::string row :
-         {",Total units,5", ",Postage,1", "SHIP,Carriage,1", ",VAT 20%,", "Fiction,,", "Box 2 of 3", ",,2",
-          "Thank you, and, please, come again", "Gross weight,,3.5 kg"}) {
+         {",Total units,5", ",Postage,1", ",Packing,1.00E+00", "SHIP,Carriage,1", ",VAT 20%,", "Fiction,,",
+          "Box 2 of 3", ",,2", "Thank you, and, please, come again", "Gross weight,,3.5 kg"}) {
         const std::string file = "ISBN,Title,Qty|#,Kim,2|" + row + "|@,Odes,3";
         INFO(file);
         CHECK(numbers(delivery, file) == "2 3");
