@@ -8,6 +8,7 @@ import time
 import unittest
 from pathlib import Path
 
+from support import http
 from support.shop import BIN, TOP, wait_until
 
 FOLDER = TOP / 'scripts' / 'container'
@@ -105,6 +106,19 @@ class Containers(unittest.TestCase):
         wait_until(lambda: bookstorectl('buy', 2, command=run).returncode == 0, what='a purchase after the removal')
         self.assertEqual(order, bookstorectl('--output=json', 'buy', 2, '--key=before-the-removal'))
         bookstorectl('audit', '--wait=60')
+
+
+class Lab(unittest.TestCase):
+    def test_the_lab_is_published_on_loopback_only(self):
+        lab = ('--file', FOLDER / 'lab.yaml', '--project-name', 'bookstored-lab-test')
+        self.addCleanup(compose, *lab, 'down')
+        compose(*lab, 'up', '--detach')
+        wait_until(lambda: 'The shop is open' in compose(*lab, 'logs'), what='the open shop')
+        self.assertEqual('127.0.0.1:3280', compose(*lab, 'port', 'lab', 3280))
+        self.assertEqual(200, http.request('127.0.0.1:3281', 'GET', '/v1/books/2', repeat=True).status)
+        self.assertEqual(200, http.request('127.0.0.1:3280', 'POST', '/command', {'command': 'kill catalog-1'}).status)
+        compose(*lab, 'stop')
+        self.assertIn(', lost 0', compose(*lab, 'logs'))
 
 
 if __name__ == '__main__':

@@ -313,6 +313,8 @@ class DemoTest(unittest.TestCase):
                                 (['split', *demo.names], 'no process is left'), (['buy', 'order-0'], 'only frontends'),
                                 (['buy', 'frontend-0', 'twice'], 'lose-answer or split-leader'), (['stock', 'many'], 'the number of copies'),
                                 (['repeat', 'frontend-0'], 'no purchase to repeat'), (['start', 'customers'], 'are not stopped'),
+                                (['invalidation', 'on'], 'is on already'), (['reset', 'counts'], 'no safeguard was left out'),
+                                (['recover', 'frontend-0'], 'a disk and a vote'), (['buy', 'frontend-0', 'lose-answer', 'split-leader'], 'one fault'),
                                 (['add', 'frontend'], 'add catalog or add order'), (['retire', 'frontend-0'], 'keeps its frontends')):
                 refused = command(demo.port, *words)
                 self.assertEqual(1, refused.returncode)

@@ -2,6 +2,7 @@
 #include <array>
 #include <csignal>
 #include <cstdlib>
+#include <fstream>
 #include <optional>
 #include <span>
 
@@ -17,23 +18,16 @@
 #include <spawn.h>
 #include <unistd.h>
 
-#include <bookstore/http/problem.hpp>
-#include <bookstore/http/server.hpp>
-#include <bookstore/http/static_files.hpp>
-#include <bookstore/protocol/http_api.hpp>
-
 #include "ctl/shop_api.hpp"
 #include "lab/demo/demo_cluster.hpp"
 #include "lab/demo/demo_commands.hpp"
 #include "lab/demo/demo_customers.hpp"
+#include "lab/demo/demo_page.hpp"
 #include "lab/demo/demo_timeline.hpp"
 #include "net/asio.hpp"
 
 namespace bookstore::ctl {
 namespace demo {
-
-extern const std::span<const http::StaticFile> page_files; ///< src/web/dist/bookstorectl; see CMakeLists.txt
-
 namespace {
 
 using boost::asio::awaitable;
@@ -41,9 +35,31 @@ namespace json = boost::json;
 
 constexpr std::int64_t default_port = 3280;
 
-std::uint16_t port_of(const Options& options) {
+/// The page's. The shop has the next port.
+net::Endpoint page_address(const Options& options) {
     constexpr std::int64_t port_min = 1'024, port_max = 65'535 - 3 * Layout::processes_max;
-    return static_cast<std::uint16_t>(options.number("port", default_port, port_min, port_max));
+    const std::string host = options.setting("listen").value_or("127.0.0.1");
+    const std::int64_t port =
+        options.number("port", default_port, port_min, port_max - (host == "127.0.0.1" ? 0 : 2));
+    net::Endpoint address{host, static_cast<std::uint16_t>(port)};
+    if (!net::is_numeric(address))
+        throw UsageError("--listen=" + host + ": allowed is an IP address without a port, e.g. 0.0.0.0");
+    return address;
+}
+
+/// Empty without --export. Refuses now what would fail after all lessons.
+std::filesystem::path export_file(const Options& options) {
+    const auto name = options.setting("export");
+    if (!name) return {};
+    if (options.has("layout") || options.has("listen") || options.has("replay"))
+        throw UsageError("--export records a lab of its own; leave out --layout, --listen and --replay");
+    std::filesystem::path file = std::filesystem::current_path() / *name;
+    std::error_code ignored;
+    const std::filesystem::path needed =
+        std::filesystem::exists(file, ignored) ? file : file.parent_path() / "";
+    if (std::filesystem::is_directory(file, ignored) || ::access(needed.c_str(), W_OK) != 0)
+        throw UsageError("--export=" + *name + ": allowed is a file that can be written");
+    return file;
 }
 
 std::vector<std::string> split_words(const std::string& text) {
@@ -56,80 +72,6 @@ std::vector<std::string> split_words(const std::string& text) {
 std::int64_t whole_ms(base::Duration time) {
     return std::chrono::duration_cast<base::milliseconds>(time).count();
 }
-
-// The page
-
-/// Serves the page on loopback.
-class PageServer {
-public:
-    /// `execute`: what people type or click, and its result; none in a replay. All arguments outlive the
-    /// server. Throws std::system_error when the port is in use.
-    PageServer(const Context& context, const Timeline& timeline,
-               std::function<json::object(const std::string& command)> execute)
-        : timeline_(timeline),
-          execute_(std::move(execute)),
-          router_(routes(), {}),
-          server_(context.loop, context.scheduler, router_, {}, metrics_),
-          address_(server_.listen({"127.0.0.1", port_of(context.options)})) {}
-
-    std::string url() const { return "http://" + net::to_string(address_) + "/"; }
-
-private:
-    std::vector<http::Route> routes() {
-        using enum http::Verb;
-        const http::HtmlPage page(http::content_of(page_files, "lab.html"), {});
-        return {
-            {get, "/", [page](const http::Request& request) { return page.respond(request); }},
-            {get, "/web/{file}",
-             [](const http::Request& request) { return http::static_file_response(page_files, request); }},
-            {get, "/cluster", [this](const http::Request&) { return cluster(); }},
-            {get, "/timeline", [this](const http::Request& request) { return moments(request); }},
-            {post, "/command", [this](const http::Request& request) { return command(request); }}};
-    }
-
-    http::Response cluster() const {
-        json::object cluster = json::parse(timeline_.cluster()).as_object();
-        cluster["replay"] = !execute_;
-        return http::json_response(json::serialize(cluster));
-    }
-
-    http::Response moments(const http::Request& request) const {
-        const std::string after(request.parameter("after").value_or("-1"));
-        std::int64_t time = 0;
-        try {
-            time = parse_integer("after", after, -1, INT64_MAX);
-        } catch (const UsageError& e) {
-            return http::problem(400, e.what());
-        }
-        return http::Response{200, "application/x-ndjson", {}, timeline_.after(time)};
-    }
-
-    /// Only JSON is accepted: browsers do not let pages of other origins send it.
-    http::Response command(const http::Request& request) const {
-        if (!execute_) return http::problem(409, "A recording cannot be changed.");
-        if (!request.header("Content-Type"))
-            return http::problem(415, "Content-Type must be application/json.");
-        if (auto refusal = roles::refuse_body_type(request, roles::BodyType::json)) return *refusal;
-        json::object result;
-        try {
-            result = execute_(std::string(json::parse(request.body).at("command").as_string()));
-        } catch (const UsageError& e) {
-            return http::problem(400, e.what());
-        } catch (const std::exception&) {
-            return http::problem(400, R"(The body must be like {"command": "kill catalog-1"}.)");
-        }
-        return http::json_response(json::serialize(result));
-    }
-
-    const Timeline& timeline_;
-    std::function<json::object(const std::string&)> execute_;
-    base::Metrics metrics_;
-    http::Router router_;
-    http::Server server_;
-    net::Endpoint address_;
-};
-
-// The demo
 
 /// Only for a person at a terminal on a desktop. A failure is ignored: the address is printed, too.
 void open_in_browser(std::string url) {
@@ -153,13 +95,13 @@ public:
     explicit Demo(Context& context)
         : context_(context),
           layout_(parse_layout(context.options.setting("layout").value_or("3+3+2"))),
-          port_(port_of(context.options)),
+          address_(page_address(context.options)),
+          export_file_(export_file(context.options)),
           began_(context.scheduler.now()),
           timeline_(describe_cluster(), context.options.setting("record").value_or("")),
-          page_(context, timeline_,
-                [this](const std::string& command) { return execute(split_words(command)); }),
+          page_(context, address_, timeline_, page_actions()),
           cluster_(context, layout_, parse_catalog(context.options.setting("catalog").value_or("lab")),
-                   static_cast<std::uint16_t>(port_ + 1),
+                   shop_address(),
                    {.on_event = [this](std::size_t process, std::string_view level,
                                        std::string_view text) { add_event(process, level, text); },
                     .on_change = [this](std::size_t process,
@@ -174,7 +116,15 @@ public:
           commands_(cluster_, customers_, requests_,
                     [this](std::optional<std::size_t> process, std::string_view level,
                            std::string_view text) { add_event(process, level, text); }),
-          input_(context.loop) {}
+          input_(context.loop),
+          hangup_(context.loop) {
+        if (!cluster_.invalidates()) customers_.allow_damage();
+        if (std::signal(SIGHUP, SIG_IGN) == SIG_IGN) return; // under nohup
+        hangup_.add(SIGHUP);
+        hangup_.async_wait([this](const error_code& failure, int) {
+            if (!failure) end();
+        });
+    }
 
     awaitable<int> run() {
         const std::int64_t customers = context_.options.number("customers", 3, 1, 100);
@@ -185,7 +135,10 @@ public:
 #endif
         print("The lab:  " + page_.url() + "\nThe shop: " + shop_url() + "\nThe back office: " + shop_url() +
               "office\nIts settings: " + shop_url() + "office?settings");
-        open_in_browser(page_.url());
+        if (!net::is_loopback(address_))
+            context_.warn("everybody who can connect to " + net::to_string(address_) +
+                          " controls the lab and its shop");
+        if (export_file_.empty()) open_in_browser(page_.url());
         cluster_.start(tasks_);
         const auto ticks = [this] { return record_moments(); };
         tasks_.start(ticks);
@@ -202,6 +155,8 @@ public:
                 customers_.start(customer_tasks_, static_cast<std::size_t>(customers));
                 print("The shop is open. Use the page, or type a command such as: kill catalog-leader. "
                       "Ctrl-C ends the lab.");
+                const auto browser = [this] { return record_lessons(); };
+                if (!export_file_.empty()) tasks_.start(browser);
                 static_cast<void>(co_await context_.interruption.sleep(time));
                 co_await close_shop();
             }
@@ -214,12 +169,25 @@ public:
         input_.close();
         co_await tasks_.wait();
         if (failure) std::rethrow_exception(failure);
+        if (!export_file_.empty() && !export_failure_.empty())
+            throw CommandFailed("the lessons were not exported: " + export_failure_);
         co_return report();
     }
 
 private:
-    /// The first process is a frontend.
-    std::string shop_url() const { return "http://127.0.0.1:" + std::to_string(port_ + 1) + "/"; }
+    net::Endpoint shop_address() const {
+        return {address_.host, static_cast<std::uint16_t>(address_.port + 1)};
+    }
+    std::string shop_url() const { return "http://" + net::to_string(reached_at(shop_address())) + "/"; }
+
+    PageServer::Actions page_actions() {
+        PageServer::Actions actions;
+        actions.command = [this](const json::value& body) {
+            return execute(split_words(std::string(body.at("command").as_string())));
+        };
+        if (!export_file_.empty()) actions.save = [this](const json::value& body) { return save(body); };
+        return actions;
+    }
 
     json::object describe_cluster() const {
         json::array processes;
@@ -317,6 +285,9 @@ private:
                                 {"purchases", describe_purchases()}};
             moment["member_changes"] = cluster_.member_changes();
             if (customers_.resting()) moment["resting"] = true;
+            if (customers_.is_damage_allowed()) moment["damage_allowed"] = true;
+            if (!cluster_.invalidates()) moment["no_invalidation"] = true;
+            if (cluster_.is_recovering()) moment["recovering"] = true;
             if (requests_.latest().number != 0) moment["request"] = describe_request();
             timeline_.add(moment);
         }
@@ -375,9 +346,10 @@ private:
         json::object out{{"confirmed", customers_.bought()},
                          {"waiting_ms", whole_ms(customers_.longest_wait())}};
         if (counts.checked == base::TimePoint{}) return out;
-        out["checked"] = json::object{{"age_ms", age_ms},    {"bought", counts.bought},
-                                      {"sold", counts.sold}, {"under_way", counts.under_way},
-                                      {"lost", counts.lost}, {"extra", counts.extra}};
+        out["checked"] = json::object{{"age_ms", age_ms},      {"bought", counts.bought},
+                                      {"sold", counts.sold},   {"under_way", counts.under_way},
+                                      {"lost", counts.lost},   {"extra", counts.extra},
+                                      {"stale", counts.stale}, {"double", counts.doubled}};
         return out;
     }
 
@@ -421,7 +393,52 @@ private:
         }
     }
 
+    // The export
+
+    /// The lessons are the page's, so a browser takes them: src/web/lab/export.ts.
+    awaitable<void> record_lessons() {
+        print("A browser now takes all lessons, which lasts about two minutes.");
+        std::vector<std::string> command{"/bin/sh",
+                                         "-c",
+                                         R"(export TMPDIR="$0"
+               for name in chromium chromium-browser google-chrome; do command -v $name && exec $name "$@"; done
+               echo there is no Chromium; exit 1)",
+                                         cluster_.folder().string(),
+                                         "--headless",
+                                         "--disable-gpu",
+                                         "--no-first-run",
+                                         "--disable-background-networking",
+                                         "--disable-component-update",
+                                         "--user-data-dir=" + (cluster_.folder() / "browser").string(),
+                                         page_.url()};
+        if (::geteuid() == 0) command.emplace_back("--no-sandbox"); // it refuses root otherwise
+        const auto is_over = [this] { return !customers_.is_open(); };
+        const std::string failure = co_await cluster_.run(command, is_over);
+        if (!is_over())
+            context_.warn("no browser runs (" + failure + "); open " + page_.url() +
+                          " in one, and keep it in front");
+    }
+
+    json::object save(const json::value& body) {
+        if (const auto* page = body.as_object().if_contains("page")) {
+            const std::string_view html = page->as_string();
+            std::ofstream file(export_file_, std::ios::binary);
+            export_failure_ = (file << html).flush() ? "" : "cannot write to " + export_file_.string();
+            if (export_failure_.empty()) print("All lessons are in " + export_file_.string());
+        } else {
+            export_failure_ = printable(body.at("failure").as_string());
+        }
+        end();
+        return {};
+    }
+
     // The end
+
+    /// As Ctrl-C does. A second signal would kill the program, and leave its data.
+    void end() {
+        if (!context_.interruption.happened() && !std::exchange(ends_, true))
+            static_cast<void>(std::raise(SIGTERM));
+    }
 
     awaitable<void> close_shop() {
         customers_.stop();
@@ -444,9 +461,11 @@ private:
             print("bought " + number(counts.bought) + ", sold " + number(counts.sold) + ", lost " +
                   number(counts.lost) +
                   (counts.under_way == 0 ? "" : ", without an answer " + number(counts.under_way)) +
-                  (counts.extra == 0 ? "" : ", sold without an order " + number(counts.extra)));
+                  (counts.extra == 0 ? "" : ", sold without an order " + number(counts.extra)) +
+                  (counts.stale == 0 ? "" : ", stale reads " + number(counts.stale)) +
+                  (counts.doubled == 0 ? "" : ", double orders " + number(counts.doubled)));
         }
-        return counts.lost + counts.extra == 0 ? 0 : 1;
+        return counts.lost + counts.extra + counts.stale == 0 ? 0 : 1;
     }
 
     void print(const std::string& line) {
@@ -457,7 +476,9 @@ private:
 
     Context& context_;
     const Layout layout_;
-    const std::uint16_t port_;
+    const net::Endpoint address_;
+    const std::filesystem::path export_file_;
+    std::string export_failure_ = "the lab has ended first"; ///< empty: the file is written
     const base::TimePoint began_;
     json::array events_, messages_, changes_; ///< since the last moment
     Timeline timeline_;
@@ -468,13 +489,14 @@ private:
     SingleRequests requests_;
     Commands commands_;
     asio::posix::stream_descriptor input_;
+    asio::signal_set hangup_;
     std::optional<base::TimePoint> report_at_; ///< after a command
-    bool stopped_ = false;
+    bool ends_ = false, stopped_ = false;
 };
 
 awaitable<int> replay(Context& context, std::string file) {
     const Timeline timeline{std::filesystem::path(file)};
-    const PageServer page(context, timeline, nullptr);
+    const PageServer page(context, page_address(context.options), timeline, {});
     context.out << "The recording: " << page.url() << std::endl;
     open_in_browser(page.url());
     while (!context.interruption.happened())
@@ -484,7 +506,7 @@ awaitable<int> replay(Context& context, std::string file) {
 
 /// Passes a command to a demo that runs.
 awaitable<int> command(Context& context) {
-    const net::Endpoint page{"127.0.0.1", port_of(context.options)};
+    const net::Endpoint page = reached_at(page_address(context.options));
     const json::object body{{"command", boost::join(context.options.arguments, " ")}};
     auto request = request_to(http::Verb::post, "/command", json::serialize(body));
     const auto response = co_await context.send(page, std::move(request), context.options.timeout);
@@ -500,7 +522,8 @@ awaitable<int> command(Context& context) {
 
 awaitable<int> run_demo(Context& context) {
     if (!context.options.arguments.empty()) co_return co_await command(context);
-    if (const auto file = context.options.setting("replay")) co_return co_await replay(context, *file);
+    if (const auto file = context.options.setting("replay"); file && !context.options.has("export"))
+        co_return co_await replay(context, *file);
     Demo demo(context);
     co_return co_await demo.run();
 }
@@ -510,10 +533,12 @@ constexpr CommandOption demo_options[] = {
     {"catalog", "NAME", "lab (seven books) or classics (about 100, with a checkout): lab."},
     {"customers", "N", "1 to 100: 3."},
     {"port", "PORT", "Of the page: 3280. The processes use the next ones."},
+    {"listen", "ADDRESS", "Of the page and the shop: 127.0.0.1. Everybody who reaches it controls both."},
     {"seconds", "N", "Ends by itself."},
     {"logs", "", "Prints the logs of all processes."},
     {"record", "FILE", "Keeps everything that happens."},
     {"replay", "FILE", "Shows a recording instead of a cluster."},
+    {"export", "FILE", "Records all lessons into one HTML page that needs no server, and ends."},
 };
 
 } // namespace
@@ -526,7 +551,7 @@ extern const Command demo_command{
     .details =
         "Starts a new cluster whose data is temporary, lets simulated customers buy, and serves a page that\n"
         "shows every process and message. All purchases are compared with the shop's data twice a second.\n"
-        "Ctrl-C ends it; the exit status is 1 if a purchase was lost.\n"
+        "Ctrl-C ends it; the exit status is 1 if a purchase was lost or a read was stale.\n"
         "\nWith a COMMAND, on standard input or for a demo that runs already:\n"
         "  kill NAME         ends the process at once, as a power failure does\n"
         "  restart NAME      starts it, if need be after ending it in good order\n"
@@ -548,7 +573,12 @@ extern const Command demo_command{
         "fault\n"
         "  repeat FRONTEND   sends the latest purchase again, with the same key\n"
         "  stock N           sets the number of copies\n"
-        "  stop customers, start customers\n",
+        "  stop customers, start customers\n"
+        "\nThese leave out a safeguard:\n"
+        "  invalidation off      restarts all processes so that caches get stale; on undoes it\n"
+        "  buy FRONTEND no-key   buys without a key, and so does repeat; lose-answer may follow\n"
+        "  recover NAME          continues a group with this replica alone, after the others were killed\n"
+        "  reset counts          accepts the damage that these have done\n",
     .options = demo::demo_options,
     .arguments_max = 1 + demo::Network::customers,
     .run = &demo::run_demo,

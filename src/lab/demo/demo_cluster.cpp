@@ -129,11 +129,13 @@ private:
 
 // The cluster
 
-Cluster::Cluster(Context& context, Layout layout, DemoCatalog catalog, std::uint16_t first_port,
+Cluster::Cluster(Context& context, Layout layout, DemoCatalog catalog, const net::Endpoint& shop,
                  Watchers watchers)
     : context_(context),
       watchers_(std::move(watchers)),
-      network_(context.loop, context.scheduler, layout.size(), first_port, watchers_.on_message),
+      network_(context.loop, context.scheduler, layout.size(),
+               static_cast<std::uint16_t>(shop.port + (shop.host == "127.0.0.1" ? 0 : 2)),
+               watchers_.on_message),
       program_(std::filesystem::read_symlink("/proc/self/exe").parent_path() / "bookstored"),
       children_(layout.size()) {
     if (!std::filesystem::exists(program_))
@@ -142,20 +144,29 @@ Cluster::Cluster(Context& context, Layout layout, DemoCatalog catalog, std::uint
         views_.push_back({.role = role, .id = id});
     for (std::size_t process = 0; process < views_.size(); ++process)
         http::check_address(address(process), false);
+    const bool has_entrance = shop != address(0);
+    if (has_entrance) network_.open_entrance(shop);
+    // Only the command line may switch it off, so that a restart can switch it on.
+    if (const char* variable = "BOOKSTORED_UNSAFE_NO_INVALIDATION";
+        const char* value = std::getenv(variable)) {
+        invalidates_ = *value == '\0';
+        ::unsetenv(variable);
+    }
     if (catalog == DemoCatalog::classics) {
         constexpr std::int64_t stripe_requests_per_second = 25;
         std::vector<StandInServer::Receiver> receivers;
         for (const net::Endpoint& frontend : frontends())
             receivers.push_back({frontend});
-        stripe_ = std::make_unique<StandInServer>(context, net::Endpoint{"127.0.0.1", 0},
-                                                  std::move(receivers), stripe_requests_per_second);
+        const net::Endpoint payments{shop.host, static_cast<std::uint16_t>(has_entrance ? shop.port + 1 : 0)};
+        stripe_ = std::make_unique<StandInServer>(context, payments, std::move(receivers),
+                                                  stripe_requests_per_second);
     }
     std::string folder = std::filesystem::temp_directory_path() / "bookstored-demo.XXXXXX";
     if (::mkdtemp(folder.data()) == nullptr)
         throw std::system_error(errno, std::system_category(), "cannot create " + folder);
     folder_ = folder;
     write_books(catalog);
-    if (stripe_) checkout_ = checkout_sections();
+    if (stripe_) checkout_ = checkout_sections(reached_at(shop));
 }
 
 Cluster::~Cluster() {
@@ -178,7 +189,7 @@ void Cluster::write_books(DemoCatalog catalog) const {
     if (!books.flush()) throw CommandFailed("cannot write to " + folder_.string() + ": is the disk full?");
 }
 
-std::string Cluster::checkout_sections() const {
+std::string Cluster::checkout_sections(const net::Endpoint& shop) const {
     const auto secret_file = [this](const char* name, const std::string& secret) {
         using std::filesystem::perms;
         std::ofstream(folder_ / name) << secret << "\n";
@@ -196,7 +207,7 @@ std::string Cluster::checkout_sections() const {
               "seller = A demonstration. Nothing is sold or sent.\n"
               "pickup = There is nothing to collect: this shop is a demonstration.\n"
               "bank-details = Do not transfer money: this shop is a demonstration.\n"
-           << "url = http://" << net::to_string(address(0)) << "\n"
+           << "url = http://" << net::to_string(shop) << "\n"
            << "[stripe]\n"
            << "api-url = " << stand_in.url << "\n"
            << "secret-key-file = " << secret_file("stripe-key", stand_in.secret_key) << "\n"
@@ -231,6 +242,7 @@ void Cluster::start(std::size_t process) {
                                      "--catalog-file=" + (folder_ / "books").string(),
                                      "--log-level=trace"};
     if (std::exchange(view.wiped, false)) command.emplace_back("--first-start=0");
+    if (!invalidates_) command.emplace_back("--unsafe.no-invalidation=for-measurement-only");
     // Without a line it would take the address in the roster, which is that of a relay.
     if (!view.has_line()) command.push_back("--listen=" + net::to_string(address(process)));
     children_[process] = std::make_shared<Child>(command);
@@ -384,27 +396,33 @@ awaitable<void> Cluster::set_up_classics() {
     }
 }
 
-awaitable<void> Cluster::back_up() {
+awaitable<std::string> Cluster::run(std::vector<std::string> command, std::function<bool()> is_obsolete) {
     struct Outcome {
         std::string last_line, end;
     };
     const auto outcome = std::make_shared<Outcome>();
-    const std::vector<std::string> command{"/proc/self/exe",
-                                           "--config=" + write_config(std::nullopt).string(), "backup",
-                                           (folder_ / "backup").string()};
     const auto child = std::make_shared<Child>(command);
     const auto task = [this, child, outcome] {
         return Child::watch(
             child, context_.loop, [outcome](const std::string& line) { outcome->last_line = line; },
             [outcome](const std::string& how) { outcome->end = how; });
     };
-    net::spawn(context_.loop.get_executor(), "backup", task);
+    net::spawn(context_.loop.get_executor(), "program", task);
     while (outcome->end.empty()) {
-        if (context_.interruption.happened()) child->signal(SIGKILL);
+        if (is_obsolete()) child->signal(SIGKILL);
         co_await context_.pause(base::milliseconds(20));
     }
-    if (outcome->end != "ended with status 0" && !context_.interruption.happened())
-        watchers_.on_event(0, "warning", "the first backup has failed: " + outcome->last_line);
+    if (outcome->end == "ended with status 0" || is_obsolete()) co_return "";
+    co_return outcome->last_line.empty() ? outcome->end : outcome->last_line;
+}
+
+awaitable<void> Cluster::back_up() {
+    const std::vector<std::string> command{"/proc/self/exe",
+                                           "--config=" + write_config(std::nullopt).string(), "backup",
+                                           (folder_ / "backup").string()};
+    const auto interrupted = [this] { return context_.interruption.happened(); };
+    const std::string failure = co_await run(command, interrupted);
+    if (!failure.empty()) watchers_.on_event(0, "warning", "the first backup has failed: " + failure);
 }
 
 awaitable<void> Cluster::stop() {
@@ -456,6 +474,44 @@ void Cluster::pause(std::size_t process, bool paused) {
 void Cluster::wipe(std::size_t process) {
     views_[process].wiped = true;
     views_[process].running ? kill(process) : remove_data(process);
+}
+
+void Cluster::invalidate(bool on) {
+    invalidates_ = on;
+    for (std::size_t process = 0; process < views_.size(); ++process) {
+        if (!views_[process].stays()) continue;
+        kill(process);
+        restart(process);
+    }
+}
+
+void Cluster::recover(std::size_t process) {
+    recovering_ = true;
+    if (views_[process].running) kill(process);
+    const auto task = [this, process] { return recover_and_start(process); };
+    tasks_->start(task);
+}
+
+awaitable<void> Cluster::recover_and_start(std::size_t process) {
+    const auto in_group = [role = views_[process].role](const ProcessView& view) {
+        return view.role == role && !view.is_retired();
+    };
+    const auto runs = [&](const ProcessView& view) { return in_group(view) && view.running; };
+    while (std::ranges::any_of(views_, runs))
+        co_await context_.pause(base::milliseconds(20));
+    const std::vector<std::string> command{
+        "/proc/self/exe",    "--config=" + write_config(std::nullopt).string(),
+        "recover",           (folder_ / views_[process].name()).string(),
+        "--others-are-gone", "--yes"};
+    const auto stops = [this] { return stopping_; };
+    const std::string failure = co_await run(command, stops);
+    recovering_ = false;
+    if (!failure.empty()) watchers_.on_event(process, "error", "cannot be recovered: " + failure);
+    for (std::size_t one = 0; one < views_.size() && failure.empty() && !stopping_; ++one) {
+        if (!in_group(views_[one])) continue;
+        if (one != process) wipe(one);
+        start(one);
+    }
 }
 
 void Cluster::remove_data(std::size_t process) {

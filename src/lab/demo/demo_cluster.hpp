@@ -91,9 +91,11 @@ public:
         base::TimePoint origin; ///< of the times in states and their changes
     };
 
-    /// Process N listens on port `first_port` + N. `context` outlives the cluster. Throws
-    /// CommandFailed when a port is in use.
-    Cluster(Context& context, Layout layout, DemoCatalog catalog, std::uint16_t first_port,
+    /// Process N listens on port `shop`.port + N of 127.0.0.1. If `shop` has another host, the first frontend
+    /// and the test payments are served there on the first two ports, and the processes use the next ones.
+    /// `context` outlives the cluster. Throws CommandFailed when a port is in use, or too few files may be
+    /// open.
+    Cluster(Context& context, Layout layout, DemoCatalog catalog, const net::Endpoint& shop,
             Watchers watchers);
     ~Cluster();
 
@@ -108,6 +110,9 @@ public:
     /// Writes a backup into the temporary folder, so that the shop is one that `doctor` calls healthy. A
     /// failure is an event.
     boost::asio::awaitable<void> back_up();
+    /// Runs a program, and ends it when `is_obsolete`. Returns why it has failed; empty after status 0.
+    boost::asio::awaitable<std::string> run(std::vector<std::string> command,
+                                            std::function<bool()> is_obsolete);
     /// Ends every process.
     boost::asio::awaitable<void> stop();
 
@@ -118,6 +123,13 @@ public:
     void pause(std::size_t process, bool paused);
     /// Kills the process if it runs, and removes its data.
     void wipe(std::size_t process);
+    /// Switches the invalidation of caches. All processes must agree on that, so they are killed and started.
+    void invalidate(bool on);
+    bool invalidates() const { return invalidates_; }
+    /// Runs `bookstorectl recover` on the disk of this replica, whose group is dead otherwise. Then starts
+    /// the group, with empty disks for the others. A failure is an event.
+    void recover(std::size_t process);
+    bool is_recovering() const { return recovering_; }
     /// Whether to ask each catalog server for its stock of `followed_book` after each change.
     void watch_stock(bool watches);
 
@@ -130,6 +142,7 @@ public:
     /// For each group with a roster: the "change" in the latest status of a ready frontend.
     const boost::json::object& member_changes() const { return member_changes_; }
 
+    const std::filesystem::path& folder() const { return folder_; }
     /// By number, with the retired.
     const std::deque<ProcessView>& processes() const { return views_; }
     const Network& network() const { return network_; }
@@ -143,7 +156,7 @@ private:
     class Child;
 
     void write_books(DemoCatalog catalog) const;
-    std::string checkout_sections() const;
+    std::string checkout_sections(const net::Endpoint& shop) const;
     /// The file for the process `reader`, which names its relays; without one, the file for `bookstorectl`.
     std::filesystem::path write_config(std::optional<std::size_t> reader) const;
     void reload(std::size_t process);
@@ -160,6 +173,7 @@ private:
     boost::asio::awaitable<void> watch(std::size_t process);
     boost::asio::awaitable<void> read_status(std::size_t process);
     boost::asio::awaitable<void> read_stock(std::size_t process);
+    boost::asio::awaitable<void> recover_and_start(std::size_t process);
     void remove_data(std::size_t process);
 
     Context& context_;
@@ -173,6 +187,7 @@ private:
     boost::json::object member_changes_;
     TaskGroup* tasks_ = nullptr; ///< from start() on
     bool watches_stock_ = false;
+    bool invalidates_ = true, recovering_ = false;
     bool stopping_ = false;
 };
 

@@ -47,9 +47,12 @@ std::span<const Commands::Form> Commands::forms() {
         {"stop", 1, 1, "customers", &Commands::stop_customers},
         {"start", 1, 1, "customers", &Commands::start_customers},
         {"lookup", 1, 1, "and a frontend: lookup frontend-0", &Commands::lookup},
-        {"buy", 1, 2, "and a frontend: buy frontend-0", &Commands::buy},
+        {"buy", 1, 3, "and a frontend: buy frontend-0", &Commands::buy},
         {"repeat", 1, 1, "and a frontend: repeat frontend-0", &Commands::repeat},
         {"stock", 1, 1, "and a number of copies: stock 10", &Commands::stock},
+        {"invalidation", 1, 1, "off or invalidation on", &Commands::invalidation},
+        {"recover", 1, 1, "and a replica: recover catalog-1", &Commands::recover},
+        {"reset", 1, 1, "counts", &Commands::reset},
     };
     return all;
 }
@@ -66,6 +69,7 @@ std::string Commands::execute(std::span<const std::string> words) {
     const Words rest = words.subspan(1);
     if (rest.size() < form->words_min || rest.size() > form->words_max)
         throw UsageError("allowed is " + words[0] + " " + std::string(form->example));
+    if (cluster_.is_recovering()) throw UsageError("a replica is being recovered; try again");
     done_.clear();
     (this->*form->run)(rest);
     return done_;
@@ -191,7 +195,7 @@ void Commands::resume(Words words) {
     report(process, "repair", "was resumed");
 }
 
-/// Without a majority of its disks a group needs `bookstorectl recover`, which the lab does not offer.
+/// Without a majority of its disks a group could only be recovered by force.
 void Commands::require_spare_disk(std::size_t process) const {
     const auto& views = cluster_.processes();
     bool has_data = false;
@@ -326,6 +330,7 @@ void Commands::send(SingleRequest request, const std::string& text) {
     if (!customers_.is_open()) throw UsageError("the shop is not open; try again when it is");
     customers_.rest(true);
     cluster_.watch_stock(true);
+    if (request.keyless) customers_.allow_damage();
     requests_.send(std::move(request));
     report(std::nullopt, "note", text);
 }
@@ -340,10 +345,14 @@ Network::Trap Commands::trap_named(const std::string& name) {
         return [this](const SeenMessage& message) {
             const bool is_answer =
                 message.to == Network::customers && message.what.kind == MessageKind::purchase;
-            if (is_answer) report(message.from, "action", "answered, but the answer was lost");
-            return is_answer;
+            if (!is_answer) return false;
+            if (const auto* order = message.what.contents.if_contains("order"))
+                customers_.count_order(requests_.purchase().key, order->to_number<std::uint64_t>());
+            report(message.from, "action", "answered, but the answer was lost");
+            return true;
         };
-    if (name != "split-leader") throw UsageError("'" + name + "': allowed is lose-answer or split-leader");
+    if (name != "split-leader")
+        throw UsageError("'" + name + "': allowed is no-key, and lose-answer or split-leader");
     if (cluster_.network().is_split()) throw UsageError("the network is split already; end that first: heal");
     return [this](const SeenMessage& message) {
         if (!replicates_purchase(message)) return false;
@@ -354,16 +363,26 @@ Network::Trap Commands::trap_named(const std::string& name) {
 
 void Commands::buy(Words words) {
     SingleRequest request{.kind = SingleRequest::Kind::buy, .frontend = find_frontend(words[0])};
-    if (words.size() > 1) {
-        request.trap = trap_named(words[1]);
-        request.once = words[1] == "lose-answer";
+    for (const std::string& word : words.subspan(1)) {
+        if (word == "no-key") {
+            request.keyless = true;
+            continue;
+        }
+        if (request.trap) throw UsageError("allowed is one fault: lose-answer or split-leader");
+        request.trap = trap_named(word);
+        request.once = word == "lose-answer";
     }
-    send(std::move(request), "send one purchase to " + words[0]);
+    const std::string how = request.keyless ? ", without a key" : "";
+    send(std::move(request), "send one purchase to " + words[0] + how);
 }
 
 void Commands::repeat(Words words) {
-    if (requests_.key().empty()) throw UsageError("there is no purchase to repeat; send one: buy frontend-0");
-    send({.kind = SingleRequest::Kind::buy, .frontend = find_frontend(words[0]), .key = requests_.key()},
+    const SingleRequest& last = requests_.purchase();
+    if (last.key.empty()) throw UsageError("there is no purchase to repeat; send one: buy frontend-0");
+    send({.kind = SingleRequest::Kind::buy,
+          .frontend = find_frontend(words[0]),
+          .key = last.key,
+          .keyless = last.keyless},
          "repeat the purchase at " + words[0]);
 }
 
@@ -373,6 +392,45 @@ void Commands::stock(Words words) {
     send({.kind = SingleRequest::Kind::stock, .frontend = customers_.choose_frontend(), .copies = copies},
          "wait while the stock of book " + std::to_string(followed_book) + " is set to " +
              std::to_string(copies));
+}
+
+// Safeguards
+
+void Commands::invalidation(Words words) {
+    if (words[0] != "on" && words[0] != "off")
+        throw UsageError("allowed is invalidation off or invalidation on");
+    const bool on = words[0] == "on";
+    if (cluster_.invalidates() == on) throw UsageError("invalidation is " + words[0] + " already");
+    customers_.allow_damage();
+    cluster_.invalidate(on);
+    report(std::nullopt, on ? "repair" : "action",
+           "wait while all processes restart with invalidation " + words[0]);
+}
+
+void Commands::recover(Words words) {
+    const std::size_t process = find(words[0]);
+    const ProcessView& kept = cluster_.processes()[process];
+    const std::string group(to_string(kept.role));
+    if (kept.wiped || !kept.state.votes(group))
+        throw UsageError("allowed is a replica that has a disk and a vote, such as catalog-1");
+    for (const ProcessView& view : cluster_.processes()) {
+        if (view.is_retired() || !view.state.parts().contains(group)) continue;
+        if (view.role != kept.role)
+            throw UsageError("the lab recovers no group with a tie-breaker; add a replica: add " + group);
+        if (view.stays() && &view != &kept)
+            throw UsageError("recover gives up all other replicas, so kill them first: kill " + view.name());
+    }
+    customers_.allow_damage();
+    cluster_.recover(process);
+    report(process, "action", "was recovered by force; the other disks of its group are given up");
+}
+
+void Commands::reset(Words words) {
+    if (words[0] != "counts") throw UsageError("allowed is reset counts");
+    if (!cluster_.invalidates()) throw UsageError("switch the safeguard on first: invalidation on");
+    if (!customers_.is_damage_allowed()) throw UsageError("no safeguard was left out, so the counts stay");
+    customers_.reset_counts();
+    report(std::nullopt, "note", "count lost, stale and double from 0 again");
 }
 
 } // namespace bookstore::ctl::demo

@@ -55,6 +55,9 @@ private:
     void buy(Words words);
     void repeat(Words words);
     void stock(Words words);
+    void invalidation(Words words);
+    void recover(Words words);
+    void reset(Words words);
 
     std::size_t find(const std::string& name) const;
     std::size_t find_running(const std::string& name) const;

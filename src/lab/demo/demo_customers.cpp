@@ -17,7 +17,8 @@ Customers::Customers(Context& context, std::vector<net::Endpoint> frontends,
       reader_(context.http, context.scheduler, std::move(direct), check_time) {}
 
 awaitable<void> Customers::enter() {
-    const http::Response response = co_await fetch(reader_, "/v1/books?limit=1000");
+    ShopClient patient(context_.http, context_.scheduler, frontends_, base::seconds(60)); // on a busy host
+    const http::Response response = co_await fetch(patient, "/v1/books?limit=1000");
     for (const Book& book : parse<Page>(response).books)
         items_.push_back(book.id);
     explained_ = context_.scheduler.now();
@@ -55,7 +56,7 @@ awaitable<void> Customers::visit(base::Random rng) {
         if (resting_) continue;
         ++active_;
         const ItemId seen = items_[rng.below(items_.size())], item = items_[rng.below(items_.size())];
-        static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + decimal(seen)));
+        static_cast<void>(co_await look_up(choose_frontend(), seen, attempt_time));
         while (context_.scheduler.now() < hold_until_)
             co_await context_.pause(base::milliseconds(2));
         std::string key = rng.uuid();
@@ -64,9 +65,17 @@ awaitable<void> Customers::visit(base::Random rng) {
     }
 }
 
+awaitable<base::result<http::Response>> Customers::look_up(net::Endpoint frontend, ItemId item,
+                                                           base::Duration time) {
+    const std::uint64_t due = answers_.version_due(number(item));
+    auto answer = co_await context_.get(frontend, "/v1/books/" + decimal(item), time);
+    if (answer && answer->status == 200) answers_.read(number(item), parse<Book>(*answer).change_number, due);
+    co_return answer;
+}
+
 awaitable<void> Customers::buy(ItemId item, std::string key) {
     constexpr base::Duration timeout = base::seconds(15); // after the shop has closed
-    count_purchase(key);
+    count_purchase(key, item);
     const auto waiting = waiting_since_.insert(context_.scheduler.now());
     std::optional<base::TimePoint> leaves;
     bool sold_out = false;
@@ -96,20 +105,22 @@ awaitable<void> Customers::deliver(ItemId item) {
     static_cast<void>(co_await context_.send(choose_frontend(), std::move(request), attempt_time));
 }
 
-void Customers::count_purchase(const std::string& key) {
-    if (keys_.insert(key).second) ++started_;
+void Customers::count_purchase(const std::string& name, ItemId item) {
+    if (answers_.begin_purchase(name, number(item))) ++started_;
 }
 
-void Customers::confirmed(const http::Response& response, const std::string& key) {
+void Customers::confirmed(const http::Response& response, const std::string& name) {
     if (response.status == 409 || response.status == 404) { // sold out, or unlisted in the back office
         --started_;
         return;
     }
     require_success(response);
-    const auto number = shop::number(parse<Order>(response).number);
+    const auto made = parse<Order>(response);
+    const auto number = shop::number(made.number);
     ++bought_;
-    const auto [order, is_new] = orders_.emplace(number, key);
-    if (!is_new && order->second != key) lost_orders_.insert(number); // two customers have one number
+    answers_.sold(name, number);
+    const auto [order, is_new] = orders_.emplace(number, made.key);
+    if (!is_new && order->second != made.key) lost_orders_.insert(number); // two customers have one number
 }
 
 awaitable<void> Customers::check_regularly() {
@@ -129,7 +140,8 @@ awaitable<bool> Customers::check() {
     while (!waiting_since_.empty() && context_.scheduler.now() < began + quiet_wait_max)
         co_await context_.pause(base::milliseconds(2));
     // The shop's number must contain everything that was confirmed or on order before it was read.
-    const std::uint64_t bought = bought_, others_before = others_;
+    const std::uint64_t bought = bought_, others_before = others_, doubled = answers_.doubled();
+    const bool resets = resets_;
     std::uint64_t sold = 0;
     try {
         sold = co_await read_sold();
@@ -139,7 +151,7 @@ awaitable<bool> Customers::check() {
     }
     hold_until_ = {};
     const std::uint64_t started = started_;
-    if (sold < bought + others_before) { // the staff may have put copies back
+    if (sold < bought + doubled + others_before) { // the staff may have put copies back
         const std::uint64_t known = put_back_;
         const bool counted = co_await count_put_back();
         if (!counted || put_back_ != known) co_return false;
@@ -152,11 +164,28 @@ awaitable<bool> Customers::check() {
     counts.bought = bought;
     counts.sold = std::clamp(bought, excess(sold, others_), excess(sold, others_before));
     counts.under_way = started - bought;
-    counts.lost = std::max<std::uint64_t>(excess(bought + others_before, sold), lost_orders_.size());
-    counts.extra = lasting(excess(sold, started + others_));
+    counts.lost =
+        std::max<std::uint64_t>(excess(bought + doubled + others_before, sold), lost_orders_.size());
+    counts.extra = lasting(excess(sold, started + answers_.doubled() + others_));
+    counts.stale = answers_.stale();
+    counts.doubled = doubled;
     counts.checked = context_.scheduler.now();
     counts_ = counts;
+    if (resets && resets_) accept_damage();
     co_return true;
+}
+
+/// A lost purchase was never made, and a second order is that of another person.
+void Customers::accept_damage() {
+    const std::uint64_t lost = std::min(counts_.lost, counts_.bought);
+    bought_ -= lost;
+    started_ -= lost;
+    others_ += answers_.doubled();
+    counts_.bought -= lost;
+    counts_.sold -= std::min(counts_.doubled, counts_.sold);
+    counts_.lost = counts_.stale = counts_.doubled = 0;
+    answers_.reset();
+    damage_allowed_ = resets_ = false;
 }
 
 /// A sale gets its order a little later; after a fault, some seconds later.
@@ -171,6 +200,10 @@ awaitable<std::uint64_t> Customers::read_sold() {
     const http::Response latest = co_await fetch(reader_, "/v1/books?limit=1000");
     const std::uint64_t version = header_number(latest, "Bookstore-Version");
     for (const net::Endpoint& server : servers_(cluster::Role::catalog)) {
+        if (damage_allowed_) { // `latest` may be stale; /query waits until the server is up to date
+            const auto current = co_await get(server, "/query?item=1");
+            if (!current || current->status >= 500) continue;
+        }
         const auto response = co_await get(server, "/resync?limit=2000");
         if (!response || response->status != 200 || header_number(*response, "Bookstore-Version") < version)
             continue;
@@ -210,13 +243,14 @@ awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
     if (servers.empty()) co_return;
     const auto response =
         co_await get(servers[order_server_++ % servers.size()], "/v1/orders?after=" + std::to_string(after));
-    if (!response || response->status != 200) co_return;
+    if (!response || response->status != 200 || keyless_ > 0) co_return;
     const auto page = parse<roles::json::OrderPage>(*response);
     for (const shop::OrderView& order : page.orders) {
         const auto ours = orders_.find(number(order.number));
         if (ours != orders_.end() && order.key != ours->second) lost_orders_.insert(ours->first);
         if (are_new) after = number(order.number);
-        if (!are_new || keys_.contains(order.key)) continue;
+        if (!are_new || answers_.has_purchase(order.key) || answers_.has_order(number(order.number)))
+            continue;
         for (const shop::SoldLine& line : order.lines)
             if (is_watched(line.item)) others_ += static_cast<std::uint64_t>(line.quantity);
     }

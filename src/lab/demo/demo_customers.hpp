@@ -7,7 +7,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -16,6 +15,7 @@
 #include <bookstore/shop/checkout.hpp>
 
 #include "ctl/command.hpp"
+#include "lab/demo/demo_answers.hpp"
 
 namespace bookstore::ctl::demo {
 
@@ -26,6 +26,8 @@ struct Counts {
     std::uint64_t under_way = 0; ///< purchases without an answer: perhaps sold already
     std::uint64_t lost = 0;      ///< confirmed, but the shop does not know them
     std::uint64_t extra = 0;     ///< copies sold that nobody has ordered
+    std::uint64_t stale = 0;     ///< reads; see Answers
+    std::uint64_t doubled = 0;   ///< further orders of one purchase
     base::TimePoint checked{};   ///< when
 };
 
@@ -56,10 +58,23 @@ public:
 
     /// As a load balancer would.
     net::Endpoint choose_frontend() const;
-    /// A purchase with `key` is sent, perhaps again.
-    void count_purchase(const std::string& key);
-    /// It has an answer. Call once for each key. Throws CommandFailed for an unexpected one.
-    void confirmed(const http::Response& response, const std::string& key);
+    /// Reads a book, and counts the answer if it is stale.
+    boost::asio::awaitable<base::result<http::Response>> look_up(net::Endpoint frontend, shop::ItemId item,
+                                                                 base::Duration time);
+    /// A purchase is sent, perhaps again. `name` is its key, unless it is sent without one.
+    void count_purchase(const std::string& name, shop::ItemId item);
+    /// It has an answer. Call once for each name. Throws CommandFailed for an unexpected one.
+    void confirmed(const http::Response& response, const std::string& name);
+    /// The same for each further answer, and for one that was lost.
+    void count_order(const std::string& name, std::uint64_t order) { answers_.sold(name, order); }
+    /// Brackets an attempt without a key. Only its answer tells whose order it has made.
+    void expect_unknown_key(bool expects) { keyless_ += expects ? 1 : -1; }
+
+    /// A safeguard is left out on purpose. Holds until the counts have been reset.
+    void allow_damage() { damage_allowed_ = true; }
+    bool is_damage_allowed() const { return damage_allowed_; }
+    /// The next check accepts the damage so far, and counts from 0.
+    void reset_counts() { resets_ = true; }
 
     const Counts& counts() const { return counts_; }
     std::uint64_t bought() const { return bought_; }
@@ -79,6 +94,7 @@ private:
     /// The check covers the first catalogue. Books that people add may be too many to read twice a second.
     bool is_watched(shop::ItemId item) const;
     boost::asio::awaitable<void> check_regularly();
+    void accept_damage();
     std::uint64_t lasting(std::uint64_t unexplained);
     boost::asio::awaitable<std::uint64_t> read_sold();
     boost::asio::awaitable<bool> count_put_back();
@@ -93,13 +109,15 @@ private:
     ShopClient reader_; ///< for checks
     std::vector<shop::ItemId> items_;
     bool started_visits_ = false, resting_ = false, stopped_ = false;
+    bool damage_allowed_ = false, resets_ = false;
+    int keyless_ = 0;              ///< attempts without a key that are under way
     std::size_t active_ = 0;       ///< customers with a request under way
     base::TimePoint hold_until_{}; ///< no new purchase begins before
 
     std::uint64_t started_ = 0, bought_ = 0;
     std::multiset<base::TimePoint> waiting_since_; ///< purchases without an answer
     base::Duration slowest_{};
-    std::unordered_set<std::string> keys_;        ///< of all purchases
+    Answers answers_;
     std::map<std::uint64_t, std::string> orders_; ///< confirmed ones: number and key
     std::set<std::uint64_t> lost_orders_;
     std::uint64_t others_ = 0;   ///< copies on orders of other people

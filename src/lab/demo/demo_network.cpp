@@ -6,7 +6,9 @@
 #include <string>
 
 #include <boost/asio/write.hpp>
+#include <sys/resource.h>
 
+#include <bookstore/ctl/shop_client.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
@@ -33,7 +35,26 @@ struct Stream {
     bool lost_something = false;
 };
 
+/// Each ordered pair of processes has a relay, and two descriptors for each of its connections.
+void require_open_files(std::size_t processes) {
+    const rlim_t needed = 200 + 6 * processes * processes;
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    const rlimit raised{limit.rlim_max, limit.rlim_max};
+    const rlim_t allowed = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? limit.rlim_max : limit.rlim_cur;
+    if (allowed < needed)
+        throw CommandFailed(std::to_string(processes) + " processes need " + std::to_string(needed) +
+                            " open files, but the limit (ulimit -Hn) is " + std::to_string(allowed) +
+                            "; raise it, or choose a smaller --layout");
+}
+
 } // namespace
+
+net::Endpoint reached_at(net::Endpoint where) {
+    if (where.host == "0.0.0.0") where.host = "127.0.0.1";
+    if (where.host == "::") where.host = "::1";
+    return where;
+}
 
 struct Network::State : std::enable_shared_from_this<State> {
     struct Process {
@@ -96,7 +117,8 @@ struct Network::State : std::enable_shared_from_this<State> {
             if (processes[process].split_off) reset(process);
     }
 
-    void open_relay(std::size_t from, std::size_t to);
+    void open_relay(std::size_t from, std::size_t to) { listen(address(from, to), from, to, processes[to]); }
+    void listen(const net::Endpoint& where, std::size_t from, std::size_t to, Process& owner);
     static asio::awaitable<void> accept(std::shared_ptr<State> self, std::shared_ptr<tcp::acceptor> relay,
                                         std::size_t from, std::size_t to);
     static asio::awaitable<void> run(std::shared_ptr<State> self, std::shared_ptr<Stream> stream);
@@ -115,10 +137,9 @@ struct Network::State : std::enable_shared_from_this<State> {
     std::list<std::weak_ptr<Stream>> streams;
 };
 
-void Network::State::open_relay(std::size_t from, std::size_t to) {
-    const net::Endpoint where = address(from, to);
+void Network::State::listen(const net::Endpoint& where, std::size_t from, std::size_t to, Process& owner) {
     const tcp::endpoint local(asio::ip::make_address(where.host), where.port);
-    auto& relays = processes[to].relays;
+    auto& relays = owner.relays;
     try {
         relays.push_back(std::make_shared<tcp::acceptor>(loop, local));
     } catch (const boost::system::system_error& e) {
@@ -185,7 +206,9 @@ asio::awaitable<void> Network::State::forward(std::shared_ptr<State> self, std::
 
 Network::Network(asio::io_context& loop, base::Scheduler& scheduler, std::size_t count,
                  std::uint16_t first_port, Watcher watcher)
-    : state_(std::make_shared<State>(loop, scheduler, count, first_port, std::move(watcher))) {}
+    : state_(std::make_shared<State>(loop, scheduler, count, first_port, std::move(watcher))) {
+    require_open_files(count);
+}
 
 Network::~Network() {
     for (std::size_t process = 0; process < state_->processes.size(); ++process)
@@ -198,7 +221,12 @@ Network::~Network() {
     state_->cuts.clear();
 }
 
+void Network::open_entrance(const net::Endpoint& where) {
+    state_->listen(where, customers, 0, state_->processes[customers]);
+}
+
 void Network::add() {
+    require_open_files(state_->count + 1);
     const std::size_t added = state_->count++;
     for (std::size_t to = 0; to < added; ++to)
         if (!state_->processes[to].relays.empty()) state_->open_relay(added, to);

@@ -17,6 +17,9 @@
 
 namespace bookstore::ctl::demo {
 
+/// The address at which this host reaches a server that listens on `where`.
+net::Endpoint reached_at(net::Endpoint where);
+
 /// A message that has reached the relay between two processes.
 struct SeenMessage {
     std::size_t from = 0, to = 0; ///< numbers of processes
@@ -40,13 +43,17 @@ public:
 
     static constexpr std::size_t customers = 21; ///< their number, above those of all processes
 
-    /// Process N listens on port `first_port` + N. `loop` and `scheduler` outlive the network.
+    /// Process N listens on port `first_port` + N. `loop` and `scheduler` outlive the network. Raises the
+    /// limit of open files, and throws CommandFailed if that is still too low.
     Network(boost::asio::io_context& loop, base::Scheduler& scheduler, std::size_t count,
             std::uint16_t first_port, Watcher watcher);
     ~Network();
 
-    /// One more process, with the next number, which is below `customers`. Throws std::system_error.
+    /// One more process, with the next number, which is below `customers`. Throws std::runtime_error.
     void add();
+
+    /// Lets other hosts reach process 0 at `where`, as customers. Throws std::system_error.
+    void open_entrance(const net::Endpoint& where);
 
     /// Where `from` reaches `to`; for from == to, where it listens.
     net::Endpoint address(std::size_t from, std::size_t to) const;

@@ -6,26 +6,12 @@
 #include "lab/demo/demo_cluster.hpp"
 
 namespace bookstore::ctl::demo {
-namespace {
-
-http::ClientRequest to_http(const SingleRequest& request) {
-    const ItemId book{followed_book};
-    if (request.kind == SingleRequest::Kind::buy) return purchase_request({Line{book}}, request.key);
-    auto message = request_to(http::Verb::get, "/v1/books/" + decimal(book));
-    if (request.kind == SingleRequest::Kind::stock) {
-        message.verb = http::Verb::patch;
-        message.body = R"({"stock": )" + std::to_string(request.copies) + "}";
-    }
-    return message;
-}
-
-} // namespace
 
 void SingleRequests::send(SingleRequest request) {
     request.number = latest_.number + 1;
     if (request.kind == SingleRequest::Kind::buy) {
         if (request.key.empty()) request.key = "lab-" + std::to_string(request.number);
-        key_ = request.key;
+        purchase_ = request;
     }
     network_.set_trap({});
     latest_ = std::move(request);
@@ -37,8 +23,21 @@ bool SingleRequests::is_current(const SingleRequest& request) const {
     return request.number == latest_.number && customers_.is_open();
 }
 
+boost::asio::awaitable<base::result<http::Response>> SingleRequests::attempt(SingleRequest request) {
+    constexpr base::Duration attempt_max = base::seconds(5);
+    const ItemId book{followed_book};
+    if (request.kind == SingleRequest::Kind::lookup)
+        co_return co_await customers_.look_up(request.frontend, book, attempt_max);
+    auto message = request.kind == SingleRequest::Kind::buy
+                       ? purchase_request({Line{book}}, request.key)
+                       : request_to(http::Verb::patch, "/v1/books/" + decimal(book),
+                                    R"({"stock": )" + std::to_string(request.copies) + "}");
+    if (request.keyless) message.headers.clear();
+    co_return co_await context_.send(request.frontend, std::move(message), attempt_max);
+}
+
 boost::asio::awaitable<void> SingleRequests::run(SingleRequest request) {
-    constexpr base::Duration quiet_wait_max = base::seconds(1), attempt_max = base::seconds(5);
+    constexpr base::Duration quiet_wait_max = base::seconds(1);
     constexpr base::Duration between_attempts = base::milliseconds(250);
     base::Scheduler& scheduler = context_.scheduler;
     const base::TimePoint quiet_by = scheduler.now() + quiet_wait_max;
@@ -47,18 +46,21 @@ boost::asio::awaitable<void> SingleRequests::run(SingleRequest request) {
     if (!is_current(request)) co_return;
 
     const bool buys = request.kind == SingleRequest::Kind::buy;
-    if (buys) customers_.count_purchase(request.key);
+    if (buys) customers_.count_purchase(request.key, ItemId{followed_book});
     network_.set_trap(request.trap);
     latest_.began = scheduler.now();
     int status = 0;
     while (is_current(request)) {
-        http::ClientRequest message = to_http(request);
-        const auto answer = co_await context_.send(request.frontend, std::move(message), attempt_max);
+        if (request.keyless) customers_.expect_unknown_key(true);
+        const auto answer = co_await attempt(request);
+        if (request.keyless) customers_.expect_unknown_key(false);
         status = answer ? answer->status : 0;
         const bool answered = classify(answer, Repeat::always) == AttemptOutcome::answered;
         if (answered && buys && answered_.insert(request.key).second)
             customers_.confirmed(*answer, request.key);
-        if (answered || request.once) break;
+        else if (buys && status == 201)
+            customers_.count_order(request.key, number(parse<Order>(*answer).number));
+        if (answered || request.once || request.keyless) break;
         co_await context_.pause(between_attempts);
     }
     if (request.number != latest_.number) co_return;

@@ -21,6 +21,7 @@ struct SingleRequest {
     net::Endpoint frontend{};
     std::int64_t copies = 0; ///< Kind::stock: the new number
     std::string key{};       ///< Kind::buy; empty: a new one
+    bool keyless = false;    ///< Kind::buy: `key` only names the purchase, and is not sent
     bool once = false;       ///< one attempt; else as many as it takes to get an answer
     Network::Trap trap{};    ///< while the request is under way
 
@@ -41,19 +42,19 @@ public:
     void send(SingleRequest request);
     /// The number is 0 before the first.
     const SingleRequest& latest() const { return latest_; }
-    /// Of the latest purchase; empty before the first.
-    const std::string& key() const { return key_; }
+    /// The latest purchase. Its key is empty before the first.
+    const SingleRequest& purchase() const { return purchase_; }
 
 private:
     boost::asio::awaitable<void> run(SingleRequest request);
+    boost::asio::awaitable<base::result<http::Response>> attempt(SingleRequest request);
     bool is_current(const SingleRequest& request) const;
 
     Context& context_;
     Customers& customers_;
     Network& network_;
     TaskGroup& tasks_;
-    SingleRequest latest_;
-    std::string key_;
+    SingleRequest latest_, purchase_;
     std::set<std::string> answered_; ///< keys whose purchase the customers have counted
 };
 

@@ -12,6 +12,7 @@
 #include <bookstore/outside/stripe.hpp>
 
 #include "import/book_csv.hpp"
+#include "lab/demo/demo_network.hpp"
 
 namespace bookstore::ctl {
 namespace demo {
@@ -93,7 +94,7 @@ StandInServer::StandInServer(Context& context, const net::Endpoint& address, std
       receivers_(std::move(receivers)),
       router_(routes(), {}),
       server_(context.loop, context.scheduler, router_, {.body_bytes_max = 1u << 20}, metrics_),
-      options_{.url = "http://" + net::to_string(server_.listen(address)),
+      options_{.url = "http://" + net::to_string(reached_at(server_.listen(address))),
                .requests_per_second = requests_per_second,
                .id_prefix = base::hex(context.random.next()) + "_"},
       stripe_(options_) {}

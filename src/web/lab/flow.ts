@@ -33,9 +33,9 @@ const rows_max = 60;
 const buysIn = (message: Message) => message[6]?.group === 'catalog' && Boolean(message[6].entries?.some(([, word]) => word === 'buy'));
 
 /** The phase that a request between two processes begins; nothing when it is no part of the single request. */
-function phaseOfRequest(recording: Recording, message: Message): Phase | undefined {
+function phaseOfRequest(recording: Recording, message: Message, keyless: boolean): Phase | undefined {
     const contents = message[6];
-    if (contents?.is === 'buy') return contents.key!.startsWith('lab-') ? 'request' : undefined;
+    if (contents?.is === 'buy') return contents.key!.startsWith('lab-') || keyless ? 'request' : undefined;
     if (contents?.is === 'lookup' && contents.book === recording.cluster.book) return message[1] === recording.customers ? 'request' : 'cache miss';
     if (contents?.is === 'invalidate') return 'invalidation';
     if (contents?.is === 'ask-vote' && contents.group === 'catalog' && !contents.pre) return 'election';
@@ -44,12 +44,14 @@ function phaseOfRequest(recording: Recording, message: Message): Phase | undefin
 
 function messageRows(recording: Recording, began_us: number, ended_us: number): Row[] {
     const rows: Row[] = [], asked = new Map<string, Row>();
-    for (const message of recording.between('messages', began_us, ended_us + late_us)) {
+    const messages = recording.between('messages', began_us, ended_us + late_us);
+    const keyless = messages.some(message => message[6]?.key === ''); // the frontend then makes one up
+    for (const message of messages) {
         const [at_us, from, to, , part, , contents] = message, kind = recording.kind(message);
         const [sender, receiver] = contents?.detour ?? [recording.name(from), recording.name(to)];
         const request = asked.get(`${kind} ${receiver} ${sender}`);
         let phase: string | undefined;
-        if (part === 0 && at_us <= ended_us) phase = phaseOfRequest(recording, message);
+        if (part === 0 && at_us <= ended_us) phase = phaseOfRequest(recording, message, keyless);
         else if (part === 0 || !request || !contents?.is || contents.pre) continue;
         else if (request.phase === 'log') phase = contents.is === 'stored' && contents.index! >= request.message![6]!.last! ? 'majority' : undefined;
         else phase = request.phase === 'request' && (part === 1 || to === recording.customers) ? 'answer' : request.phase;

@@ -2,30 +2,43 @@
 import {useEffect, useMemo, useState} from 'preact/hooks';
 import {Refusal} from '../common/request';
 import {Control} from './control';
-import {glossary, lack, lessons, prepare, type Lesson, type Outcome} from './lessons';
+import type {RecordedLesson} from './export';
+import {glossary, lack, lessons, liveCourse, type Course, type Lesson, type Outcome, type Taken} from './lessons';
 import type {Player} from './player';
 
 function show(player: Player, {flow, message, at_us}: Outcome) {
-    if (flow) player.showFlow({...flow, at_us: player.recording.last_ms * 1000});
+    if (flow) player.showFlow(flow);
     else if (message) player.showMessage(message);
     else player.showCluster(at_us!);
+}
+
+/** Plays the messages of a step on the stage, and then shows its outcome again. */
+function playSlowly(player: Player, {began_us, outcome}: Taken) {
+    const {flow, message, at_us} = outcome, margin_us = 10_000, quick_us = 200_000;
+    const from_us = flow?.rows[0]?.at_us ?? began_us, to_us = flow?.rows.at(-1)?.at_us ?? message?.[0] ?? at_us!;
+    player.playPart(Math.min(from_us, to_us) - margin_us, to_us + margin_us, to_us - from_us < quick_us ? 0.01 : 0.1, () => show(player, outcome));
 }
 
 /** Names such as catalog-1 stay on one line. */
 const unbroken = (text: string) => text.split(/(\w+-\d+)/).map((part, place) => place % 2 === 0 ? part : <span key={place}>{part}</span>);
 
-function Steps({player, lesson, leave}: {player: Player; lesson: Lesson; leave: () => void}) {
+function recordedCourse({began_us, steps}: RecordedLesson): Course {
+    let taken = 0;
+    return {begin: () => Promise.resolve(began_us), next: () => Promise.resolve(steps[taken++]!)};
+}
+
+function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesson; recorded?: RecordedLesson; leave: () => void}) {
     const [guess, setGuess] = useState<number>();
-    const [outcomes, setOutcomes] = useState<Outcome[]>([]);
+    const [taken, setTaken] = useState<Taken[]>([]);
+    const [done, setDone] = useState(0); ///< fewer than were taken, after "Previous step"
     const [busy, setBusy] = useState(true);
     const [failure, setFailure] = useState('');
     const ending = useMemo(() => new AbortController(), []);
-    const lab = useMemo(() => new Control(player.recording, ending.signal), []);
-    const steps = useMemo(() => lesson.run(lab), []);
+    const course = useMemo(() => recorded ? recordedCourse(recorded) : liveCourse(new Control(player.recording, ending.signal), lesson), []);
 
     const work = async (task: () => Promise<void>) => {
         setBusy(true);
-        player.live();
+        if (!recorded) player.live();
         try {
             await task();
         } catch (problem) {
@@ -34,16 +47,23 @@ function Steps({player, lesson, leave}: {player: Player; lesson: Lesson; leave: 
         setBusy(false);
     };
     useEffect(() => {
-        void work(() => prepare(lab));
+        void work(async () => {
+            const began_us = await course.begin();
+            if (recorded) player.showCluster(began_us);
+        });
         return () => ending.abort();
     }, []);
-    const next = () => busy || work(async () => {
-        const outcome = (await steps.next()).value!;
-        setOutcomes([...outcomes, outcome]);
-        show(player, outcome);
+    const goTo = (steps: number, all = taken) => {
+        setDone(steps);
+        show(player, all[steps - 1]!.outcome);
+    };
+    const next = () => done < taken.length ? goTo(done + 1) : work(async () => {
+        const all = [...taken, await course.next()];
+        setTaken(all);
+        goTo(all.length, all);
     });
 
-    const done = outcomes.length, finished = done === lesson.steps.length, outcome = outcomes.at(-1);
+    const finished = done === lesson.steps.length, step = taken[done - 1], outcome = step?.outcome;
     return <section class="lesson" aria-busy={busy}>
         <h2>{lesson.title}</h2>
         <p class={`question ${done > 0 ? 'asked' : ''}`}>{lesson.question}</p>
@@ -57,22 +77,30 @@ function Steps({player, lesson, leave}: {player: Player; lesson: Lesson; leave: 
         </div>
         {failure && <p role="alert">{failure}</p>}
         <div class="onward">
-            {!finished && !failure && <button type="button" class="button main" aria-disabled={busy} onClick={() => void next()}>{busy ? 'Waiting for the cluster…' : lesson.steps[done]}</button>}
-            <button type="button" class={finished ? 'button main' : 'link'} onClick={leave}>All lessons</button>
+            {!finished && !failure && <button type="button" class="button main" aria-disabled={busy} onClick={() => { if (!busy) void next(); }}>{busy ? 'Waiting for the cluster…' : lesson.steps[done]}</button>}
+            {finished && <button type="button" class="button main" onClick={leave}>All lessons</button>}
+            <p>
+                {done > 1 && !busy && <button type="button" class="link" onClick={() => goTo(done - 1)}>Previous step</button>}
+                {step && !busy && <button type="button" class="link" onClick={() => playSlowly(player, step)}>Slow motion</button>}
+                {!finished && <button type="button" class="link" onClick={leave}>All lessons</button>}
+            </p>
         </div>
     </section>;
 }
 
-export function Lessons({player}: {player: Player}) {
+/** `recorded`: in an exported page. */
+export function Lessons({player, recorded}: {player: Player; recorded?: RecordedLesson[]}) {
     const [lesson, setLesson] = useState<Lesson>();
     const moment = player.recording.latest.use()!;
     const leave = () => {
         setLesson(undefined);
-        player.live();
+        if (recorded) player.showCluster(player.now_ms * 1000);
+        else player.live();
     };
-    if (lesson) return <Steps player={player} lesson={lesson} leave={leave} />;
+    if (lesson) return <Steps player={player} lesson={lesson} recorded={recorded?.find(one => one.title === lesson.title)} leave={leave} />;
     return <section class="lessons">
-        <p class="soft">A lesson stops the customers, repairs all faults, and follows one book.</p>
+        <p class="soft">{recorded ? 'These lessons are recordings of a real cluster.'
+            : 'A lesson stops the customers, repairs all faults, and follows one book.'} The last three leave out a safeguard first.</p>
         <ol>
             {lessons.map(one => <li key={one.title}>
                 <button type="button" class="button" disabled={lack(one, moment) !== undefined} onClick={() => setLesson(one)}>{one.title} <small>{lack(one, moment)}</small></button>

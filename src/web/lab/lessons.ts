@@ -1,7 +1,7 @@
 /** The guided lessons. Their steps give commands to the real cluster, and their texts report what has happened. */
 import type {Control, Ended} from './control';
 import {flowOf, rowsOf, type Flow, type Row} from './flow';
-import {exists, withRole, type Message, type Moment, type Process} from './recording';
+import {exists, groups, withRole, type Message, type Moment, type Process} from './recording';
 import {count, isActive, isDisturbed, milliseconds, needsHealing, preciseMilliseconds, standingOf} from './situation';
 
 export const glossary = {
@@ -13,6 +13,9 @@ export const glossary = {
     committed: 'stored by a majority, and therefore final',
     term: 'the number of a leader’s time in office; each election raises it',
     detour: 'the way through a third process, which passes messages on',
+    invalidation: 'the leader’s order to drop an answer from a cache',
+    stale: 'older than a change that was confirmed before the read began',
+    recovery: 'one replica is declared the whole group, whatever it lacks; terms and order numbers then jump ahead',
     key: 'a name that the customer makes up for one purchase',
 };
 
@@ -24,10 +27,20 @@ export interface Lesson {
     question: string;
     choices: string[];
     right: number; ///< of the choices
-    needs?: {catalog?: number; frontend?: number}; ///< exactly so many catalog servers, at least so many frontends
+    needs?: {catalog?: number; order?: number; frontend?: number}; ///< exactly so many servers, at least so many frontends
     steps: string[]; ///< the labels of their buttons
     /** One outcome for each step. */
     run: (lab: Control) => AsyncGenerator<Outcome, void>;
+}
+
+/** A step that has been taken: when it began, and what it has shown. */
+export interface Taken {began_us: number; outcome: Outcome}
+
+/** A lesson that is under way, in the cluster or in a recording. */
+export interface Course {
+    /** Returns the time at which the lesson can begin. */
+    begin: () => Promise<number>;
+    next: () => Promise<Taken>;
 }
 
 const copies = 10; ///< of the book, when a lesson begins
@@ -51,20 +64,50 @@ function settled(lab: Control, stock_max: number) {
     });
 }
 
-/** Repairs every fault, stops the customers, and stocks the book. */
-export async function prepare(lab: Control) {
-    await lab.until(moment => moment.purchases.checked);
+/** Waits until every process serves, and gives the book its copies. */
+async function stockUp(lab: Control) {
+    const serves = (process: Process) => process.ready && !process.standing && (process.catalog?.voter ?? true) && (process.order?.voter ?? true);
+    const calm = (moment: Moment) => moment.processes.filter(exists).every(serves) && moment.purchases.waiting_ms === 0 && detoursAt(lab, moment).length === 0;
+    await lab.until(calm);
+    await lab.send(`stock ${copies}`);
+    await lab.until(moment => leaderOf(moment)?.stock === copies && calm(moment));
+    await settled(lab, copies);
+}
+
+/** Repairs every fault, restores every safeguard, stops the customers, and stocks the book. */
+async function prepare(lab: Control) {
+    await lab.until(moment => moment.purchases.checked && !moment.recovering);
     if (!lab.now.resting) await lab.command('stop customers');
     if (needsHealing(lab.now.processes)) await lab.command('heal');
     for (const process of lab.now.processes.filter(exists)) {
         if (isDisturbed(process)) await lab.command(`resume ${process.name}`);
         if (!process.running) await lab.command(`restart ${process.name}`);
     }
-    const serves = (process: Process) => process.ready && !process.standing && (process.catalog?.voter ?? true);
-    await lab.until(moment => moment.processes.filter(exists).every(serves) && moment.purchases.waiting_ms === 0 && detoursAt(lab, moment).length === 0);
-    await lab.send(`stock ${copies}`);
-    await lab.until(moment => leaderOf(moment)?.stock === copies);
-    await settled(lab, copies);
+    if (lab.now.no_invalidation) await lab.command('invalidation on');
+    await stockUp(lab);
+    if (!lab.now.damage_allowed) return;
+    await lab.command('reset counts');
+    await lab.until(moment => !moment.damage_allowed);
+}
+
+/** The lesson in the live cluster. */
+export function liveCourse(lab: Control, lesson: Lesson): Course {
+    const steps = lesson.run(lab), now_us = () => lab.now.time_ms * 1000;
+    return {
+        begin: () => prepare(lab).then(now_us),
+        next: async () => {
+            const began_us = now_us(), outcome = (await steps.next()).value!;
+            return {began_us, outcome: outcome.flow ? {...outcome, flow: {...outcome.flow, at_us: now_us()}} : outcome};
+        },
+    };
+}
+
+/** Waits for a check of the counts that has begun after this call. Throws unless it finds damage of this kind exactly if that is `expected`. */
+async function damage(lab: Control, kind: 'lost' | 'stale' | 'double', expected: boolean) {
+    const checkAfter = (after_ms: number) => lab.until(moment => moment.time_ms - moment.purchases.checked!.age_ms > after_ms + 2 && moment);
+    const moment = await checkAfter((await checkAfter(lab.now.time_ms)).time_ms), found = moment.purchases.checked![kind]!;
+    if (found > 0 !== expected) throw new Error(`the count "${kind}" is ${found}`);
+    return found;
 }
 
 async function* cachedRead(lab: Control): AsyncGenerator<Outcome, void> {
@@ -166,11 +209,13 @@ async function* cutLink(lab: Control): AsyncGenerator<Outcome, void> {
     yield {at_us: direct.time_ms * 1000, text: 'Both have kept trying the link. It works again, so they leave the detour.'};
 }
 
+/** Sends a purchase. Returns only its own requests and answers, with their keys, as one phase. */
+const attempter = (lab: Control) => async (words: string, phase: string) => rowsIn(lab, await lab.send(words))
+    .filter(row => row.kind === 'purchase' && (row.message![4] !== 2 || row.to === lab.recording.customers))
+    .map(row => ({...row, phase, label: row.message![4] === 0 && row.message![6]!.key ? `buy, key ${row.message![6]!.key}` : row.label}));
+
 async function* lostAnswer(lab: Control): AsyncGenerator<Outcome, void> {
-    const frontends = named(lab.now, 'frontend').map(process => process.name);
-    const attempt = async (words: string, phase: string) => rowsIn(lab, await lab.send(words))
-        .filter(row => row.kind === 'purchase' && (row.message![4] !== 2 || row.to === lab.recording.customers))
-        .map(row => ({...row, phase, label: row.message![4] === 0 ? `buy, key ${row.message![6]!.key}` : row.label}));
+    const frontends = named(lab.now, 'frontend').map(process => process.name), attempt = attempter(lab);
     const first = await attempt(`buy ${frontends[0]} lose-answer`, 'first try'), {key} = first[0]!.message![6]!;
     const sold = await settled(lab, copies - 1);
     yield {flow: flowOf(lab.recording, first), words: ['key'],
@@ -181,6 +226,101 @@ async function* lostAnswer(lab: Control): AsyncGenerator<Outcome, void> {
     const third = await attempt(`buy ${frontends.at(-1)}`, 'new key'), another = await settled(lab, copies - 2);
     yield {flow: flowOf(lab.recording, [...second, ...third], ['new key']),
         text: `A new key is a new purchase: order #${toldIn(third, lab).order}, and ${another.stock} copies are left. Only the key tells a repetition from a second purchase.`};
+}
+
+async function* staleRead(lab: Control): AsyncGenerator<Outcome, void> {
+    const [seller, reader] = named(lab.now, 'frontend').map(process => process.name);
+    const send = async (words: string) => rowsIn(lab, await lab.send(words));
+    await lab.command('invalidation off');
+    await stockUp(lab);
+    const first = await send(`lookup ${reader}`);
+    yield {flow: flowOf(lab.recording, first), words: ['cache', 'invalidation'],
+        text: `All processes have restarted without invalidation. ${reader} asks the catalog, answers “${toldIn(first, lab).stock} in stock”, and keeps that answer in its cache.`};
+    const sale = await send(`buy ${seller}`), sold = await settled(lab, copies - 1);
+    yield {flow: flowOf(lab.recording, sale), text: `${seller} sells a copy, and ${sold.stock} are left. Look for a message to ${reader}: there is none.`};
+    const old = await send(`lookup ${reader}`), stale = await damage(lab, 'stale', true);
+    const phased = (rows: Row[], phase: string) => rows.map(row => ({...row, phase}));
+    const withCustomer = (rows: Row[]) => rows.filter(row => [row.from, row.to].includes(lab.recording.customers));
+    yield {flow: flowOf(lab.recording, [...phased(first, 'first read'), ...phased(withCustomer(sale), 'sale'), ...phased(old, 'stale read')], ['stale read']), words: ['stale'],
+        text: `The sale was confirmed before this read began. Yet ${reader} shows ${toldIn(old, lab).stock} in stock, from its cache. The count “stale” is ${stale}.`};
+    await prepare(lab);
+    await send(`lookup ${reader}`);
+    const safe = await send(`buy ${seller}`);
+    await settled(lab, copies - 1);
+    yield {flow: flowOf(lab.recording, safe, ['invalidation']), words: ['invalidation'],
+        text: `Invalidation is on, the counts begin at 0, and ${reader} has cached “${copies} in stock” again. This time the leader tells it to drop the book (shaded) before it sells.`};
+    const fresh = await send(`lookup ${reader}`);
+    yield {flow: flowOf(lab.recording, fresh, ['cache miss']),
+        text: `${reader} must ask the catalog, and shows ${toldIn(fresh, lab).stock} in stock. The count “stale” is ${await damage(lab, 'stale', false)}.`};
+}
+
+async function* doubleOrder(lab: Control): AsyncGenerator<Outcome, void> {
+    const attempt = attempter(lab);
+    const first = await attempt('buy frontend-0 no-key lose-answer', 'first try');
+    await settled(lab, copies - 1);
+    yield {flow: flowOf(lab.recording, first), words: ['key'],
+        text: `The customer sends no key, so the frontend makes one up. The shop sells a copy as order #${toldIn(first, lab).order}. The answer is lost, and that key with it.`};
+    const second = await attempt('repeat frontend-0', 'second try'), twice = await settled(lab, copies - 2), double = await damage(lab, 'double', true);
+    yield {flow: flowOf(lab.recording, [...first, ...second], ['second try']),
+        text: `The frontend makes up another key, so the catalog sees another purchase: order #${toldIn(second, lab).order}. The customer wanted one copy and pays for two; ${twice.stock} are left. The count “double” is ${double}.`};
+    await prepare(lab);
+    const keyed = await attempt('buy frontend-0 lose-answer', 'first try');
+    await settled(lab, copies - 1);
+    yield {flow: flowOf(lab.recording, keyed), words: ['key'],
+        text: `The book has ${copies} copies again, and the counts begin at 0. Now the customer chooses the key ${keyed[0]!.message![6]!.key}. The shop makes order #${toldIn(keyed, lab).order}, and the answer is lost again.`};
+    const again = await attempt('repeat frontend-0', 'second try'), once = await settled(lab, copies - 1), none = await damage(lab, 'double', false);
+    yield {flow: flowOf(lab.recording, [...keyed, ...again], ['second try']),
+        text: `The catalog knows this key. It sells nothing, and names order #${toldIn(again, lab).order} again; ${once.stock} copies are left. The count “double” is ${none}.`};
+}
+
+/** Sells a copy while a catalog server is split off and an order server is dead. Both groups keep a copy of each sale, so both must miss it. */
+async function sellWithoutTwo(lab: Control) {
+    const servers = groups.map(group => {
+        const all = named(lab.now, group).map(process => process.name), leader = standingOf(lab.now.processes, group).leader?.name;
+        const behind = all.filter(name => name !== leader).at(-1)!;
+        return {behind, others: all.filter(name => name !== behind)};
+    });
+    const [order, catalog] = servers.map(({behind}) => behind);
+    await lab.command(`kill ${order}`);
+    await lab.command(`split ${catalog}`);
+    const all = rowsIn(lab, await lab.send('buy frontend-0'));
+    await settled(lab, copies - 1);
+    const isLost = (row: Row) => (row.message?.[5] ?? 0) < 0, missed = (row: Row) => isLost(row) && row.kind === 'replication';
+    const rows = all.filter(row => row.phase !== 'invalidation' && (missed(row) || !isLost(row))).map(row => missed(row) ? {...row, phase: 'missed'} : row);
+    const killOthers = async () => {
+        for (const name of servers.flatMap(({others}) => others)) await lab.command(`kill ${name}`);
+        await lab.command('heal');
+        await lab.command(`restart ${order}`);
+        await lab.until(({processes}) => processes.some(({name, running}) => name === order && running));
+    };
+    return {catalog: catalog!, order: order!, servers, killOthers, number: toldIn(all, lab).order!, flow: flowOf(lab.recording, rows, ['missed'])};
+}
+
+async function* lostOrder(lab: Control): AsyncGenerator<Outcome, void> {
+    const first = await sellWithoutTwo(lab), {catalog, order} = first;
+    yield {flow: first.flow, words: ['majority', 'committed'],
+        text: `${catalog} is split off and ${order} is down, so both miss this sale. The others are a majority, so the customer gets order #${first.number}.`};
+    await first.killOthers();
+    yield {at_us: lab.now.time_ms * 1000, words: ['majority'],
+        text: `The four servers that know the sale are dead, and the two that missed it are back. One of three is no majority, so the shop sells nothing. Nothing is lost yet: their disks have the order.`};
+    for (const name of [catalog, order]) {
+        await lab.command(`recover ${name}`);
+        await lab.until(moment => !moment.recovering);
+    }
+    const back = await settled(lab, copies), lost = await damage(lab, 'lost', true);
+    yield {at_us: lab.now.time_ms * 1000, words: ['recovery'],
+        text: `The operator does not wait, and declares ${catalog} and ${order} the whole shop. The others copy their data. The stock is ${back.stock} again, and order #${first.number} is gone. The count “lost” is ${lost}.`};
+    yield {flow: first.flow,
+        text: `This is the sale once more. Its entry never reached ${catalog}. A majority always includes a disk that has each committed entry, but one replica alone need not.`};
+    await prepare(lab);
+    const second = await sellWithoutTwo(lab);
+    await second.killOthers();
+    yield {at_us: lab.now.time_ms * 1000,
+        text: `The counts begin at 0, and the same has happened: ${second.catalog} and ${second.order} have missed order #${second.number}, and the other four are dead. This time the operator waits.`};
+    for (const {others} of second.servers) await lab.command(`restart ${others[0]}`);
+    const kept = await settled(lab, copies - 1), none = await damage(lab, 'lost', false);
+    yield {at_us: lab.now.time_ms * 1000, words: ['majority', 'log'],
+        text: `Two of three are a majority again. ${second.catalog} cannot win with its shorter log, so ${kept.leader.name} leads and sends it the sale. Both have ${kept.stock} in stock. The count “lost” is ${none}.`};
 }
 
 export const lessons: Lesson[] = [
@@ -220,11 +360,30 @@ export const lessons: Lesson[] = [
         choices: ['None', 'One', 'Two'], right: 1,
         steps: ['Buy, and lose the answer', 'Repeat with the same key', 'Buy with a new key'], run: lostAnswer,
     },
+    {
+        title: 'A stale read',
+        question: `Invalidation is switched off. One frontend has cached “${copies} in stock”, and somebody buys a copy at another. What does the first one show next?`,
+        choices: [`${copies}`, `${copies - 1}`, 'An error'], right: 0, needs: {frontend: 2},
+        steps: ['Switch it off, and look the book up', 'Buy at the other frontend', 'Look it up again', 'Repeat with invalidation', 'Look it up again'], run: staleRead,
+    },
+    {
+        title: 'A double order',
+        question: 'A customer buys without a key, gets no answer, and tries again. The first try had succeeded. How many copies are sold?',
+        choices: ['None', 'One', 'Two'], right: 2,
+        steps: ['Buy, and lose the answer', 'Try again', 'Repeat with a key', 'Try again'], run: doubleOrder,
+    },
+    {
+        title: 'A lost order',
+        question: 'Two of three servers die after a sale that the third has missed. The operator forces the third to continue alone. What happens to the order?',
+        choices: ['It stays, as it was confirmed', 'It is lost', 'It returns with the other two'], right: 1, needs: {catalog: 3, order: 3},
+        steps: ['Buy while two servers are away', 'Kill the other four', 'Force the recovery', 'Find the cause', 'Repeat until the four are dead', 'Restart one of each group'],
+        run: lostOrder,
+    },
 ];
 
 /** The reason why the cluster cannot run a lesson. */
 export function lack({needs = {}}: Lesson, moment: Moment): string | undefined {
-    const catalogs = named(moment, 'catalog').filter(process => process.standing !== 'leaving');
-    if (needs.catalog && catalogs.length !== needs.catalog) return `needs ${needs.catalog} catalog servers`;
+    for (const group of ['catalog', 'order'] as const)
+        if (needs[group] && named(moment, group).filter(process => process.standing !== 'leaving').length !== needs[group]) return `needs ${needs[group]} ${group} servers`;
     return needs.frontend && named(moment, 'frontend').length < needs.frontend ? `needs ${needs.frontend} frontends` : undefined;
 }

@@ -3,6 +3,7 @@ import {render} from 'preact';
 import {useEffect, useMemo, useState} from 'preact/hooks';
 import '../common/style.css';
 import {command} from './control';
+import {exportLessons, readRecorded, type RecordedLesson} from './export';
 import './lab.css';
 import './stage.css';
 import {Lessons} from './lesson';
@@ -15,12 +16,20 @@ import {count, electsWithoutFault, sentenceOf} from './situation';
 import {Stage} from './stage';
 import {Track} from './track';
 
+const damages = [
+    ['lost', 'confirmed purchases that the shop does not know'],
+    ['stale', 'reads that showed a book as it was before a confirmed sale'],
+    ['double', 'further orders of a purchase that was sent again'],
+] as const;
+
 /** The promises, compared with the shop's data. */
 function Counts({moment: {purchases: {confirmed, checked}}}: {moment: Moment}) {
     return <dl class="counts">
         <div title="purchases that the shop has confirmed to customers"><dt>bought</dt><dd>{count(checked?.bought ?? confirmed)}</dd></div>
         <div title="copies that are gone from the stock"><dt>sold</dt><dd>{checked ? count(checked.sold) : '–'}</dd></div>
-        <div title="confirmed purchases that the shop does not know" class={checked?.lost ? 'wrong' : 'right'}><dt>lost</dt><dd>{checked ? count(checked.lost) : '–'}</dd></div>
+        {damages.map(([kind, title]) => <div key={kind} title={title} class={checked?.[kind] ? 'wrong' : 'right'}>
+            <dt>{kind}</dt><dd>{checked?.[kind] === undefined ? '–' : count(checked[kind])}</dd>
+        </div>)}
     </dl>;
 }
 
@@ -57,7 +66,14 @@ function Overload({recording}: {recording: Recording}) {
 const tabs = ['Break', 'Members', 'Follow', 'Lessons'] as const;
 const nobody: Choosing = {chosen: []};
 
-function Lab({player}: {player: Player}) {
+/** The demo program does not know under which name browsers reach it. */
+function shopAddress(announced: string) {
+    const address = new URL(announced);
+    address.hostname = location.hostname;
+    return address.href;
+}
+
+function Lab({player, recorded}: {player: Player; recorded?: RecordedLesson[]}) {
     const {recording} = player, {cluster} = recording;
     const moment = player.moment.use(), flow = player.flow.use(), contact = recording.contact.use(), resting = recording.latest.use()?.resting;
     const [tab, setTab] = useState<typeof tabs[number]>('Break');
@@ -108,7 +124,7 @@ function Lab({player}: {player: Player}) {
     return <div class="lab">
         <header>
             <h1>The lab{cluster.replay && <small> (recording)</small>}</h1>
-            {!cluster.replay && <nav><a href={cluster.shop} target="_blank">shop</a><a href={`${cluster.shop}ui`} target="_blank">console</a></nav>}
+            {!cluster.replay && <nav><a href={shopAddress(cluster.shop)} target="_blank">shop</a><a href={`${shopAddress(cluster.shop)}ui`} target="_blank">console</a></nav>}
             <Counts moment={moment} />
             {!cluster.replay && <button type="button" class="button" onClick={toggleCustomers}>{resting ? 'Start' : 'Stop'} the customers</button>}
             <p class={`sentence ${tone}`} role="status">{text}</p>
@@ -118,7 +134,7 @@ function Lab({player}: {player: Player}) {
             <Caption player={player} hidden={hidden} toggle={toggle} />
         </main>
         <aside>
-            {cluster.replay ? <>{beliefs}<Follow player={player} moment={moment} /><Events player={player} /></> : <>
+            {recorded ? <>{beliefs}<Lessons player={player} recorded={recorded} /></> : cluster.replay ? <>{beliefs}<Follow player={player} moment={moment} /><Events player={player} /></> : <>
                 <Overload recording={recording} />
                 <div class="tabs" role="group" aria-label="What to do in the lab">
                     {tabs.map(name => <button type="button" key={name} aria-pressed={name === tab} onClick={() => open(name)}>{name}</button>)}
@@ -136,9 +152,16 @@ function Lab({player}: {player: Player}) {
     </div>;
 }
 
-const cluster = await readCluster();
+const page = document.getElementById('page')!, recorded = await readRecorded();
+const cluster = recorded?.cluster ?? await readCluster();
 const recording = new Recording(cluster);
 const player = new Player(recording, cluster.replay);
-void recording.follow(() => player.arrived());
-setInterval(() => player.advance(), 33);
-render(<Lab player={player} />, document.getElementById('page')!);
+if (recorded) {
+    recording.add(recorded.lines);
+    player.playPart(recorded.opened_ms * 1000, recorded.lessons[0]!.began_us, 1, () => player.showCluster(recorded.lessons[0]!.began_us));
+} else void recording.follow(() => player.arrived());
+if (cluster.exports) void exportLessons(recording, progress => render(<p class="opening" role="status">{progress}</p>, page));
+else {
+    setInterval(() => player.advance(), 33);
+    render(<Lab player={player} recorded={recorded?.lessons} />, page);
+}

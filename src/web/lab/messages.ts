@@ -61,7 +61,8 @@ function invalidationWords({tags, index}: Required<Contents>): Words {
 function wordsOf(recording: Recording, message: Message, c: Required<Contents>): Words | undefined {
     const more = c.more ? ` The message has ${c.more} more purchases.` : '';
     switch (c.is) {
-    case 'buy': return [`buy${c.book ? ` book ${c.book}` : ''}`, `Buy ${c.book ? `book ${c.book}` : 'a book'}. The key ${c.key} names this purchase, in case it is sent again.${more}`];
+    case 'buy': return c.key === '' ? [`buy book ${c.book}, no key`, `Buy book ${c.book}. This request has no key, so nobody can tell whether it was sent before.`]
+        : [`buy${c.book ? ` book ${c.book}` : ''}`, `Buy ${c.book ? `book ${c.book}` : 'a book'}. The key ${c.key} names this purchase, in case it is sent again.${more}`];
     case 'bought': return c.before ? [`sold before: #${c.order}`, `This key has bought already, as order #${c.order}. Nothing more is sold.`]
         : [`sold: #${c.order}`, `The purchase is made, as order #${c.order}.`];
     case 'refused': return [`refused: ${c.reason.length > 40 ? 'not now' : c.reason}`, `Refused: ${c.reason.replace(/\.$/, '')}.`];

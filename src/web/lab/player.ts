@@ -21,6 +21,7 @@ export class Player {
     bare = false; ///< the cluster is shown without messages
     private present = 0; ///< performance.now() minus the time of the recording
     private drawn = performance.now();
+    private part?: {end_ms: number; ended: () => void};
 
     constructor(readonly recording: Recording, readonly replay: boolean) {
         if (replay) this.mode.value = 'playing';
@@ -41,6 +42,7 @@ export class Player {
         if (this.mode.value === 'live') this.now_ms = Math.max(0, Math.min(time - this.present - delay_ms, last));
         if (this.mode.value === 'playing') {
             this.now_ms += passed_ms * this.speed.value;
+            if (this.part && this.now_ms >= Math.min(this.part.end_ms, last)) return this.part.ended();
             if (this.now_ms >= last) {
                 this.now_ms = last;
                 if (this.speed.value === 1 && !this.replay) this.mode.value = 'live';
@@ -56,6 +58,13 @@ export class Player {
         this.clear();
         this.drawn = performance.now();
         this.mode.value = 'playing';
+    }
+    /** `ended` must choose what the page shows next. */
+    playPart(from_us: number, to_us: number, speed: number, ended: () => void) {
+        this.seek(from_us / 1000);
+        this.speed.value = speed;
+        this.play();
+        this.part = {end_ms: to_us / 1000, ended};
     }
     live() {
         this.clear();
@@ -106,7 +115,7 @@ export class Player {
     }
 
     private clear() {
-        this.step.value = this.flow.value = this.row.value = undefined;
+        this.step.value = this.flow.value = this.row.value = this.part = undefined;
         this.bare = false;
     }
     private stopAt(time_us: number) {

@@ -12,6 +12,7 @@ export interface Cluster {
     message_kinds: string[];
     shop: string; ///< address of a frontend
     replay: boolean;
+    exports?: boolean; ///< the page takes all lessons by itself
 }
 
 /** A member of a Raft group, as it sees itself. Members name each other by their slots. */
@@ -52,7 +53,7 @@ export interface Process {
 export interface Purchases {
     confirmed: number;
     waiting_ms: number; ///< of the customer who has waited longest
-    checked?: {age_ms: number; bought: number; sold: number; under_way: number; lost: number; extra: number};
+    checked?: {age_ms: number; bought: number; sold: number; under_way: number; lost: number; extra: number; stale?: number; double?: number};
 }
 
 export interface Happening {
@@ -116,6 +117,9 @@ export interface Moment {
     purchases: Purchases;
     member_changes?: Partial<Record<Group, {state: 'in_progress' | 'refused'; detail: string} | null>>; ///< as its leader describes them
     resting?: boolean;       ///< the customers
+    no_invalidation?: boolean;
+    recovering?: boolean;
+    damage_allowed?: boolean; ///< a safeguard was left out since the counts began
     request?: SingleRequest; ///< the latest
 }
 
@@ -135,7 +139,7 @@ export class Recording {
     latest = signal<Moment | undefined>(undefined);
     contact = signal<'good' | 'slow' | 'lost'>('good'); ///< with the demo program
     readonly customers: number;
-    private lines: string[] = [];
+    readonly lines: string[] = []; ///< the moments as JSON
     private parsed = new Map<number, Moment>(); ///< a few: all of them would take a lot of memory
     private words = new Map<string, string>();  ///< of log entries
 
@@ -237,7 +241,7 @@ export class Recording {
         return moment;
     }
 
-    private add(lines: string[]) {
+    add(lines: string[]) {
         for (const line of lines) {
             const moment = this.parse(this.lines.length, line);
             this.lines.push(line);

@@ -8,7 +8,7 @@ const tasks: Record<string, string> = {frontend: 'has a cache', order: 'takes or
 
 function Arrow({flow: {lanes}, row}: {flow: Flow; row: Row}) {
     const place = (process: number) => ((lanes.indexOf(process) + 0.5) / lanes.length) * 100;
-    const from = place(row.from), lost = (row.message?.[5] ?? 0) < 0, to = lost ? (from + place(row.to)) / 2 : place(row.to);
+    const from = place(row.from), lost = (row.message?.[5] ?? 0) < 0, to = lost ? place(row.to) + (Math.sign(from - place(row.to)) * 50) / lanes.length : place(row.to);
     const label = row.times > 1 ? `${row.label} (${row.times} times)` : row.label;
     if (!row.message) return <span class={`decision ${row.phase === 'majority' ? 'commits' : ''}`} style={{left: `${from}%`}}>{label}</span>;
     const part = ['request', 'answer', 'refusal'][row.message[4]];

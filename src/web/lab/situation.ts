@@ -4,6 +4,7 @@ import {exists, groups, roleOf, withRole, type Detour, type Group, type Moment, 
 const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
 const tenths = new Intl.NumberFormat('en', {minimumFractionDigits: 1, maximumFractionDigits: 1});
 export const count = (number: number) => whole.format(number);
+const counted = (number: number, thing: string) => `${count(number)} ${thing}${number === 1 ? '' : 's'}`;
 /** All times on the page are milliseconds. */
 export const milliseconds = (ms: number) => `${whole.format(ms)}\u00a0ms`;
 export const preciseMilliseconds = (ms: number) => `${tenths.format(ms)}\u00a0ms`;
@@ -129,7 +130,9 @@ function cutLinks(processes: Process[], detours: Detour[]): string {
 export function sentenceOf(moment: Moment, detours: Detour[]): Sentence {
     const {purchases: {checked, waiting_ms}, processes, resting, request} = moment;
     if (!checked) return {tone: 'warn', text: 'The shop opens.'};
-    if (checked.lost > 0) return {tone: 'bad', text: `The shop has lost ${count(checked.lost)} confirmed purchases.`};
+    if (checked.lost > 0) return {tone: 'bad', text: `The shop has lost ${counted(checked.lost, 'confirmed purchase')}.`};
+    if (checked.stale) return {tone: 'bad', text: `The shop has answered ${counted(checked.stale, 'read')} with outdated data.`};
+    if (checked.double) return {tone: 'bad', text: `Customers have ${counted(checked.double, 'order')} more than they wanted.`};
     if (checked.extra > 0) return {tone: 'bad', text: `${count(checked.extra)} copies were sold twice.`};
     const catalog = standingOf(processes, 'catalog'), orders = standingOf(processes, 'order');
     const stopped = obstacle(processes, catalog, orders);
@@ -150,6 +153,7 @@ export function sentenceOf(moment: Moment, detours: Detour[]): Sentence {
     const behind = processes.filter(process => exists(process) && !process.ready).map(process => process.name);
     if (behind.length > 0) return {tone: 'warn', text: `${listed(behind.slice(0, 3))} ${behind.length > 1 ? 'catch' : 'catches'} up. ${waits || 'The shop sells.'}`};
     if (waits) return {tone: 'warn', text: waits};
+    if (moment.no_invalidation) return {tone: 'warn', text: 'Invalidation is off: a cache keeps its answer when the book changes.'};
     if (resting && request?.kind === 'buy' && request.status === 0)
         return {tone: 'warn', text: 'A customer has no answer, and does not know whether the book is bought.'};
     return {tone: 'good', text: `All is well: ${leader} leads the catalog, and ${resting ? 'the customers are stopped' : 'the shop sells'}.`};

@@ -25,6 +25,9 @@ function describeReplica(process: Process, group: Group, {leader}: Standing): {s
 /** The time until a voter starts an election. The timer of a paused process runs, too: it acts when the process does. */
 export const timerLeft_ms = ({timer, voter}: Replica, time_ms: number) => timer && voter ? Math.max(0, timer[1] / 1000 - time_ms) : undefined;
 
+/** After a recovery, terms have seven digits. */
+const termText = (term: number) => term < 1000 ? `term ${term}` : `…${String(term).slice(-3)}`;
+
 const termAt = (replica: Replica | undefined, index: number) => replica?.terms[index - replica.last + replica.terms.length - 1];
 
 function Log({recording, group, replica, leader, indexes}: {recording: Recording; group: Group; replica?: Replica; leader?: Replica; indexes: number[]}) {
@@ -38,7 +41,7 @@ function Log({recording, group, replica, leader, indexes}: {recording: Recording
             const state = index <= replica.commit ? 'committed' : wanted !== undefined && wanted !== term ? 'conflict' : 'open';
             return <li key={index} class={`${state} ${word} term-${term % 3}`}
                 title={`Entry ${index}: ${entryMeanings[word] ?? 'not seen in a message'}; ${state === 'committed' ? state : 'not known to be committed'}`}>
-                <b>{word}</b> <span>term {term}</span>
+                <b>{word}</b> <span>{termText(term)}</span>
             </li>;
         })}
     </ol>;
@@ -68,7 +71,7 @@ function Replicas({recording, moment, group, dense, chosen, choose}: Choice & {r
             const left_ms = replica && timerLeft_ms(replica, moment.time_ms);
             return <div class={`replica ${state} ${process.split_off ? 'split-off' : ''}`} key={number} data-name={process.name}>
                 <button type="button" class={`process ${group} ${state}`} data-port={`${number} ${group}`} aria-pressed={chosen.includes(number)} onClick={() => choose(number)}>
-                    <strong>{process.name}</strong> {term !== undefined && <small>term {term}</small>} <span>{words}</span>
+                    <strong>{process.name}</strong> {term !== undefined && <small>{termText(term)}</small>} <span>{words}</span>
                     {left_ms !== undefined && <meter class="timer" title="election timer" value={(left_ms * 1000) / Math.max(1, replica!.timer![1] - replica!.timer![0])} />}
                 </button>
                 <Log recording={recording} group={group} replica={replica} leader={standing.leader?.[group]} indexes={indexes} />

@@ -17,7 +17,7 @@ function drawChart(canvas: HTMLCanvasElement, player: Player) {
     const step_ms = Math.max(length_ms / bars, 300);
     const confirmed = (time_ms: number) => recording.confirmed[recording.index(time_ms)] ?? 0;
     const counts: number[] = [];
-    for (let time = 0; time + step_ms <= recording.last_ms; time += step_ms) counts.push(confirmed(time + step_ms) - confirmed(time));
+    for (let time = 0; time + step_ms <= recording.last_ms; time += step_ms) counts.push(Math.max(0, confirmed(time + step_ms) - confirmed(time)));
     const highest = Math.max(...counts, 1), base = height - 0.2 * rem, room = height - 1.1 * rem;
     pen.fillStyle = style.getPropertyValue('--purchase');
     pen.globalAlpha = 0.75;
