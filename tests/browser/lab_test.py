@@ -76,9 +76,9 @@ class Lab(unittest.TestCase):
             demo.wait_sales()
             browser.click('header .button', 'Stop the customers')
             read = 'return [...document.querySelectorAll(".counts dd")].map(part => Number(part.textContent.replace(",", "")))'
-            bought, sold, lost = wait_until(lambda: (counts := browser.run(read))[0] == demo.state()['purchases']['confirmed'] == counts[1] and counts)
+            bought, sold, *damage = wait_until(lambda: (counts := browser.run(read))[0] == demo.state()['purchases']['confirmed'] == counts[1] and counts)
             self.assertGreaterEqual(bought, 40)
-            self.assertEqual((bought, 0), (sold, lost))
+            self.assertEqual((bought, [0, 0, 0]), (sold, damage))
             self.assertEqual([], browser.errors())
             demo.end()
 
