@@ -130,8 +130,8 @@ public:
         const std::int64_t customers = context_.options.number("customers", 3, 1, 100);
         const base::Duration time = context_.options.duration("seconds", base::seconds(86'400));
 #ifndef __OPTIMIZE__
-        print("This build is unoptimised, and so several times slower. For full speed: scripts/build release "
-              "bookstored bookstorectl");
+        print("This build is unoptimised, and so several times slower. For full speed: "
+              "BOOKSTORE_PRESET=release scripts/demo");
 #endif
         print("The lab:  " + page_.url() + "\nThe shop: " + shop_url() + "\nThe back office: " + shop_url() +
               "office\nIts settings: " + shop_url() + "office?settings");
@@ -465,7 +465,8 @@ private:
                   (counts.stale == 0 ? "" : ", stale reads " + number(counts.stale)) +
                   (counts.doubled == 0 ? "" : ", double orders " + number(counts.doubled)));
         }
-        return counts.lost + counts.extra + counts.stale == 0 ? 0 : 1;
+        const bool sold_twice = counts.doubled > 0 && !customers_.is_damage_allowed();
+        return counts.lost + counts.extra + counts.stale == 0 && !sold_twice ? 0 : 1;
     }
 
     void print(const std::string& line) {

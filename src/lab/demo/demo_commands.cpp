@@ -291,7 +291,11 @@ void Commands::add(Words words) {
         throw UsageError("a group of the lab has at most " + std::to_string(Layout::processes_max) +
                          " replicas; retire one first");
     require_rosters();
-    report(cluster_.add(group), "members", "was added");
+    try {
+        report(cluster_.add(group), "members", "was added");
+    } catch (const CommandFailed& e) { // the lab goes on without the new process
+        throw UsageError(e.what());
+    }
 }
 
 void Commands::retire(Words words) {

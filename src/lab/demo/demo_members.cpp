@@ -46,10 +46,10 @@ void Cluster::reload(std::size_t process) {
 std::size_t Cluster::add(cluster::Role group) {
     const std::size_t added = views_.size();
     http::check_address(address(added), false);
+    network_.add(); // first, because it may refuse
     const auto id = static_cast<unsigned>(std::ranges::count(views_, group, &ProcessView::role));
     views_.push_back({.role = group, .id = id, .standing = ProcessView::Standing::joining, .wiped = true});
     children_.emplace_back();
-    network_.add();
     for (std::size_t process = 0; process < added; ++process)
         reload(process);
     start_and_watch(added);
