@@ -187,6 +187,15 @@ class Reuse(unittest.TestCase):
             tool.chmod(0o755)
             self.assertEqual(status, self.status_of('--', tool, argument))
 
+    def test_a_check_runs_again_with_other_include_paths(self):
+        for self.environment['CPATH'], status in (('', 0), ('/other', 1)):
+            self.assertEqual(status, self.status_of('--', 'sh', '-c', '[ -z "$CPATH" ]'))
+
+    def test_a_folder_is_no_input_and_a_broken_cache_fails_no_check(self):
+        self.assertEqual(2, self.status_of('.', '--', 'true'))
+        self.environment['BOOKSTORE_CACHE'] = os.devnull
+        self.assertEqual(0, self.status_of('--', 'true'))
+
     def test_a_pass_does_not_count_for_an_input_that_changed_meanwhile(self):
         for _ in range(2):
             (self.folder / 'input').write_text('before')
@@ -255,7 +264,8 @@ class Stages(unittest.TestCase):
 
     def test_named_stages(self):
         self.assertEqual(({'lint': 'passed'}, ['check-new-code flake8 mypy eslint']), self.run_ci('lint', status=0))
-        self.assertEqual(({}, []), self.run_ci('lnit', status=2))
+        for wrong in ('lnit', 'lint build'):
+            self.assertEqual(({}, []), self.run_ci(wrong, status=2))
 
 
 class Skipped(unittest.TestCase):
