@@ -210,9 +210,14 @@ async function* cutLink(lab: Control): AsyncGenerator<Outcome, void> {
 }
 
 /** Sends a purchase. Returns only its own requests and answers, with their keys, as one phase. */
-const attempter = (lab: Control) => async (words: string, phase: string) => rowsIn(lab, await lab.send(words))
-    .filter(row => row.kind === 'purchase' && (row.message![4] !== 2 || row.to === lab.recording.customers))
-    .map(row => ({...row, phase, label: row.message![4] === 0 && row.message![6]!.key ? `buy, key ${row.message![6]!.key}` : row.label}));
+const attempter = (lab: Control) => async (words: string, phase: string) => {
+    const rows = rowsIn(lab, await lab.send(words))
+        .filter(row => row.kind === 'purchase' && (row.message![4] !== 2 || row.to === lab.recording.customers))
+        .map(row => ({...row, phase, label: row.message![4] === 0 && row.message![6]!.key ? `buy, key ${row.message![6]!.key}` : row.label}));
+    // A busy shop may refuse the only attempt. The lesson would then wait for its sale for ever.
+    if (toldIn(rows, lab).is !== 'bought') throw new Error('the shop has sold nothing');
+    return rows;
+};
 
 async function* lostAnswer(lab: Control): AsyncGenerator<Outcome, void> {
     const frontends = named(lab.now, 'frontend').map(process => process.name), attempt = attempter(lab);
