@@ -122,13 +122,14 @@ constexpr auto column_names = std::to_array<Names>({
 constexpr auto other_names = std::to_array<std::pair<Field, std::string_view>>({
     {"percent",
      "discount disc discountpercent discountrate tradediscount rabatt remise dto descuento korting sconto "
-     "vat vatrate tax taxrate mwst ust tva iva btw margin"},
+     "vat vatrate tax taxrate mwst ust tva iva btw margin rab rem rabais dcto"},
     {"total", "linetotal lineamount linevalue nettotal netamount gesamtpreis betrag"},
     {"detail",
      "no nr n ln row line lineno pos position ligne linea item itemno artnr code ref reference yourref "
      "orderref orderreference customerref customer po ponumber orderno ordernumber invoice invoiceno "
      "bestellnr bestellnummer bestellzeichen auftrag referenz kunde refcommande pedido referencia box "
-     "boxno carton parcel paket karton colis bulto weight gewicht poids peso pages seiten paginas height "
+     "boxno cartonno carton parcel paket karton colis bulto weight gewicht poids peso pages seiten paginas "
+     "height "
      "width size edition auflage series reihe collection coleccion kurztitel designation libelle ouvrage "
      "descripcion omschrijving encuadernacion terms version waiting reorderpoint reorderlevel"},
 });
@@ -185,7 +186,7 @@ constexpr auto name_words = std::to_array<std::pair<Sense, std::string_view>>({
     {{Sense::fresh}, "new updated revised neu neuer nouveau nuevo nieuwe nuovo"},
     {{Sense::copies}, copies_nouns},
     {{Sense::copies},
-     "number nb nombre uds ex expl exemplare exemplaires ejemplares stk stueck stueckzahl cant"},
+     "number nb nombre uds ex expl exemplare exemplaires ejemplares stk stueck stueckzahl cant antal antall"},
     {{Sense::supplied},
      "delivered received shipped ship shp supplied supply dispatched despatched sent invoiced qtyinv "
      "geliefert gelieferte liefer erhalten zugang wareneingang livre livree servi servie recue "
@@ -197,9 +198,10 @@ constexpr auto name_words = std::to_array<std::pair<Sense, std::string_view>>({
     {{Sense::ordered},
      "ordered order ord bestellt bestell bestellte commande commandee pedida pedidas pedidos besteld"},
     {{Sense::backorder},
-     "backorder backordered backorders bo due dues tofollow outstanding short missing damaged returned "
+     "backorder backordered backorders bo due dues tofollow outstanding short missing damaged returned owed "
      "rueckstand nachlieferung offen fehl rest reliquat pendiente pendientes nalevering"},
-    {{Sense::other}, "sold reserved min minimum max moq carton case packsize ve change adjustment"},
+    {{Sense::other},
+     "sold reserved min minimum max moq carton case packsize ve change adjustment page pages seiten"},
     {{Sense::held}, "onhand available stock bestand lager"},
     {{Sense::money, "EUR"}, "eur euro"},
     {{Sense::money, "GBP"}, "gbp"},
@@ -424,7 +426,7 @@ bool could_be(Field field, const Column& taken, std::size_t index, const TextRec
     if (value < 0 || text.ends_with('%') || row.cells[index].display.ends_with('%')) return false;
     if (field == "stock")
         return parse_count(text, 0) && (!has_cents(text) || has_cents(text_at(row, taken.index))) &&
-               value < (purpose == Purpose::delivery ? 2 * first + 10 : 1'000);
+               value < (purpose == Purpose::delivery ? 2 * first + 100 : 1'000);
     const double factor = has_cents(text) ? 4 : 2;
     return taken.field == "cost" ? has_cents(text) : value <= factor * first && first <= factor * value;
 }
@@ -472,7 +474,7 @@ Meaning guessed_meaning(const std::string& name, const Sample& rows, std::size_t
     else if (const Sense hints = hints_in(name);
              hints.has(Sense::copies) &&
              !hints.has(Sense::price | Sense::net | Sense::ordered | Sense::backorder) &&
-             !hints.has(Sense::other) && has_mostly(rows, index, is_count))
+             !hints.has(Sense::other) && !sounds_doubtful(name) && has_mostly(rows, index, is_count))
         field = "stock";
     else if (has_any_part(key, "author autor auteur verfasser") && has_mostly(rows, index, is_name) &&
              !has_any_part(
@@ -568,7 +570,9 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
     const bool is_open = are_copies ? taken.weight <= 0 || says_taken
                                     : taken.field == "cost" || options.purpose == Purpose::prices ||
                                           std::ranges::count(options.updates, field) > 0;
-    if (other.field == "price" && field == "price" && hints.has(Sense::fresh) && other.weight >= -1)
+    if (field == "price" && hints.has(Sense::fresh) &&
+        (other.field == "price" ? other.weight >= -1
+                                : other.kind == "amount" && !hints_in(taken.name).has(Sense::fresh)))
         return is_open ? values : never;
     if (other.field == field && (other.rank < guessed_rank || taken.rank >= guessed_rank))
         return other.weight >= taken.weight ? values : is_delivery && other.weight == 0 ? fewer : never;
@@ -590,7 +594,7 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
     return is_open && balance >= 0 ? std::optional(numbers) : std::nullopt;
 }
 
-/// Without a name for the quantity, each column that could be it is a candidate, and the others' rival.
+/// Without a name for the quantity, each column with a word for it is a candidate, and the others' rival.
 void guess_quantity(std::vector<Column>& all, const Sample& rows, const CatalogFileOptions& options) {
     if (options.columns.contains("stock") || options.defaults.contains("stock") ||
         std::ranges::count(all, "stock", &Column::field) > 0)
@@ -599,9 +603,8 @@ void guess_quantity(std::vector<Column>& all, const Sample& rows, const CatalogF
         return parse_count(text, 0).value_or(1'000) < 1'000 && !has_cents(text);
     };
     for (Column& column : all)
-        if (column.field.empty() && is_among(column.kind, " stock") &&
-            std::ranges::any_of(column.name, is_ascii_letter) &&
-            !hints_in(column.name).has(~(Sense::copies | Sense::supplied | Sense::counted)) &&
+        if (column.field.empty() && is_among(column.kind, " stock") && !sounds_doubtful(column.name) &&
+            hints_in(column.name).has_only(Sense::copies | Sense::supplied | Sense::counted) &&
             has_mostly(rows, column.index, is_count))
             column = {.index = column.index,
                       .name = column.name,
@@ -612,9 +615,9 @@ void guess_quantity(std::vector<Column>& all, const Sample& rows, const CatalogF
                       .kind = "stock"};
 }
 
-/// Column::kind. `meaning` is that of the name, for any purpose.
+/// Column::kind. `meaning` is that of the name, for any purpose. `leads`: no column of a book is before it.
 Field kind_of(const ColumnName& name, const std::string& text, Field meaning, const Sample& rows,
-              std::size_t index) {
+              std::size_t index, bool leads) {
     if (const Field kind = kind_of(name); !kind.empty()) return kind;
     if (meaning == "stock") return "copies";
     if (!meaning.empty() && meaning != "status") return "detail";
@@ -625,7 +628,7 @@ Field kind_of(const ColumnName& name, const std::string& text, Field meaning, co
     };
     if (has_any_part(text, "%") || (!rows.empty() && std::ranges::all_of(rows, is_percent))) return "percent";
     return is_among(folded(name.remark), "g kg lb lbs oz cm mm") || (name.key.empty() && index == 0) ||
-                   is_running_number(rows, index)
+                   (leads && is_running_number(rows, index))
                ? "detail"
                : "";
 }
@@ -639,8 +642,15 @@ void add_rivals(Columns& columns, const Column& other, const Sample& rows,
         if (taken == columns.taken.end() || taken->index == other.index) continue;
         const auto asks = rivalry(field, *taken, other, rows, options);
         if (asks && field == "stock") columns.confirms = false;
-        if (asks && !options.columns.contains(std::string(taken->field)))
-            columns.rivals.push_back({field, taken->index, other.index, *asks});
+        if (!asks || options.columns.contains(std::string(taken->field))) continue;
+        Rival& rival = columns.rivals.emplace_back(Rival{field, taken->index, other.index, *asks});
+        if (field == "price") continue;
+        // Nothing under "Supplied" may mean that nothing came; "Received" is for the shop to fill in.
+        rival.has_value = other.is_empty && other.weight > 0 && !hints_in(other.name).has(Sense::counted) &&
+                          !mentions(other.name, "received erhalten wareneingang zugang recue");
+        const auto has_copies = [&](const TextRecord* row) { return number_at(*row, other.index) > 0; };
+        rival.is_computed =
+            !rival.has_value && (!other.kind.empty() || std::ranges::any_of(rows, has_copies));
     }
 }
 
@@ -708,7 +718,9 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
     for (std::size_t i = 0; i < names.size(); ++i) {
         const std::string& name = names[i].text;
         Meaning meaning = meaning_of(columns.system, parsed[i], name);
-        const Field kind = kind_of(parsed[i], name, meaning.field, rows, i);
+        const Field kind =
+            kind_of(parsed[i], name, meaning.field, rows, i,
+                    std::ranges::all_of(columns.all, [](const Column& left) { return left.field.empty(); }));
         if (meaning.field.empty() && is_unknown && !rows.empty())
             meaning = guessed_meaning(name, rows, i, has_isbn);
         meaning = for_purpose(meaning, parsed[i], name, options.purpose, has_mostly(rows, i, is_word));

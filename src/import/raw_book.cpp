@@ -14,13 +14,11 @@ namespace {
 
 constexpr std::string_view doubtful_words =
     "not short* missing only later next follow due dues backorder* back-order* on-order outstanding pending "
-    "await* "
-    "cancel* damaged returns returned credit* unavail* out-of sold-out reprinting discontinued coming "
-    "expected "
-    "separately by-post second recount* bo op os oos oop nyp nicht folgt folgen fehl* spaeter nachliefer* "
-    "nachzaehl* rueckst* offen* vorgemerkt* vergriffen* storn* remission* remittend* retour* annul* manqu* "
-    "epuis* reliquat* "
-    "suivre attente non-livr* non-serv* pendiente* agotad* falta* no-servid* nalever* niet";
+    "await* cancel* damaged lost owing owed returns returned credit* unavail* out-of sold-out reprinting "
+    "discontinued coming expected separately by-post second recount* bo op os oos oop nyp nicht folgt folgen "
+    "fehl* spaeter nachliefer* nachzaehl* rueckst* offen* vorgemerkt* vergriffen* storn* remission* "
+    "remittend* retour* annul* manqu* epuis* reliquat* suivre attente non-livr* non-serv* pendiente* agotad* "
+    "falta* no-servid* nalever* niet";
 
 /// Whether the day in `text` is certain, and is not after (for `ends`: before) `today`.
 bool includes_today(std::string text, bool ends, std::string_view today) {
@@ -157,44 +155,63 @@ bool sounds_doubtful(std::string_view text) {
     return mentions(replaced(lower_ascii(text), "next page", ""), doubtful_words) || says_not_delivered(text);
 }
 
-std::string_view price_doubt(std::string_view text, const CatalogFileOptions& options) {
-    constexpr std::string_view from =
-        "from effective valid starting change* increase* ab zum partir compter au desde vanaf";
-    constexpr std::string_view until = "until till to through ends expires bis jusqu* hasta tot";
-    constexpr std::string_view months =
-        "jan* enero feb* fevr* mar march maerz mars marzo apr* avril abril may mai mayo jun* jui* jul* "
-        "aug* aout agosto sep* oct* okt* nov november novembre noviembre dec decem* dez* diciembre next "
-        "naechst*";
+bool names_other_day(std::string_view text, std::string_view today) {
+    constexpr std::string_view
+        from = "from effective valid starting change* increase* ab zum partir compter au desde vanaf",
+        until = "until till to through ends expires bis jusqu* hasta tot",
+        months = "jan janu* janv* enero feb* fevr* mar march maerz mars marzo apr april avril abril may mai "
+                 "mayo jun june juni junio juin jul july juli julio juillet aug august aout agosto sep sept "
+                 "septem* septiembre oct octob* octubre okt* nov novem* noviembre dec decem* dez* diciembre",
+        vague = "next naechst* prochain* kw week* woche semaine semana tomorrow monday tuesday wednesday "
+                "thursday friday saturday sunday montag lundi lunes easter spring summer autumn fall winter";
+    if (std::ranges::none_of(text, is_digit) && !mentions(text, months) && !mentions(text, vague))
+        return false;
+    const auto is_date = [](std::string_view word) {
+        return parse_date_cell(word, DateOrder::day_first).date.size() > 4 ||
+               (word.size() == 8 && is_digit(word[0]) && split(word, "./").size() == 3);
+    };
     const auto words = split(text, " ,:;()");
     for (auto word = words.begin(); word != words.end(); ++word) {
-        const std::string mark = lower_ascii(word->substr(0, word->find('.')));
-        if (is_among(
-                mark,
-                "usd eur gbp chf cad aud jpy $ € £ euros pounds sterling dollars") && // other codes are words
-            !options.currency.empty() &&
-            !marks_currency(mark, options.currency))
-            return "heading-currency";
-        const bool ends = mentions(*word, until);
-        if (!ends && !mentions(*word, from)) continue;
+        const bool ends = mentions(*word, until), is_led = ends || mentions(*word, from);
+        const bool is_small =
+            !word->empty() && is_digit(word->front()) && std::ranges::count_if(*word, is_digit) < 3;
+        if (!is_led &&
+            (today.empty() || *word == "may" || !(is_small || is_date(*word) || mentions(*word, months))))
+            continue;
         std::string day;
-        for (auto part = word + 1; part != words.end() && part - word < 8 && !mentions(*part, until);
-             ++part) {
+        auto part = is_led ? word + 1 : word;
+        for (; part != words.end() && part - word < 8 && !mentions(*part, until); ++part) {
             if (!part->empty() && is_digit(part->front())) // "1st"
                 day = join({day, std::string(part->substr(0, part->find_first_of("snrte")))}, " ");
-            else if (mentions(*part, months) || (!day.empty() && part->size() > 3 && day.size() < 4))
+            else if (mentions(*part, months) || (is_led && !ends && day.empty() && mentions(*part, vague)))
                 day = join({day, std::string(*part)}, " ");
-            else if (!is_among(*part, " de of") && (part->size() > 3 || day.size() > 3))
+            else if (!is_among(*part, " de of") && (part->size() > 3 || day.size() > 3 || !is_led))
                 break;
         }
         const bool is_day =
-            mentions(day, months) || std::ranges::count_if(day, is_digit) > 4 || has_any_part(day, "202 203");
-        if (is_day && !includes_today(day, ends, options.today)) return "heading-period";
+            mentions(day, months) || mentions(day, vague) || is_date(*word) ||
+            (is_led && (std::ranges::count_if(day, is_digit) > 4 || has_any_part(day, "202 203")));
+        if (is_day &&
+            !includes_today(is_date(*word) && is_digit(word->back()) ? std::string(*word) : day, ends, today))
+            return true;
+        if (is_day && part != word) word = part - 1;
     }
-    return mentions(text, "net-price* excl-vat excl--vat ex-vat excluding-vat nettopreis* einkaufspreis* "
-                          "zzgl--mwst zzgl-mwst "
-                          "prix-ht sin-iva")
-               ? "heading-net"
-               : "";
+    return false;
+}
+
+std::string_view price_doubt(std::string_view text, const CatalogFileOptions& options) {
+    const auto words = split(text, " ,:;()");
+    bool is_net = mentions(text, "net-price* excl-vat excl--vat ex-vat excluding-vat nettopreis* "
+                                 "einkaufspreis* zzgl--mwst zzgl-mwst prix-ht sin-iva");
+    for (const std::string_view word : words) {
+        const std::string mark = lower_ascii(word.substr(0, word.find('.'))); // other codes are words
+        if (is_among(mark, "usd eur gbp chf cad aud jpy $ € £ euros pounds sterling dollars") &&
+            !options.currency.empty() && !marks_currency(mark, options.currency))
+            return "heading-currency";
+        is_net |= is_among(mark, "net nett netto neto netos ht") && // but not the terms of payment
+                  (words.size() < 3 || std::ranges::none_of(text, is_digit));
+    }
+    return names_other_day(text, options.today) ? "heading-period" : is_net ? "heading-net" : "";
 }
 
 namespace {
@@ -213,12 +230,25 @@ Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
     const auto& [role, column, text] = remark;
     const std::string key = key_of(text), day = text.size() > 5 ? parse_date_cell(text).date : "";
     const auto digits = std::ranges::count_if(text, is_digit);
-    if (role == "total") // a credit
+    const bool is_delivery = options.purpose == Purpose::delivery;
+    if (role == "total" || (is_delivery && role != "detail" && text.starts_with('-') && is_figure(text) &&
+                            digits > 2)) // a credit
         return digits > 0 && has_any_part(text, "- ( − CR") && !has_any_part(text, ",- .-") ? open : nothing;
     if (role == "title" || role == "text") return other_paper; // such as a credit note
     if (role == "heading") return text.ends_with(':') && says_not_delivered(text) ? missing : doubtful;
-    if (role == "detail")
-        return options.purpose == Purpose::delivery && says_not_delivered(text) ? doubtful : nothing;
+    if (options.purpose == Purpose::prices && mentions(column, "min minimum moq mindest*") &&
+        parse_count(text, 0) > 1)
+        return doubtful;  // a bulk price
+    if (role == "detail") // also "Emma (to follow)"
+        return is_delivery && (says_not_delivered(text) ||
+                               std::ranges::any_of(split(text, "-()[]*"), says_not_delivered))
+                   ? doubtful
+                   : nothing;
+    if ((is_delivery && is_among(key, "return credit refund gutschrift retoure avoir abono devolucion")) ||
+        mentions(text, is_among(key_of(column), "unit uom einheit unite unidad")
+                           ? "box* carton* case* pack* karton* ve caja*"
+                           : "box-of carton-of case-of pack-of"))
+        return other_paper; // the number is not that of copies that came
     const bool is_day =
         (!day.empty() && (day.size() > 4 || digits > 4)) || (digits == 6 && split(text, "./").size() == 3);
     if (options.purpose == Purpose::prices) {
@@ -234,13 +264,16 @@ Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
     if (sounds_doubtful(text) || (role == "status" && key == "0")) return doubtful;
     if (role.empty() && !mentions(column, "status availability")) return nothing;
     if (is_day) return !options.today.empty() && day > options.today ? open : nothing;
+    if (names_other_day(text, options.today)) return open;
     const auto words = split(text, " ");
-    const auto is_reference = [](std::string_view word) {
-        return std::ranges::count_if(word, is_digit) >= 3;
+    const auto is_reference = [](std::string_view word) { // not "15/03"
+        return std::ranges::count_if(word, is_digit) >= 3 && (word.size() > 5 || !has_any_part(word, "/"));
     };
-    if (role == "odd"
-            ? is_figure(text) || (digits > 0 && words.size() == 1) || std::ranges::any_of(words, is_reference)
-            : words.size() <= 3 && std::ranges::any_of(words, is_reference))
+    const bool is_labelled =
+        role == "odd" ? !parse_count(words[0], 0) // not "100 lost"
+                      : words.size() <= 3 && mentions(words[0], "po ref order auftrag commande pedido");
+    if ((role == "odd" && (is_figure(text) || (digits > 0 && words.size() == 1))) ||
+        ((words.size() == 1 || is_labelled) && std::ranges::any_of(words, is_reference)))
         return nothing; // a reference or an amount
     return is_among(
                key,
@@ -280,7 +313,9 @@ void judge_row(const RawBook& book, const CatalogFileOptions& options, bool is_c
             !remark.column.empty() && !is_digit(remark.column[0]) && folded(remark.column) != "all";
         const std::string answer =
             has_key && saying >= Saying::open ? answer_for(options, remark.column) : "";
-        if (answer == "take" || (answer == "ignore" && saying == Saying::open)) continue;
+        const bool may_count =
+            lists_quantities(options.purpose) && std::ranges::any_of(remark.text, is_digit);
+        if (answer == "take" || (answer == "ignore" && saying == Saying::open && !may_count)) continue;
         if (saying >= Saying::open && (into.column.empty() || answer == "skip")) into.column = remark.column;
         is_general |= saying >= Saying::open && !has_key;
         said.insert(saying);
@@ -423,6 +458,12 @@ void apply_purpose(RawBook& book, const CatalogFileOptions& options, Notes& note
     if (lists_quantities(options.purpose) && options.defaults.contains("stock") &&
         !(book.lists_supplied && options.purpose == Purpose::delivery))
         book.put("stock", {options.defaults.at("stock")});
+    for (const Field field : {"title", "description"})
+        if (const std::string_view text = book.text(field);
+            options.purpose == Purpose::delivery && has_any_part(text, "- ( [ *"))
+            book.remarks.push_back({"detail", std::string(field), excerpt(text, Remark::bytes_max)});
+    if (options.purpose == Purpose::delivery && book.has("version"))
+        book.remarks.push_back({"title", "", "the shop's own export"});
     if (options.purpose != Purpose::catalogue || !options.rows.empty()) take_answer(book, options, notes);
 }
 

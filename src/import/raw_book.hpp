@@ -126,6 +126,8 @@ void add_authors(RawBook& book, std::string_view text, bool commas, Notes& notes
 bool says_not_delivered(std::string_view text);
 /// Whether the text may mean that copies did not come, or were counted before.
 bool sounds_doubtful(std::string_view text);
+/// Whether the text names a beginning or an end that may exclude `today`.
+bool names_other_day(std::string_view text, std::string_view today);
 /// The code of a note if the text may mean that prices are not today's selling prices; else empty.
 std::string_view price_doubt(std::string_view text, const CatalogFileOptions& options);
 

@@ -23,6 +23,10 @@ using Sheets = std::function<std::optional<std::string>()>;
 
 /// So many rows below a header show what its columns hold.
 constexpr std::size_t sample_rows_max = 20;
+/// So many codes and titles are compared with the first rows of a later sheet.
+constexpr std::size_t book_keys_max = 100'000;
+/// Sheets with these names may each have copies of one book.
+constexpr std::string_view parcel_words = "box* carton* karton* paket* packst* parcel* colis bulto* caja*";
 
 std::string line_of(const TextRecord& row) {
     return "line " + std::to_string(row.line) + ": ";
@@ -211,6 +215,7 @@ public:
                        std::to_string(ahead_[header_first_].line));
         if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
         first_keys_ = keys_of(names_);
+        are_parcels_ = mentions(sheet, parcel_words);
         open_table(sheet);
     }
 
@@ -290,8 +295,14 @@ private:
                           key = options_.rows.contains(line) ? line : "all";
         if (!sheet.empty())
             notes_.count("sheet", header.line, "the header of the sheet " + shown(sheet), sheet);
-        const bool is_same =
-            keys_of(names_) == first_keys_ && !mentions(sheet, "all summary total* gesamt* recap* resumen");
+        bool is_same =
+            keys_of(names_) == first_keys_ &&
+            !mentions(sheet,
+                      "all summary total* gesamt* recap* resumen order ordered bestellung commande pedido");
+        are_parcels_ &= sheet.empty() || mentions(sheet, parcel_words);
+        for (const TextRecord& row : ahead_) // an invoice repeats the books of its delivery note
+            for (std::size_t i = 0; i < names_.size() && !sheet.empty() && !are_parcels_; ++i)
+                is_same = is_same && !books_.contains(book_key(row, i));
         const std::string answer = is_same && key == "all"       ? "take"
                                    : options_.rows.contains(key) ? options_.rows.at(key)
                                                                  : "ask";
@@ -312,6 +323,12 @@ private:
                             line + "=skip, or read it with --rows=" + line + "=take",
                         text);
         return question;
+    }
+
+    std::size_t book_key(const TextRecord& row, std::size_t index) const {
+        const std::string_view text = text_at(row, index);
+        return std::hash<std::string>()(key_of(names_[index].text) + ' ' +
+                                        parse_isbn_cell(text, false).isbn.value_or(key_of(text)));
     }
 
     bool is_other_header(const TextRecord& row) const {
@@ -348,7 +365,7 @@ private:
                          ? "the heading names another currency, and no price is converted"
                          : "the heading may mean that no copies came; a file cannot take copies away",
                      text);
-        return options_.purpose != Purpose::catalogue;
+        return true;
     }
 
     void take_title(const std::string& text, std::uint64_t line) {
@@ -358,7 +375,9 @@ private:
     /// Below a doubtful heading, a harmless one may begin only a part of its rows.
     void take_heading(const std::string& text) {
         if (!lists_quantities(options_.purpose)) return;
-        heading_ = sounds_doubtful(text) ? text : replaced(heading_, ":", "");
+        heading_ = sounds_doubtful(text) || names_other_day(text, options_.today)
+                       ? text
+                       : replaced(heading_, ":", "");
     }
 
     /// Nothing for a row that is no book and no question.
@@ -391,11 +410,24 @@ private:
                 book->put("title", {text});
         if (row.is_hidden)
             notes_.count("filtered-row", row.line, "a hidden row is read like the others", text_at(row, 0));
-        if (!title_.empty()) book->remarks.push_back({"title", "", title_});
+        book->keeps_cost |=
+            !title_.empty() && options_.purpose == Purpose::catalogue && !options_.columns.contains("price");
+        if (!title_.empty() && options_.purpose != Purpose::catalogue)
+            book->remarks.push_back({"title", "", title_});
         if (!heading_.empty()) book->remarks.push_back({"heading", "", heading_});
         if (if_known || std::ranges::any_of(book->remarks, says_not_delivered, &Remark::text))
             missing_copies_ += copies_in(row).value_or(0);
         last_book_ = if_known ? 0 : row.line;
+        if (const std::string text = excerpt(book->text("title"), Remark::bytes_max);
+            if_known) { // or a heading
+            take_heading(text);
+            if (options_.purpose == Purpose::prices) take_title(text, row.line);
+        }
+        for (const Column& column : columns_.taken)
+            if (separator_ == 0 && lists_quantities(options_.purpose) && !if_known &&
+                books_.size() < book_keys_max && is_among(column.field, "id isbn barcode sku title") &&
+                !text_at(row, column.index).empty())
+                books_.insert(book_key(row, column.index));
         for (const Column& column : columns_.all)
             if (!if_known && titles_.size() < RowRemark::count_max &&
                 options_.purpose != Purpose::catalogue &&
@@ -420,8 +452,8 @@ private:
             take_heading(text);
             const auto is_named = [&,
                                    key = key_of(join(texts_in(row.cells), " "))](const std::string& title) {
-                return std::ranges::count_if(title, is_ascii_letter) > 5 && titles_.count(title) == 1 &&
-                       has_any_part(key, title);
+                return key.find(title) != std::string::npos &&
+                       std::ranges::count_if(title, is_ascii_letter) > 5 && titles_.count(title) == 1;
             };
             if (std::ranges::any_of(titles_, is_named) ||
                 (options_.purpose == Purpose::prices ? notes_doubt(text, row.line)
@@ -535,9 +567,11 @@ private:
             copies_in(row))
             return copies_in(row) == copies_ || copies_in(row) == copies_ - missing_copies_;
         const bool has_number = has(options_.purpose == Purpose::prices ? "price cost" : "stock");
-        return has_isbns_
-                   ? !has_number || texts.size() == 1 || std::ranges::none_of(join(texts, ""), is_digit)
-                   : texts.size() == 1 && std::ranges::any_of(texts[0], is_ascii_letter);
+        const std::string text = join(texts, " ");
+        const bool may_be_book = has("title") && !has("isbn barcode") && !sounds_doubtful(text); // "Kim, two"
+        return has_isbns_ ? !has_number || texts.size() == 1 ||
+                                (std::ranges::none_of(text, is_digit) && !may_be_book)
+                          : texts.size() == 1 && std::ranges::any_of(texts[0], is_ascii_letter);
     }
 
     /// Reads the first rows. The header is the first row, or pair of rows, with the most known names.
@@ -694,8 +728,9 @@ private:
     std::int64_t copies_ = 0, missing_copies_ = 0, totalled_copies_ = 0; ///< in the rows so far
     std::multiset<std::string> first_keys_;                              ///< of the first table
     std::multiset<std::string> titles_; ///< the keys of the first texts that may be titles
+    std::set<std::size_t> books_;       ///< the book_key() of a workbook's codes and titles
     std::uint64_t last_book_ = 0;       ///< its line
-    bool after_totals_ = false, has_isbns_ = false, is_skipped_ = false;
+    bool after_totals_ = false, has_isbns_ = false, is_skipped_ = false, are_parcels_ = false;
     std::string title_, heading_; ///< those that are a question
 };
 

@@ -80,13 +80,16 @@ export function forget_layout(header: Header, purpose: Purpose) {
 /** The remarks in columns that were a question before the staff answered, by file. */
 const questions = new WeakMap<File, Map<number, Remark>>();
 
+/** "Only 4 sent" means something else beside another quantity. */
+const remark_key = ({number, text}: Remark) => `${number} ${text}`;
+
 /** A number of copies, and an answer to a title or a heading, hold only for this file. */
 export function remember_answers(file: File, header: Header, {purpose, rows = {}}: Answers) {
     const former = remembered_layout(header, purpose), asked = [...questions.get(file)?.values() ?? []];
     const texts = new Map<string, string>(), columns = new Set(former?.columns);
-    for (const {line, text, column = ''} of asked) {
-        const answer = rows[line] ?? rows[column] ?? rows['all'];
-        if (answer === 'take' || answer === 'skip') texts.set(text, answer);
+    for (const remark of asked) {
+        const {line, column = ''} = remark, answer = rows[line] ?? rows[column] ?? rows['all'];
+        if (answer === 'take' || answer === 'skip') texts.set(remark_key(remark), answer);
         if (rows[column] === 'take') columns.add(column);
     }
     if (texts.size === 0) return;
@@ -100,8 +103,10 @@ function recall(file: File, contents: Contents, {purpose, rows = {}}: Answers): 
     const asked = contents.remarks?.filter(({outcome, column}) => outcome === 'asked' && column) ?? [];
     questions.set(file, new Map([...questions.get(file) ?? [], ...asked.map(remark => [remark.line, remark] as const)]));
     const layout = remembered_layout(contents, purpose), texts = new Map(layout?.texts), recalled: RowAnswers = {};
-    for (const {line, text, column = ''} of asked.filter(remark => !(remark.line in rows))) {
-        if (texts.has(text)) recalled[line] = texts.get(text);
+    const without_code = new Set(contents.if_known?.map(row => row.line)); // an answer would make such a line a book
+    for (const remark of asked.filter(({line}) => !(line in rows))) {
+        const {line, column = ''} = remark, answer = texts.get(remark_key(remark));
+        if (answer && !without_code.has(line)) recalled[line] = answer;
         else if (layout?.columns.includes(column) && !(column in rows)) recalled[column] = 'ignore';
     }
     return recalled;

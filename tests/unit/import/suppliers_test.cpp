@@ -1,5 +1,6 @@
 // Suppliers' ordinary files pass at once. Any other file gives the same numbers, or a question.
 #include <random>
+#include <regex>
 
 #include <catch2/catch.hpp>
 #include <unicode/unistr.h>
@@ -31,9 +32,9 @@ CatalogFile opened(Purpose purpose, std::string_view file, Pairs rows = {}) {
     return {bytes(text), options};
 }
 
-/// Each book's number, or "?" for a question; else the code of the file's error. The shop has only "Emma",
-/// and the books with the first two ISBNs.
-std::string numbers(Purpose purpose, std::string_view file, Pairs rows = {}) {
+/// Each book's number, or "?" for a problem, whose code goes to `codes`; else the code of the file's error.
+/// The shop has only "Emma", and the books with the first two ISBNs.
+std::string numbers(Purpose purpose, std::string_view file, Pairs rows = {}, Texts* codes = nullptr) {
     std::string all;
     try {
         CatalogFile read = opened(purpose, file, std::move(rows));
@@ -41,6 +42,7 @@ std::string numbers(Purpose purpose, std::string_view file, Pairs rows = {}) {
             const bool is_known = row->book.title == "Emma" || row->book.isbn.starts_with("97801414395");
             if (row->left_out || (row->if_known && !is_known)) continue;
             const bool is_open = !row->problems.empty() || (purpose == prices && row->keeps_cost);
+            if (codes != nullptr && !row->problems.empty()) codes->push_back(row->problems.front().code);
             all += all.empty() ? "" : " ";
             all +=
                 is_open ? "?" : std::to_string(lists_quantities(purpose) ? row->book.stock : row->book.cost);
@@ -89,6 +91,13 @@ TEST_CASE("arithmetic, percentages, weights and running numbers explain a column
                {delivery, "ISBN,Ordered,Qty,Owed|#,5,3,2|@,4,4,0", "3 4"},
                {delivery, "ISBN,Ordered,Qty,Backordered|#,5,3,2|@,4,4,", "3 4"},
                {delivery, "ISBN,Ordered,Qty,Rcvd|#,4,4,0|@,3,3,3", "ambiguous-columns"},
+               {delivery, "ISBN,Ordered,Qty,Rcvd|#,4,4,0", "ambiguous-columns"},
+               {delivery, "ISBN,Ordered,Qty,Left|#,4,4,0|@,5,3,2", "4 3"},
+               {delivery, "ISBN,Qty,Rcvd|#,5,1|@,4,2|^,9,3", "ambiguous-columns"},
+               {delivery, "ISBN,Rcvd,Qty|#,1,5|@,2,4|^,3,9", "ambiguous-columns"},
+               {delivery, "ISBN,Qty,Packed|#,1,12", "ambiguous-columns"},
+               {prices, "ISBN,Price,Your new price|#,12,14", "ambiguous-columns"},
+               {prices, "ISBN,New RRP,New net price|#,12,8", "1200"},
                {delivery, "ISBN,Qty,Terms,Mass (kg)|#,5,5%,1|@,4,7%,2", "5 4"},
                {delivery, "Seq,ISBN,Qty|1,#,5|2,@,4|3,^,9", "5 4 9"},
                {delivery, "Seq,ISBN,Qty|1,#,5|2,@,4|2,^,9", "ambiguous-columns"}});
@@ -99,8 +108,11 @@ TEST_CASE("the only column that can be the quantity is the quantity", "[import]"
                {delivery, "ISBN;Cantidad;Dto.|#;3;5|@;2;5", "3 2"},
                {delivery, "ISBN;Antal;Pris|#;3;12,50|@;2;9,00", "3 2"},
                {delivery, "ISBN;Antal;Sendt|#;3;3|@;2;1", "ambiguous-columns"},
-               {delivery, "ISBN;Ordered;Owing|#;3;1", "ambiguous-columns"}});
-    for (const std::string name : {"Due", "Qty still on order", "Qty in stock", "Pages", "Unit cost"})
+               {delivery, "ISBN;Ordered;Owing|#;3;1", "no-number"},
+               {delivery, "ISBN,Total sent|#,3", "3"}});
+    for (const std::string name :
+         {"Due", "Qty still on order", "Qty in stock", "Pages", "Unit cost", "Cancelled", "Retouren", "Owing",
+          "Rabais", "Pris", "Seitenzahl", "Page count", "Qty cancelled", "Not sent"})
         CHECK(numbers(delivery, "ISBN," + name + "|#,3") == "no-number");
 }
 
@@ -114,6 +126,8 @@ TEST_CASE("a row without a code is a book only if the shop has its title", "[imp
         CHECK(remarks_in(delivery, file).at(0).line == 3);
     }
     check_all({{delivery, "ISBN,Title,Qty|#,Kim,2|,Emma,4", "2 4"},
+               {delivery, "ISBN,Title,Qty|#,Kim,2|,Emma,two|,Postage,free", "2 ?"},
+               {prices, "ISBN,Title,Price|#,Kim,2|,Emma,TBC|,Zine,TBC", "200 ?"},
                {delivery, "ISBN,Qty|#,2|Emma,4", "2 4"},
                {delivery, "ISBN,Title,Qty,Rcvd|#,Kim,2,2|,Emma,4,3", "2 ?"},
                {delivery, "ISBN,Title,Qty|#,Kim,2|,,7", "2 ?"},
@@ -162,6 +176,51 @@ TEST_CASE("countries and dates make a price doubtful", "[import]") {
                {prices, "Trade price list|ISBN,RRP|#,22|Order from Marsh Books, from 5 copies", "2200"},
                {prices, "ISBN,Title,Cost|#,Paper Moons,12", "cost-unit"},
                {catalogue, "ISBN,Title,Cost|#,Paper Moons,12", "cost-unit"}});
+}
+
+TEST_CASE("a remark with a number or a day is no reference", "[import]") {
+    for (const std::string name : {"Notes", "Status", "Report"}) {
+        const std::string file = "ISBN,Qty," + name + "|#,3,|@,5,";
+        for (const char* text : {"Arrives March 2031", "100 torn", "ETA 15/03/2031", "ETA 15/03", "3 torn"}) {
+            CAPTURE(name, text);
+            CHECK(numbers(delivery, file + text) == "3 ?");
+            CHECK(numbers(delivery, file + text, {{name, "ignore"}}) == "3 ?");
+        }
+        check_all({{delivery, file + "PO 4711", "3 5"}, {delivery, file + "A-4711", "3 5"}});
+    }
+}
+
+TEST_CASE("a heading about another day or net prices is a question", "[import]") {
+    for (const std::string row :
+         {"Lieferbar ab Mai:", "Available in March", ",Backorders,2", "ETA 15/03/2031"})
+        check_all({{delivery, "ISBN,Title,Qty|#,Kim,2|" + row + "|@,Odes,3", "2 ?"}});
+    for (const std::string row : {"Junior fiction", "Your order of 3 May 2030", "Box 2 of 3"})
+        check_all({{delivery, "ISBN,Title,Qty|#,Kim,2|" + row + "|@,Odes,3", "2 3"}});
+    for (const std::string row : {"New prices 1 June 2099", "New prices 20 June 2030", "Netto",
+                                  "Gültig ab KW 30", "Prices effective Monday", "Prices 01.07.30"})
+        check_all({{prices, row + "|ISBN,Price|#,22", "?"},
+                   {prices, "ISBN,Price|#,22|" + row + "|@,9", "2200 ? 900"}});
+    for (const std::string row : {"Price list May 2030", "Printed 14/05/2030", "www.tern.net", "6 Mill Lane"})
+        check_all({{prices, row + "|ISBN,Price|#,22", "2200"}});
+}
+
+TEST_CASE("cartons, credits and copies that were not supplied are a question", "[import]") {
+    check_all(
+        {{delivery, "ISBN,Qty,Supplied|#,2,-|@,3,", "ambiguous-columns"},
+         {delivery, "ISBN,Qty,Received|#,2,|@,3,", "2 3"},
+         {delivery, "ISBN,Cartons,Qty per carton|#,2,12", "no-number"},
+         {delivery, "ISBN,Qty,Carton No|#,2,1|@,3,1", "2 3"},
+         {delivery, "ISBN,Qty,Unit|#,2,Box", "?"},
+         {delivery, "ISBN,Qty,Unit|#,2,Each", "2"},
+         {prices, "ISBN,Price,Sold as|#,15,Pack of 2", "?"},
+         {prices, "ISBN,Min qty,Price|#,1,9|@,50,6", "900 ?"},
+         {delivery, "EAN;Menge;Belegart|#;2;Lieferung|@;3;Gutschrift", "2 ?"},
+         {delivery, "ISBN,Qty,Price,Amount|#,2,5.00,10.00|@,3,5.00,-15.00", "2 ?"},
+         {delivery, "ISBN,Title,Qty|#,Kim - a novel,2|@,Odes - NOT SUPPLIED,3|^,Maps (to follow),1", "2 ? ?"},
+         {delivery, "id,title,stock,version|1,Emma,13,134", "?"}});
+    for (const std::string heading : {"All prices in GBP", "Net prices"})
+        CHECK(opened(catalogue, heading + "|ISBN,Title,Price|#,Emma,6").next().value().keeps_cost);
+    CHECK_FALSE(opened(catalogue, "All prices in EUR|ISBN,Title,Price|#,Emma,6").next().value().keeps_cost);
 }
 
 TEST_CASE("a second header with other columns is a question", "[import]") {
@@ -260,11 +319,18 @@ TEST_CASE("a rearranged file gives the same numbers, or a question", "[import]")
             std::swap(row[first], row[second]);
         for (auto added = random() % 3; added > 0; --added)
             table.insert(table.begin() + static_cast<int>(random() % (table.size() + 1)), {any(lines)});
-        const std::string file = written(table), read = numbers(purpose, file);
-        const bool asks = read.find_first_not_of("0123456789 ") != std::string::npos;
-        CAPTURE(seed, round, file, read);
-        CHECK((read == expected || asks));
-        ++(asks ? asked : same);
+        Texts codes;
+        const std::string file = written(table), read = numbers(purpose, file, {}, &codes);
+        CAPTURE(seed, round, file, read, codes);
+        ++(read == expected ? same : asked);
+        if (read == "ambiguous-columns" || read == "no-number" || (read == "no-column" && purpose == prices))
+            continue; // --columns answers these
+        for (const std::string& code : codes)
+            CHECK_THAT(code, Catch::StartsWith("unclear-"));
+        // Each book has its number or a question, and any further row is a question.
+        CHECK_THAT(read + " ",
+                   Catch::Matches(R"((\? )*)" + std::regex_replace(expected + " ", std::regex(R"(\d+ )"),
+                                                                   R"(($&|\? )(\? )*)")));
     }
     CHECK((same > 40 && asked > 40));
 }

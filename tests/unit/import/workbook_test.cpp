@@ -92,14 +92,15 @@ TEST_CASE("the first visible sheet with books is read, also from a pipe", "[impo
 
 TEST_CASE("sheets with the same columns are read, and other sheets of books are a question",
           "[import][xlsx]") {
-    const auto read = [](const std::string& name, const std::string& column, const std::string& answer = "") {
+    const auto read = [](const std::string& name, const std::string& column, const std::string& answer = "",
+                         const std::string& second = "Kim") {
         Parts parts = workbook_parts("");
         const auto sheet = [](const std::string& names, const std::string& title, const std::string& copies) {
             return "<s><row>" + text_cell("Title") + text_cell(names) + "</row><row>" + text_cell(title) +
                    text_cell(copies) + "</row></s>";
         };
         parts["xl/1.xml"] = sheet("Qty", "Emma", "2");
-        parts["xl/3.xml"] = sheet(column, "Kim", "3");
+        parts["xl/3.xml"] = sheet(column, second, "3");
         std::string& book = parts["xl/workbook.xml"];
         book.replace(book.find("Stock"), 5, name);
         CatalogFileOptions options;
@@ -113,6 +114,9 @@ TEST_CASE("sheets with the same columns are read, and other sheets of books are 
     };
     CHECK(read("Box 2", "QTY") == "Emma2 Kim3 ");
     CHECK(read("Back orders", "Qty") == "Emma2 line 1002");
+    CHECK(read("Invoice", "Qty", "", "EMMA") == "Emma2 line 1001");
+    CHECK(read("Invoice", "Qty", "skip", "Emma") == "Emma2 ");
+    CHECK(read("Order", "Qty") == "Emma2 line 1001");
     CHECK(read("Summary", "Qty") == "Emma2 line 1001");
     CHECK(read("Box 2", "Copies") == "Emma2 line 1001");
     CHECK(read("Box 2", "Copies", "take") == "Emma2 Kim3 ");
