@@ -54,6 +54,7 @@ std::vector<std::string> values_of(const Key& key, const std::string& text) {
 
 /// A value for a message. Only paths and texts, such as the name of the shop, may have more than ASCII.
 std::string shown(const Key& key, const std::string& value) {
+    if (key.name == "ping-url") return "(not shown)"; // it holds a token
     const bool is_text = key.name == "name" || key.is_list_of_lines();
     return spelled_out(value, key.is_path() || is_text ? Spell::invisible : Spell::all_but_ascii);
 }

@@ -49,6 +49,7 @@ std::optional<net::Tls> read_certificates(const Options& options) {
     // These run on a host of the shop, from command lines that are the same for every shop.
     const bool acts_for_host =
         options.has("daily") || options.command == "host" ||
+        (options.command == "setup" && options.has("offsite")) ||
         (options.command == "backup" && (options.has("follow") || options.has("unfollow"))) ||
         (options.command == "restore" && options.has("host"));
     if (acts_for_host && options.shop.client_cert_auth && files.certificate.empty()) {

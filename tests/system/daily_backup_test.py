@@ -117,6 +117,7 @@ class Daily(DailyTest):
         self.open(tls=True, credentials=True, more_tls='client-cert-auth = yes\n')
         self.assertIn('verified', self.ctl('backup', '--daily', '--wait=0.01', self.folder('backups')))
         self.assertIn('The shop runs on', self.ctl('host', 'wait'))
+        self.ctl('setup', '--offsite=none', f'--folder={self.folder("etc", "bookstored.conf")}')
         refusal = self.ctl('restore', 'not-read', self.folder('data'), '--host=127.0.0.1', status=1)
         self.assertIn('still serves', refusal)
 

@@ -8,6 +8,7 @@ import tempfile
 import types
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from support.shop import BIN, QUICK_ELECTIONS, ROLES, TIMEOUT_S, Process, Shop, wait_until
 
@@ -15,10 +16,10 @@ WAIT = 'bookstorectl --config=bookstore/bookstored.conf host wait'
 
 
 class HostTest(unittest.TestCase):
-    def ctl(self, *arguments, status=0):
+    def ctl(self, *arguments, status=0, before=()):
         names = {'LD_LIBRARY_PATH': str(BIN), 'LD_PRELOAD': 'fake_names.so', 'FAKE_NAMES': str(self.folder / 'names'),
                  'ASAN_OPTIONS': 'verify_asan_link_order=0'}
-        done = subprocess.run([BIN / 'bookstorectl', f'--config={self.config}', *arguments], cwd=self.folder,
+        done = subprocess.run([*before, BIN / 'bookstorectl', f'--config={self.config}', *arguments], cwd=self.folder,
                               capture_output=True, text=True, timeout=2 * TIMEOUT_S, env={**os.environ, **names})
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         self.warnings = done.stderr
@@ -150,13 +151,47 @@ class Files(HostTest):
         self.host('entrance', '--domain=books.example')
         shutil.copytree(self.top / 'a.test', self.etc, dirs_exist_ok=True)
         self.assertRegex('\n'.join(self.host('replace', 'a.test', 'b.test')),
-                         r'^.*host add b.test.*\n.*root@b.test.*books.example/healthz.*\n'
+                         r'^.*touch .*moving-to-b.test.*\n.*host add b.test.*\n.*root@b.test.*books.example/healthz.*\n'
                          r'.*getent ahosts books.example.*\n.*host remove a.test.*\n.*bookstored-backup.$')
 
         shutil.copy(self.top / 'ca-key.pem', self.etc)
         self.config.write_text(self.config.read_text().replace('a.test', 'localhost'))
         commands = '\n'.join(self.host('replace', 'localhost', 'b.test', '--own-name=a.test'))
         self.assertRegex(commands, '(?s)host tls.*host add b.test --own-name=a.test.*host remove a.test.*host localhost')
+
+    def checks_of_run(self, *arguments, before=()):
+        """Returns what the command asks of an ssh that reaches no host."""
+        ssh, asked = self.folder / 'ssh', self.folder / 'asked'
+        ssh.write_text(f'#!/bin/sh\necho "$@" >>{asked}; exit 255\n')
+        ssh.chmod(0o755)
+        asked.write_text('')
+        with mock.patch.dict(os.environ, PATH=f'{self.folder}:{os.environ["PATH"]}'):
+            self.ctl(f'--endpoints={self.shop.frontend().address}', '--timeout=0.01', 'host', *arguments, '--run',
+                     status=1, before=before)
+        return asked.read_text()
+
+    def test_the_dns_may_name_an_address_that_another_host_has_taken_over(self):
+        with self.config.open('a') as config:
+            config.write('[frontend]\npublic = 127.0.0.1:8081\npublic-tls = no\nclient-header = X-Forwarded-For\n')
+        self.host('add', 'b.test', '--domain=books.example')
+        shutil.copytree(self.top / 'a.test', self.etc, dirs_exist_ok=True)
+        self.apply()
+        for last, is_checked in ((2, True), (1, False)):
+            (self.folder / 'names').write_text(f'a.test 0 127.0.2.1\nb.test 0 127.0.2.{last}\n')
+            asked = self.checks_of_run('remove', 'b.test')
+            self.assertEqual((True, is_checked), ('root@a.test' in asked, 'first change the DNS' in asked))
+
+    def test_a_user_without_rights_reaches_the_own_address_through_ssh(self):
+        self.config.write_text(self.config.read_text().replace('a.test', '192.0.2.1'))
+        as_root = 'unshare', '-rn', 'sh', '-c', 'ip addr add 192.0.2.1 dev lo && exec "$@"', '-'
+        if subprocess.run([*as_root, 'unshare', '-U', 'true']).returncode:
+            self.skipTest('this machine allows no namespaces')
+        self.assertIn('root@192.0.2.1', self.checks_of_run('configure', before=(*as_root, 'unshare', '-U')))
+
+    def test_a_shop_of_two_hosts_is_not_taken_for_a_move(self):
+        self.host('add', 'b.test')
+        self.apply()
+        self.assertIn('b.test is a host of the shop already', self.host('replace', 'a.test', 'b.test', status=1))
 
     def test_tls_leaves_the_public_listener_plain(self):
         self.config.write_text(self.config.read_text().split('[tls]')[0] + '[frontend]\npublic = 0.0.0.0:8080\n')

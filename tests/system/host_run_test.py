@@ -189,6 +189,14 @@ class Run(unittest.TestCase):
         self.assert_runs_on(B)
         self.assertEqual(3, self.on(A, 'systemctl is-active'))
 
+    def test_a_move_that_was_taken_back_is_forgotten(self):
+        self.attempt('host', 'replace', A, B, '--run', KILL_AFTER='7')
+        note = self.config.with_name(f'moving-to-{B}')
+        self.assertTrue(note.exists())
+        self.ctl('host', 'add', B, '--run')
+        self.ctl('host', 'remove', B, '--run')
+        self.assertFalse(note.exists())
+
     def test_the_slower_of_two_operators_changes_nothing(self):
         other = f'bookstorectl --config={self.config} --timeout={TIMEOUT_S} host add {C} --run'
         said = self.ctl('host', 'add', B, '--run', status=1, PAUSE_AFTER='2',

@@ -1,13 +1,15 @@
 """Backups in a restic repository, which is a folder here. tests/hosts/offsite_test.py uses S3 and systemd."""
+import http.server
 import json
 import os
 import shutil
 import subprocess
+import threading
 import unittest
 
 from support.following import BOOKS, CHECKOUT, check_out, destroy
 from support.mail_server import PASSWORD, USER, MailServer
-from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, free_ports
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, free_ports, wait_until
 
 SECRET = 'the "password" of $HOME'
 
@@ -92,6 +94,85 @@ class Offsite(unittest.TestCase):
         shutil.rmtree(self.backups)
         self.backups.mkdir()
         self.assertIn('backups of another shop', self.ctl(*daily, status=1, RESTIC_PASSWORD=SECRET))
+
+    def test_a_server_that_refuses_to_read_gets_no_new_repository(self):
+        written = []
+
+        class Refusing(http.server.BaseHTTPRequestHandler):
+            def answer(self):
+                if self.command not in ('GET', 'HEAD'):
+                    written.append(self.path)
+                body = b'<LocationConstraint/>' if 'location' in self.path else b''
+                self.send_response(403 if self.command == 'HEAD' and self.path.endswith('/config') else 200)
+                self.send_header('Content-Length', str(len(body)))
+                self.end_headers()
+                self.wfile.write(body)
+
+            do_GET = do_HEAD = do_PUT = do_POST = answer
+
+        server = self.enterContext(http.server.ThreadingHTTPServer(('127.0.0.1', 0), Refusing))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        said = self.ctl('backup', '--daily', self.backups, f'--offsite=s3:http://127.0.0.1:{server.server_port}/shop',
+                        status=1, RESTIC_PASSWORD=SECRET, AWS_ACCESS_KEY_ID='id', AWS_SECRET_ACCESS_KEY='key')
+        self.assertIn('cannot open the off-site repository: the server refuses the access key', said)
+        self.assertEqual([], written)
+
+    def test_missing_and_exposed_secrets_fail_after_the_snapshot_is_stored(self):
+        settings = self.shop.folder / 'backup.env'
+        settings.write_text(f'RESTIC_PASSWORD_FILE={self.backups}/gone\nAWS_SECRET_ACCESS_KEY=key\n')
+        settings.chmod(0o644)
+        said = self.ctl('backup', '--daily', self.backups, self.offsite, status=1, RESTIC_PASSWORD=SECRET)
+        self.assertIn(f'lacks {self.backups}/gone', said)
+        self.assertIn(f'chmod o-r {settings}', said)
+        self.assertEqual(1, len(list((self.repository / 'snapshots').iterdir())))
+        self.assertEqual(1, len(self.server.mails('staff@books.example')))
+        self.assertEqual(['offsite-failed'], self.backup_check()[0])
+
+    def test_setup_keeps_settings_that_work(self):
+        folder = self.shop.folder
+        self.shop.config = self.shop.config.rename(folder / 'bookstored.conf')
+        setup, settings = ('setup', f'--folder={folder}', self.offsite), folder / 'backup.env'
+        own = self.shop._write_private('own-password', SECRET)
+        settings.write_text(f'RESTIC_PASSWORD_FILE={own}\n')
+        self.assertIn(f'Keep the password in {own}', self.ctl(*setup))
+        self.ctl('backup', '--daily', self.backups, self.offsite)
+        self.ctl(*setup, RESTIC_PASSWORD=SECRET)
+        before = settings.read_text()
+        self.assertRegex(self.ctl(*setup, status=1, RESTIC_PASSWORD='mistyped', AWS_ACCESS_KEY_ID='another'),
+                         '(?s)password is not that of the repository.*former off-site settings stay')
+        self.ctl(*setup, status=2, RESTIC_PASSWORD_COMMAND='true')
+        self.assertEqual((before, SECRET + '\n'), (settings.read_text(), (folder / 'offsite-password').read_text()))
+
+    def test_a_night_removes_a_stale_lock_and_old_snapshots(self):
+        environment = {'RESTIC_PASSWORD': SECRET, 'RESTIC_REPOSITORY': str(self.repository)}
+        daily = 'backup', '--daily', '--keep=1', self.backups, self.offsite
+        restic = 'restic', '--no-cache', '--quiet'
+
+        def run(*words):
+            return subprocess.check_output([*restic, *words], env=os.environ | environment, timeout=TIMEOUT_S)
+
+        self.ctl(*daily, **environment)
+        first, = json.loads(run('snapshots', '--json', '--no-lock'))
+        run('backup', '--time=2020-01-01 04:00:00', '--tag=' + ','.join(first['tags']), self.password)
+        with subprocess.Popen([*restic, 'backup', '--stdin'], stdin=subprocess.PIPE, env=os.environ | environment) as killed:
+            wait_until(lambda: list(self.repository.glob('locks/' + 64 * '?')), 'the lock')
+            killed.kill()
+        self.assertIn('has a lock', self.ctl(*daily, **environment))
+        self.assertEqual([], list(self.repository.glob('locks/*')))
+        kept = json.loads(run('snapshots', '--json', '--no-lock'))
+        self.assertEqual((2, first['id']), (len(kept), min(kept, key=lambda one: one['time'])['id']))
+
+    def test_a_restic_that_hangs_is_stopped_and_told(self):
+        os.mkfifo(self.backups / 'never-written')
+        self.ctl('backup', '--daily', self.backups, self.offsite, status=1, OFFSITE_SECONDS='1',
+                 RESTIC_PASSWORD_FILE=str(self.backups / 'never-written'))
+        mail, = self.server.mails('staff@books.example')
+        self.assertIn('took longer than OFFSITE_SECONDS', mail.get_content())
+
+    def test_a_malformed_ping_url_is_not_shown(self):
+        self.shop.config.write_text(self.shop.config.read_text().replace('ping-url = http:', 'ping-url = htp:'))
+        self.assertIn('ping-url = (not shown): allowed is', self.ctl('backup', '--daily', self.backups, status=2))
 
 
 if __name__ == '__main__':

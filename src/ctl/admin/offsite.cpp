@@ -1,10 +1,12 @@
 #include "ctl/admin/offsite.hpp"
 
+#include <charconv>
 #include <csignal>
 #include <fstream>
 #include <iomanip>
 #include <sstream>
 
+#include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/json/parse.hpp>
@@ -100,9 +102,20 @@ std::string remedy_for(const std::string& said) {
     return "restic has failed";
 }
 
+/// The default leaves time for a mail before the unit's limit.
+base::Duration time_for_restic(Variables& variables) {
+    const std::string& text = variables.try_emplace("OFFSITE_SECONDS", "36000").first->second;
+    int seconds = 0;
+    const auto read = std::from_chars(text.data(), text.data() + text.size(), seconds);
+    if (seconds < 1 || read.ptr != text.data() + text.size())
+        throw CommandFailed("OFFSITE_SECONDS: allowed is a whole number from 1");
+    return base::seconds(seconds);
+}
+
 class Restic {
 public:
-    Restic(Context& context, const std::string& repository, Variables variables) : context_(context) {
+    Restic(Context& context, const std::string& repository, Variables variables)
+        : context_(context), deadline_(context.scheduler.now() + time_for_restic(variables)) {
         if (std::ranges::none_of(variables, names_password))
             throw CommandFailed(
                 "the off-site repository needs a password; name its file in RESTIC_PASSWORD_FILE");
@@ -119,13 +132,20 @@ public:
     awaitable<bool> attempt(std::vector<std::string> words) {
         const pid_t child = start(std::move(words));
         int status = 0;
-        bool is_stopping = false;
+        std::optional<base::TimePoint> kill_at;
         while (::waitpid(child, &status, WNOHANG) == 0) {
-            // After SIGINT, restic removes its lock.
-            if (context_.interruption.happened() && !std::exchange(is_stopping, true)) ::kill(child, SIGINT);
+            const base::TimePoint now = context_.scheduler.now();
+            if (!kill_at && (context_.interruption.happened() || now >= deadline_)) {
+                ::kill(child, SIGINT); // restic then removes its lock
+                kill_at = now + base::seconds(10);
+            }
+            if (kill_at && now >= *kill_at) ::kill(child, SIGKILL);
             co_await context_.pause(base::milliseconds(20));
         }
-        if (is_stopping) throw CommandFailed("interrupted");
+        if (kill_at)
+            throw CommandFailed(context_.interruption.happened()
+                                    ? "interrupted"
+                                    : "restic was stopped, because it took longer than OFFSITE_SECONDS");
         co_return status == 0;
     }
 
@@ -139,6 +159,22 @@ public:
 
     std::string output() const { return contents_of_file(scratch_.path() / "output"); }
     bool complains_of(std::string_view words) const { return boost::contains(complaint(), words); }
+
+    /// restic asks its question after any failure to read the repository's `config`, and `init` would then
+    /// replace that file. S3 also says of a wrong access key that it "does not exist".
+    bool finds_no_repository() const {
+        constexpr std::array signs{"no such file",
+                                   "file does not exist",
+                                   "specified key does not exist",
+                                   "bucket does not exist",
+                                   "<config/> does not exist",
+                                   "Object Not Found",
+                                   "Container Not Found",
+                                   " 404:",
+                                   "404 The specified"};
+        return complains_of("Is there a repository") &&
+               std::ranges::any_of(signs, [this](const char* sign) { return complains_of(sign); });
+    }
 
     [[noreturn]] void fail(const std::string& doing) const {
         throw CommandFailed("cannot " + doing + " the off-site repository: " + remedy_for(complaint()) +
@@ -184,6 +220,7 @@ private:
     }
 
     Context& context_;
+    base::TimePoint deadline_;
     offline::ScratchFolder scratch_;
     std::vector<std::string> environment_;
     std::string login_;
@@ -194,8 +231,8 @@ awaitable<void> open_or_create(Restic& restic, std::string shop_tag) {
     const bool is_open =
         co_await restic.attempt_words("snapshots --no-lock --json --tag", std::string(snapshot_tag));
     if (!is_open) {
-        if (!restic.complains_of("Is there a repository")) restic.fail("open");
-        const bool is_created = co_await restic.attempt_words("init"); // refuses an existing one
+        if (!restic.finds_no_repository()) restic.fail("open");
+        const bool is_created = co_await restic.attempt_words("init");
         if (!is_created) restic.fail("open or create");
         co_return;
     }
@@ -207,11 +244,16 @@ awaitable<void> open_or_create(Restic& restic, std::string shop_tag) {
                                 "lost its data, restore them; otherwise choose another repository");
 }
 
-/// Copies the files, because restic would store a symbolic link without its target.
-void gather_files(Context& context, const cluster::Config& config, const fs::path& folder) {
+/// Copies the files, because restic would store a symbolic link without its target. Returns a complaint for
+/// each that a restore would miss.
+std::vector<std::string> gather_files(const cluster::Config& config, const fs::path& folder) {
+    std::vector<std::string> faults;
     const auto add = [&](const fs::path& file, const fs::path& name) {
-        if (::access(file.c_str(), R_OK) != 0)
-            return context.warn(file.string() + " cannot be read, so the off-site backup lacks it");
+        if (::access(file.c_str(), R_OK) != 0) {
+            if (file != config.catalog_file) // it fills only a new shop
+                faults.push_back("the off-site backup lacks " + file.string() + ", which cannot be read");
+            return;
+        }
         fs::create_directories((folder / name).parent_path());
         write_file(folder / name, contents_of_file(file), fs::perms(0600));
     };
@@ -220,6 +262,19 @@ void gather_files(Context& context, const cluster::Config& config, const fs::pat
         if (file.filename() == "ca-key.pem") continue; // only root reads it, and a restore makes another
         add(file, file.filename() == backup_env ? fs::path(backup_env) : stored_name(file));
     }
+    return faults;
+}
+
+bool shows_credentials_to_all(const fs::path& folder) {
+    const auto is_credential = [](const Variables::value_type& variable) {
+        const std::string &name = variable.first, &value = variable.second;
+        if (name == "OFFSITE") return boost::contains(value, "://") && boost::contains(value, "@");
+        return !name.ends_with("_FILE") && !name.ends_with("_COMMAND") &&
+               (boost::contains(name, "PASS") || boost::contains(name, "KEY") ||
+                boost::contains(name, "SECRET") || boost::contains(name, "TOKEN"));
+    };
+    return std::ranges::any_of(variables_in(backup_env_in(folder)), is_credential) &&
+           (fs::status(folder / backup_env).permissions() & fs::perms::others_read) != fs::perms::none;
 }
 
 void write_secret(const fs::path& file, const std::string& text) {
@@ -240,6 +295,40 @@ void save_password(Context& context, const fs::path& file, Variables& variables)
     if (fs::exists(file) && contents_of_file(file) != password)
         fs::rename(file, file.string() + ".before-" + base::to_iso8601(context.scheduler.wall_now()));
     write_secret(file, password);
+}
+
+/// Returns `text` with the password of `given`, which it saves in `file`. Without one, a former one stays.
+std::string with_password(Context& context, std::string text, const fs::path& file, Variables given) {
+    Variables saved = variables_in(text);
+    if (saved["RESTIC_PASSWORD_FILE"].empty() || saved["RESTIC_PASSWORD_FILE"] == file.string())
+        saved.erase("RESTIC_PASSWORD_FILE");
+    if (std::ranges::none_of(given, names_password) && std::ranges::any_of(saved, names_password))
+        return text;
+    if (saved.contains("RESTIC_PASSWORD"))
+        text = with_env_value(text, "FORMER_RESTIC_PASSWORD", saved["RESTIC_PASSWORD"]);
+    text = with_env_value(with_env_value(text, "RESTIC_PASSWORD", ""), "RESTIC_PASSWORD_COMMAND", "");
+    save_password(context, file, given);
+    return with_env_value(text, "RESTIC_PASSWORD_FILE", file);
+}
+
+/// Throws unless the settings in `folder` open their repository, or find that it is missing.
+awaitable<void> try_saved_settings(Context& context, fs::path folder) {
+    Variables variables = variables_in(backup_env_in(folder)), own = own_environment();
+    std::erase_if(own, names_password);
+    variables.merge(own);
+    const std::string repository = variables["OFFSITE"];
+    Restic restic(context, repository, std::move(variables));
+    const bool is_open = co_await restic.attempt_words("snapshots --no-lock");
+    if (!is_open && !restic.finds_no_repository()) restic.fail("open");
+}
+
+awaitable<void> take_first_offsite_backup(Context& context) {
+    HostPlan plan;
+    plan.steps.push_back({this_machine, "takes the first off-site backup",
+                          "since=$(date +%s); systemctl start bookstored-backup 2>/dev/null; status=$?; "
+                          "journalctl --sync; journalctl -qo cat --since=@$since "
+                          "_SYSTEMD_UNIT=bookstored-backup.service; exit $status"});
+    co_await run_plan(context, plan);
 }
 
 } // namespace
@@ -274,7 +363,10 @@ awaitable<void> store_offsite(Context& context, std::string repository, const cl
     const std::string tags = "--tag=" + std::string(snapshot_tag) + "," + shop_tag;
     co_await open_or_create(restic, shop_tag);
     const offline::ScratchFolder scratch;
-    gather_files(context, config, scratch.path() / "bookstored-files");
+    std::vector<std::string> faults = gather_files(config, scratch.path() / "bookstored-files");
+    if (const fs::path folder = config.file.parent_path(); shows_credentials_to_all(folder))
+        faults.push_back("every user can read the credentials; run chmod o-r " +
+                         (folder / backup_env).string());
     const std::vector<std::string> store{"backup", tags, scratch.path() / "bookstored-files",
                                          fs::canonical(backup)};
     const base::TimePoint deadline = context.scheduler.now() + wait;
@@ -291,6 +383,8 @@ awaitable<void> store_offsite(Context& context, std::string repository, const cl
         co_await pause_between_polls(context, std::min<base::Duration>(wait, base::seconds(30)));
     }
     (context.json() ? context.err : context.out) << backup.string() << ": stored off-site\n" << std::flush;
+    // Before old snapshots are removed, which may be the last complete ones.
+    if (!faults.empty()) throw CommandFailed(boost::join(faults, "; "));
     const std::string policy = "forget --prune --group-by=tags --keep-within=20h --keep-daily=";
     const bool is_pruned = co_await restic.attempt_words(policy + std::to_string(keep), tags);
     if (is_pruned) co_return;
@@ -339,26 +433,36 @@ awaitable<void> set_up_offsite(Context& context, fs::path folder, bool starts) {
         throw UsageError("--offsite: allowed is none, a folder such as /mnt/backups, or an address of restic "
                          "such as s3:https://s3.example/bucket");
     Variables variables = own_environment();
+    if (variables.contains("RESTIC_PASSWORD_COMMAND"))
+        throw UsageError(
+            "RESTIC_PASSWORD_COMMAND: allowed with setup is RESTIC_PASSWORD_FILE or RESTIC_PASSWORD");
+    const std::string former = text, former_password = fs::exists(password) ? contents_of_file(password) : "";
+    const bool has_password = fs::exists(password) || std::ranges::any_of(variables_in(text), names_password);
     ask_for_credentials(context, repository, variables,
-                        fs::exists(password) ? "Password of the repository [unchanged]"
-                                             : "Password of the repository [a new one]");
+                        has_password ? "Password of the repository [unchanged]"
+                                     : "Password of the repository [a new one]");
     for (const auto& variable : variables)
         for (const char* start : {"RESTIC_", "AWS_", "B2_", "AZURE_", "GOOGLE_", "OS_", "ST_", "RCLONE_"})
             if (variable.first.starts_with(start) && !names_password(variable))
                 text = with_env_value(text, variable.first, variable.second);
-    text = with_env_value(with_env_value(text, "RESTIC_PASSWORD_FILE", password), "OFFSITE", repository);
-    save_password(context, password, variables);
+    text = with_password(context, with_env_value(text, "OFFSITE", repository), password, variables);
     write_secret(folder / backup_env, text);
+    const std::string named = env_value(text, "RESTIC_PASSWORD_FILE");
     context.err
-        << "Keep the password in " << password.string() << " away from this host, together with the\n"
+        << "Keep the password in " << (named.empty() ? (folder / backup_env).string() : named)
+        << " away from this host, together with the\n"
         << "repository's address and credentials. Without the password, nobody can restore the shop.\n";
-    if (!starts) co_return;
-    HostPlan plan;
-    plan.steps.push_back({this_machine, "takes the first off-site backup",
-                          "since=$(date +%s); systemctl start bookstored-backup 2>/dev/null; status=$?; "
-                          "journalctl --sync; journalctl -qo cat --since=@$since "
-                          "_SYSTEMD_UNIT=bookstored-backup.service; exit $status"});
-    co_await run_plan(context, plan);
+    const bool replaces = !env_value(former, "OFFSITE").empty();
+    try {
+        if (replaces) co_await try_saved_settings(context, folder);
+        if (starts) co_await take_first_offsite_backup(context);
+    } catch (const CommandFailed& failure) {
+        if (!replaces) throw;
+        variables = {{"RESTIC_PASSWORD", former_password}};
+        if (!former_password.empty()) save_password(context, password, variables);
+        write_secret(folder / backup_env, former);
+        throw CommandFailed(std::string(failure.what()) + "\nThe former off-site settings stay in force.");
+    }
 }
 
 } // namespace bookstore::ctl

@@ -630,6 +630,8 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
     write_file(planned_config + ".new", text, fs::status(config.file).permissions());
     if (!change.leaving.empty()) advice += removed_host_advice;
     co_await print_or_run(context, plan, hosts_in(change.after));
+    for (const std::string& host : change.leaving)
+        if (change.is_run) fs::remove(move_note(config, host)); // the move is taken back
     if (!context.json()) context.out << advice;
     co_return 0;
 }

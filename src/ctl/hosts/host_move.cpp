@@ -23,14 +23,20 @@ std::string other_addresses_of(const std::string& domain, const std::string& add
     return "getent ahosts " + domain + " | cut -d ' ' -f 1 | grep -vxF $(printf ' -e %s' " + addresses + ")";
 }
 
-boost::asio::awaitable<std::string> address_words(Context& context, std::vector<std::string> hosts) {
-    std::string words;
+boost::asio::awaitable<HostAddresses> addresses_of_hosts(Context& context, std::vector<std::string> hosts) {
+    HostAddresses all;
     for (const std::string& host : hosts) {
         const HostAddresses addresses = co_await addresses_of_host(context, host);
-        for (const std::string& address : addresses)
-            words += " " + shell_word(address);
+        all.insert(addresses.begin(), addresses.end());
     }
-    co_return words;
+    co_return all;
+}
+
+std::string address_words(const HostAddresses& addresses) {
+    std::string words;
+    for (const std::string& address : addresses)
+        words += " " + shell_word(address);
+    return words;
 }
 
 bool depends_on_dns(const Entrance& entrance) {
@@ -73,6 +79,10 @@ void add_first_checks(const cluster::Config& config, const HostMove& move, HostP
 
 } // namespace
 
+fs::path move_note(const cluster::Config& config, const std::string& to) {
+    return fs::absolute(config.file).parent_path() / ("moving-to-" + to);
+}
+
 std::optional<HostMove> choose_move(const Options& options, const cluster::Config& config) {
     if (options.arguments.size() != 3 || options.arguments[0] != "replace") return std::nullopt;
     HostMove move{parse_hosts({options.arguments[1]})[0], parse_hosts({options.arguments[2]})[0]};
@@ -82,6 +92,7 @@ std::optional<HostMove> choose_move(const Options& options, const cluster::Confi
     move.is_on_localhost =
         hosts.size() == 1 && net::is_loopback({hosts[0], 1}) && !net::is_loopback({move.to, 1});
     if (move.is_on_localhost) hosts[0] = move.from;
+    if (hosts.size() > 1 && !fs::exists(move_note(config, move.to))) return std::nullopt;
     std::erase(hosts, move.to);
     const bool has_left =
         hosts.empty() && boost::contains(contents_of_file(config.file), "# was " + address_start(move.from));
@@ -109,7 +120,10 @@ boost::asio::awaitable<void> move_shop(Context& context, const cluster::Config& 
     bool ends_on_localhost = boost::contains(contents_of_file(config.file), localhost_note);
 
     HostPlan plan;
+    const fs::path note = move_note(config, move.to);
     if (!has_joined) add_first_checks(config, move, plan);
+    if (!has_joined && !fs::exists(note))
+        plan.steps.push_back({this_machine, "notes the move", "touch " + shell_word(note)});
     if (move.is_on_localhost && !has_host(planned, move.to) && can_return_to_localhost(config)) {
         if (!std::exchange(ends_on_localhost, true))
             plan.steps.push_back({this_machine, "notes that the shop listens only on localhost",
@@ -120,10 +134,9 @@ boost::asio::awaitable<void> move_shop(Context& context, const cluster::Config& 
     if (stays) {
         plan.steps.push_back(
             {this_machine, "adds " + move.to, command("add " + move.to + " --own-name=" + move.from)});
-        const std::vector<std::string> new_host{move.to};
-        const std::string addresses = co_await address_words(context, new_host);
+        const HostAddresses addresses = co_await addresses_of_host(context, move.to);
         if (const auto entrance = recorded_entrance(config.file))
-            add_entrance_gates(move, *entrance, addresses, plan);
+            add_entrance_gates(move, *entrance, address_words(addresses), plan);
     }
     if (stays || is_leaving)
         plan.steps.push_back({this_machine, "removes " + move.from, command("remove " + move.from)});
@@ -138,16 +151,22 @@ boost::asio::awaitable<void> move_shop(Context& context, const cluster::Config& 
     if (!options.has("run"))
         co_return print_plan(context, plan, "The shop sells on both hosts before it leaves one.");
     co_await run_plan(context, plan);
+    fs::remove(note);
     if (context.json()) co_return context.print_json({{"hosts", boost::json::array{move.to}}});
     context.out << "Done. The shop has moved to " << move.to << ".\n" << removed_host_advice;
 }
 
 boost::asio::awaitable<void> add_dns_check(Context& context, const HostChange& change,
                                            const Entrance& entrance, HostPlan& plan) {
-    const std::string addresses = co_await address_words(context, change.leaving);
-    if (addresses.empty() || !depends_on_dns(entrance)) co_return;
+    if (change.leaving.empty() || !depends_on_dns(entrance)) co_return;
+    HostAddresses closing = co_await addresses_of_hosts(context, change.leaving);
+    const std::vector<std::string> staying = hosts_in(change.after);
+    const HostAddresses kept = co_await addresses_of_hosts(context, staying);
+    std::erase_if(closing, [&](const std::string& address) { return kept.contains(address); });
+    if (closing.empty()) co_return;
+    const std::string addresses = address_words(closing);
     const std::string& domain = entrance.domain;
-    plan.checks.push_back({hosts_in(change.after)[0],
+    plan.checks.push_back({staying[0],
                            "finds only leaving hosts under " + domain + "; first change the DNS records",
                            "! getent ahosts " + domain + " || " + other_addresses_of(domain, addresses)});
 }

@@ -18,6 +18,8 @@ struct HostMove {
     bool is_on_localhost = false; ///< the replica lines do not name `from` yet
 };
 
+/// An empty file, which tells a move that has begun from a shop of two hosts.
+std::filesystem::path move_note(const cluster::Config& config, const std::string& to);
 /// Nothing unless the command begins or continues a move. Throws UsageError.
 std::optional<HostMove> choose_move(const Options& options, const cluster::Config& config);
 /// Prints or runs the steps that are left. Throws CommandFailed.

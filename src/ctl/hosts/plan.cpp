@@ -111,8 +111,9 @@ boost::asio::awaitable<int> run_shell_line(Context& context, std::string line) {
 
 std::string line_to_run(const std::string& host, const std::string& command, const std::string& user) {
     if (host == this_machine) return "(" + command + ")";
+    const bool can_be_root = geteuid() == 0 || user != "root"; // without ssh
     if (host == boost::asio::ip::host_name() ||
-        (!net::is_loopback({host, 1}) && addresses_of_this_machine().contains(host)))
+        (can_be_root && !net::is_loopback({host, 1}) && addresses_of_this_machine().contains(host)))
         return "(" + (geteuid() == 0 || user == "root" ? command : as_root(user, command)) + ")";
     return shared_ssh() + user + "@" + host + " " + shell_word(as_root(user, command));
 }
