@@ -157,7 +157,8 @@ class Files(HostTest):
         shutil.copy(self.top / 'ca-key.pem', self.etc)
         self.config.write_text(self.config.read_text().replace('a.test', 'localhost'))
         commands = '\n'.join(self.host('replace', 'localhost', 'b.test', '--own-name=a.test'))
-        self.assertRegex(commands, '(?s)host tls.*host add b.test --own-name=a.test.*host remove a.test.*host localhost')
+        self.assertRegex(commands,
+                         '(?s)host tls.*host add b.test --own-name=a.test.*host remove a.test.*host localhost')
 
     def checks_of_run(self, *arguments, before=()):
         """Returns what the command asks of an ssh that reaches no host."""

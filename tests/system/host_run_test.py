@@ -170,7 +170,8 @@ class Run(unittest.TestCase):
         before = self.files()
         (self.folder / 'key').touch(0o600)
         (self.folder / 'key').write_text('a password')
-        self.config.write_text(self.config.read_text() + '[mail]\nserver = smtp://127.0.0.1:1\nfrom = shop@books.example\n'
+        self.config.write_text(self.config.read_text() +
+                               '[mail]\nserver = smtp://127.0.0.1:1\nfrom = shop@books.example\n'
                                f'user = shop\npassword-file = {self.folder}/key\n')
         commands = json.loads(self.ctl('--output=json', 'host', 'configure'))['commands']
         (self.folder / 'key').unlink()

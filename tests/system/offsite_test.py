@@ -152,16 +152,29 @@ class Offsite(unittest.TestCase):
         def run(*words):
             return subprocess.check_output([*restic, *words], env=os.environ | environment, timeout=TIMEOUT_S)
 
-        self.ctl(*daily, **environment)
+        self.assertIn('a new one was created', self.ctl(*daily, **environment))
         first, = json.loads(run('snapshots', '--json', '--no-lock'))
         run('backup', '--time=2020-01-01 04:00:00', '--tag=' + ','.join(first['tags']), self.password)
-        with subprocess.Popen([*restic, 'backup', '--stdin'], stdin=subprocess.PIPE, env=os.environ | environment) as killed:
-            wait_until(lambda: list(self.repository.glob('locks/' + 64 * '?')), 'the lock')
+        with subprocess.Popen([*restic, 'backup', '--stdin'], stdin=subprocess.PIPE,
+                              env=os.environ | environment) as killed:
+            wait_until(lambda: list(self.repository.glob('locks/' + 64 * '?')))
             killed.kill()
         self.assertIn('has a lock', self.ctl(*daily, **environment))
         self.assertEqual([], list(self.repository.glob('locks/*')))
         kept = json.loads(run('snapshots', '--json', '--no-lock'))
         self.assertEqual((2, first['id']), (len(kept), min(kept, key=lambda one: one['time'])['id']))
+
+        run('backup', '--time=2200-01-01 04:00:00', '--tag=' + ','.join(first['tags']), self.password)
+        for words in (daily, ('verify', self.offsite)):
+            self.assertIn('2200-01-01, which is in the future', self.ctl(*words, status=1, **environment))
+
+    def test_a_backup_that_builds_on_damaged_pieces_fails(self):
+        daily = 'backup', '--daily', self.backups, self.offsite
+        self.ctl(*daily, RESTIC_PASSWORD=SECRET)
+        pack = max(self.repository.glob('data/*/*'), key=lambda file: file.stat().st_size)
+        pack.chmod(0o600)
+        pack.write_bytes(bytes(byte ^ 1 for byte in pack.read_bytes()))
+        self.assertIn('it is damaged', self.ctl(*daily, status=1, RESTIC_PASSWORD=SECRET))
 
     def test_a_restic_that_hangs_is_stopped_and_told(self):
         os.mkfifo(self.backups / 'never-written')

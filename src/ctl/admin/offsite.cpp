@@ -95,6 +95,7 @@ std::string remedy_for(const std::string& said) {
         {"access key", "the server refuses the access key"},
         {"access denied", "the server refuses the access key"},
         {"read-only file system", "the daily backup can write only below /mnt and /media"},
+        {"verification failed", "it is damaged; keep it, and begin another with setup --offsite"},
         {"dial tcp", "its server does not answer"},
     };
     for (const auto& [words, remedy] : remedies)
@@ -203,7 +204,9 @@ private:
             std::ranges::transform(texts, all.begin(), [](std::string& text) { return text.data(); });
             return all;
         };
-        const fs::path output = scratch_.path() / "output", errors = scratch_.path() / "errors";
+        const bool only_reads = std::ranges::count(words, "dump") > 0;
+        const fs::path output = only_reads ? fs::path("/dev/null") : scratch_.path() / "output";
+        const fs::path errors = scratch_.path() / "errors";
         posix_spawn_file_actions_t actions{};
         posix_spawn_file_actions_init(&actions);
         posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
@@ -226,22 +229,39 @@ private:
     std::string login_;
 };
 
-/// A shop that has lost its data and opened empty must not displace the real one.
-awaitable<void> open_or_create(Restic& restic, std::string shop_tag) {
+/// A complaint for each snapshot in restic's `listing` that a wrong clock has made the newest for good.
+std::vector<std::string> future_snapshots(Context& context, const std::string& listing) {
+    constexpr double day_seconds = 86400; // hosts may be in other time zones
+    const std::string tomorrow = local_day(base::unix_seconds(context.scheduler.wall_now()) + day_seconds);
+    std::vector<std::string> faults;
+    const boost::json::value snapshots = boost::json::parse(listing);
+    if (!snapshots.is_array()) return faults;
+    for (const boost::json::value& snapshot : snapshots.as_array())
+        if (const std::string day(snapshot.at("time").as_string().subview(0, 10)); day > tomorrow)
+            faults.push_back("a restore takes the off-site snapshot of " + day +
+                             ", which is in the future. If this host's clock is right, run restic forget " +
+                             std::string(snapshot.at("short_id").as_string().subview()));
+    return faults;
+}
+
+/// A shop that has lost its data and opened empty must not displace the real one. Returns future_snapshots().
+awaitable<std::vector<std::string>> open_or_create(Context& context, Restic& restic, std::string shop_tag) {
     const bool is_open =
         co_await restic.attempt_words("snapshots --no-lock --json --tag", std::string(snapshot_tag));
     if (!is_open) {
         if (!restic.finds_no_repository()) restic.fail("open");
         const bool is_created = co_await restic.attempt_words("init");
         if (!is_created) restic.fail("open or create");
-        co_return;
+        context.warn("the off-site address had no repository, so a new one was created");
+        co_return std::vector<std::string>();
     }
     const boost::json::value snapshots = boost::json::parse(restic.output());
-    if (!snapshots.is_array()) co_return;
+    if (!snapshots.is_array()) co_return std::vector<std::string>();
     for (const boost::json::value& snapshot : snapshots.as_array())
         if (std::ranges::count(snapshot.at("tags").as_array(), boost::json::value(shop_tag)) == 0)
             throw CommandFailed("the off-site repository has the backups of another shop. If this shop has "
                                 "lost its data, restore them; otherwise choose another repository");
+    co_return future_snapshots(context, restic.output());
 }
 
 /// Copies the files, because restic would store a symbolic link without its target. Returns a complaint for
@@ -361,9 +381,9 @@ awaitable<void> store_offsite(Context& context, std::string repository, const cl
     Restic restic(context, repository, variables_for(repository, config.file.parent_path()));
     const std::string shop_tag = "shop-" + std::to_string(offline::shop_id_of_backup(backup));
     const std::string tags = "--tag=" + std::string(snapshot_tag) + "," + shop_tag;
-    co_await open_or_create(restic, shop_tag);
+    std::vector<std::string> faults = co_await open_or_create(context, restic, shop_tag);
     const offline::ScratchFolder scratch;
-    std::vector<std::string> faults = gather_files(config, scratch.path() / "bookstored-files");
+    std::ranges::copy(gather_files(config, scratch.path() / "bookstored-files"), std::back_inserter(faults));
     if (const fs::path folder = config.file.parent_path(); shows_credentials_to_all(folder))
         faults.push_back("every user can read the credentials; run chmod o-r " +
                          (folder / backup_env).string());
@@ -382,6 +402,11 @@ awaitable<void> store_offsite(Context& context, std::string repository, const cl
             restic.fail("write to");
         co_await pause_between_polls(context, std::min<base::Duration>(wait, base::seconds(30)));
     }
+    // restic trusts the pieces that the repository has already. Only this snapshot has the scratch path.
+    const std::vector<std::string> read{"dump",   "--no-lock", "--path", scratch.path() / "bookstored-files",
+                                        "latest", "/"};
+    const bool is_sound = co_await restic.attempt(read);
+    if (!is_sound) restic.fail("read the new backup from");
     (context.json() ? context.err : context.out) << backup.string() << ": stored off-site\n" << std::flush;
     // Before old snapshots are removed, which may be the last complete ones.
     if (!faults.empty()) throw CommandFailed(boost::join(faults, "; "));
@@ -389,7 +414,7 @@ awaitable<void> store_offsite(Context& context, std::string repository, const cl
     const bool is_pruned = co_await restic.attempt_words(policy + std::to_string(keep), tags);
     if (is_pruned) co_return;
     if (!restic.complains_of("already locked")) restic.fail("remove old backups from");
-    context.warn("another machine uses the off-site repository, so its old backups stay for now");
+    context.warn("another restic uses the off-site repository, so its old backups stay for now");
 }
 
 awaitable<void> fetch_offsite(Context& context, OffsiteCopy& copy) {
@@ -398,6 +423,11 @@ awaitable<void> fetch_offsite(Context& context, OffsiteCopy& copy) {
     ask_for_credentials(context, repository, variables, "Password of the repository");
     Restic restic(context, repository, std::move(variables));
     // Without a lock, because a lost host may have left one, and the key may only read.
+    const bool is_open =
+        co_await restic.attempt_words("snapshots --no-lock --json --tag", std::string(snapshot_tag));
+    if (!is_open) restic.fail("read");
+    for (const std::string& fault : future_snapshots(context, restic.output()))
+        context.warn(fault);
     const fs::path target = copy.folder.path() / "snapshot";
     const std::string words = "restore latest --no-lock --tag=" + std::string(snapshot_tag) + " --target";
     const bool is_fetched = co_await restic.attempt_words(words, target);
