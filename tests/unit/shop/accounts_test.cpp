@@ -8,7 +8,7 @@
 
 #include <bookstore/shop/ledger.hpp>
 
-#include "shop/catalog/tables/holdings.hpp"
+#include "shop/money/arithmetic.hpp"
 #include "unit/shop/checkout_fixture.hpp"
 
 namespace bookstore::shop::accounts_test {
