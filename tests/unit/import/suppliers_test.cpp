@@ -33,7 +33,7 @@ CatalogFile opened(Purpose purpose, std::string_view file, Pairs rows = {}) {
 }
 
 /// Each book's number, or "?" for a problem, whose code goes to `codes`; else the code of the file's error.
-/// The shop has only "Emma", and the books with the first two ISBNs.
+/// A row without a price changes none. The shop has only "Emma", and the books with the first two ISBNs.
 std::string numbers(Purpose purpose, std::string_view file, Pairs rows = {}, Texts* codes = nullptr) {
     std::string all;
     try {
@@ -42,6 +42,7 @@ std::string numbers(Purpose purpose, std::string_view file, Pairs rows = {}, Tex
             const bool is_known = row->book.title == "Emma" || row->book.isbn.starts_with("97801414395");
             if (row->left_out || (row->if_known && !is_known)) continue;
             const bool is_open = !row->problems.empty() || (purpose == prices && row->keeps_cost);
+            if (purpose == prices && !is_open && std::ranges::count(row->members, "cost") == 0) continue;
             if (codes != nullptr && !row->problems.empty()) codes->push_back(row->problems.front().code);
             all += all.empty() ? "" : " ";
             all +=
@@ -271,7 +272,7 @@ const std::vector<std::tuple<Purpose, Table, std::string>> passing{
      "950 1200 800"}};
 
 TEST_CASE("separator, encoding, letter case and title change nothing", "[import]") {
-    for (auto [purpose, table, expected] : passing) {
+    for (const auto& [purpose, table, expected] : passing) {
         CAPTURE(written(table));
         for (const char separator : {',', ';', '\t'})
             CHECK(numbers(purpose, written(table, separator)) == expected);
@@ -317,8 +318,10 @@ TEST_CASE("a rearranged file gives the same numbers, or a question", "[import]")
         const auto first = random() % table[0].size(), second = random() % table[0].size();
         for (Texts& row : table)
             std::swap(row[first], row[second]);
-        for (auto added = random() % 3; added > 0; --added)
-            table.insert(table.begin() + static_cast<int>(random() % (table.size() + 1)), {any(lines)});
+        for (auto added = random() % 3; added > 0; --added) {
+            const auto at = static_cast<int>(random() % (table.size() + 1)); // first, with every compiler
+            table.insert(table.begin() + at, {any(lines)});
+        }
         Texts codes;
         const std::string file = written(table), read = numbers(purpose, file, {}, &codes);
         CAPTURE(seed, round, file, read, codes);
