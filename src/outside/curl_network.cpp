@@ -51,7 +51,8 @@ struct MailQuirks {
 /// Many servers refuse the greeting only when they see the sender or the recipient.
 bool names_greeting(const std::string& refusal) {
     std::vector<std::string> words;
-    boost::split(words, base::lower_ascii(refusal), boost::is_any_of(" /:,()\r\n"));
+    boost::split(words, base::lower_ascii(refusal),
+                 [](char c) { return std::string_view(" /:,()\r\n").find(c) != std::string_view::npos; });
     return std::ranges::any_of(words, [](const std::string& word) {
         return word == "helo" || word == "ehlo" || word == "impersonating" || word == "forged";
     });
