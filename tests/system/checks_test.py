@@ -3,6 +3,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -261,6 +262,17 @@ class Stages(unittest.TestCase):
         (self.top / 'mend.cpp').write_text('')
         self.run_ci('--failed', status=0)
         self.assertEqual(['setup', 'build', 'quick', 'full', 'asan-build', 'asan', 'tidy'], self.outdated)
+
+    def test_a_signal_ends_the_running_stage(self):
+        (self.top / 'scripts/build').write_text(f'#!/bin/sh\ngrep SigIgn /proc/$$/status\nsleep {2 * TIMEOUT_S}\n')
+        environment = {name: value for name, value in os.environ.items() if name != 'SHOP_TOP'}
+        with subprocess.Popen(['env', '--default-signal', self.top / '.ci/run', 'build'], env=environment, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as run:
+            ignored = next(int(line.split()[1], 16) for line in run.stdout if line.startswith('SigIgn'))
+            run.terminate()
+            run.communicate(timeout=TIMEOUT_S)  # until no process holds the pipe
+        self.assertEqual(130, run.returncode)
+        self.assertFalse(ignored & 1 << signal.SIGINT - 1, 'tests need Ctrl-C')
 
     def test_named_stages(self):
         self.assertEqual(({'lint': 'passed'}, ['check-new-code flake8 mypy eslint']), self.run_ci('lint', status=0))
