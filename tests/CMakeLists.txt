@@ -1,6 +1,7 @@
-# bookstore_tests(<name> FOLDER <dir> NEEDS <layer>... [SOURCES <helper>...] [LIBRARIES <target>...] [LABEL l])
+# bookstore_tests(<name> FOLDER <dir> NEEDS <layer>... [SOURCES <helper>...] [LIBRARIES <target>...] [LABEL l] [HALVES])
 #
 # Every *_test.cpp below FOLDER becomes part of the Catch2 program <name>, which CTest runs as one test.
+# With HALVES, it runs every second file as <name>_2, so that two processors can share a long program.
 # The files are compiled as one, so each has a namespace of its own name.
 # The configuration fails when a *_test.cpp belongs to no program.
 
@@ -30,7 +31,7 @@ set_property(GLOBAL PROPERTY BOOKSTORE_TEST_FILES "")
 set(BOOKSTORE_TEST_FILTER "" CACHE STRING "The Catch2 tests that CTest runs, e.g. ~[heavy]; empty: all")
 
 function(bookstore_tests name)
-  cmake_parse_arguments(ARG "" "FOLDER;LABEL" "NEEDS;SOURCES;LIBRARIES" ${ARGN})
+  cmake_parse_arguments(ARG HALVES "FOLDER;LABEL" "NEEDS;SOURCES;LIBRARIES" ${ARGN})
   file(REAL_PATH ${ARG_FOLDER} folder)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*_test.cpp)
   set_property(GLOBAL APPEND PROPERTY BOOKSTORE_TEST_FILES ${sources})
@@ -47,20 +48,37 @@ function(bookstore_tests name)
     endforeach()
   endif()
   set_target_properties(${name} PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
-  add_test(NAME ${name} COMMAND ${name} ${BOOKSTORE_TEST_FILTER})
-  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT 1200 PROCESSORS 4)
+  set(tests ${name})
+  if(ARG_HALVES)
+    list(LENGTH sources count)
+    math(EXPR last "${count} - 1")
+    foreach(index RANGE 1 ${last} 2)
+      list(GET sources ${index} file)
+      get_filename_component(file ${file} NAME_WE)
+      string(APPEND first_half "~[#${file}]")
+      list(APPEND second_half "[#${file}]~[.]${BOOKSTORE_TEST_FILTER}")
+    endforeach()
+    list(JOIN second_half , second_half)
+    add_test(NAME ${name} COMMAND ${name} --filenames-as-tags "${first_half}~[.]${BOOKSTORE_TEST_FILTER}")
+    add_test(NAME ${name}_2 COMMAND ${name} --filenames-as-tags "${second_half}")
+    list(APPEND tests ${name}_2)
+  else()
+    add_test(NAME ${name} COMMAND ${name} ${BOOKSTORE_TEST_FILTER})
+  endif()
+  set_tests_properties(${tests} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT 1200 PROCESSORS 4)
 endfunction()
 
 add_custom_target(unit_tests) # what scripts/test -L unit builds
 set(roles_tests_need server)
 set(api_tests_need server ctl)
 set(ctl_tests_need lab)
+set(api_tests_options HALVES)
 set(asio_layers net http rpc cluster replication offline outside protocol papers findings roles api ctl lab)
 foreach(layer base record shop import verify consensus storage ${asio_layers})
   if(NOT ${layer}_tests_need)
     set(${layer}_tests_need ${layer})
   endif()
-  bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${${layer}_tests_need} LABEL unit)
+  bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${${layer}_tests_need} LABEL unit ${${layer}_tests_options})
   add_dependencies(unit_tests unit_${layer})
   if(layer STREQUAL "net") # the layers' precompiled headers have another optimisation level
     target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/pch/asio.hpp <catch2/catch.hpp>)
@@ -68,7 +86,8 @@ foreach(layer base record shop import verify consensus storage ${asio_layers})
     target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
   endif()
 endforeach()
-set_tests_properties(unit_api unit_roles unit_storage PROPERTIES COST 30) # long tests start first
+set_tests_properties(unit_api unit_api_2 PROPERTIES COST 60) # long tests start first
+set_tests_properties(unit_roles unit_storage PROPERTIES COST 30)
 add_library(api_shop OBJECT unit/api/client.cpp unit/api/outside.cpp unit/api/shop.cpp sim/shop/loop.cpp
                             sim/shop/network.cpp)
 target_link_libraries(api_shop PRIVATE catch_main bookstore_server bookstore_ctl test_options)
