@@ -25,6 +25,9 @@ def web_packages(test):
 def axe_script():
     """The source of the accessibility checker."""
     version = json.loads((SOURCES / 'package.json').read_text())['devDependencies']['axe-core']
+    installed = SOURCES / 'node_modules' / 'axe-core'
+    if installed.exists() and json.loads((installed / 'package.json').read_text())['version'] == version:
+        return (installed / 'axe.min.js').read_text()
     with tempfile.TemporaryDirectory(prefix='bookstored-axe-') as folder:
         npm.install(folder, f'axe-core@{version}')
         return Path(folder, 'node_modules', 'axe-core', 'axe.min.js').read_text()
