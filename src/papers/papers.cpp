@@ -84,7 +84,7 @@ void add_sums(Values& values, const shop::OrderView& order) {
     values["on_top"] = !order.added_tax.empty();
     const std::vector<shop::SoldLine> sold(order.lines.begin(), order.lines.end());
     values["added"] = order.total - order.shipping.value_or(0) - shop::total_of(sold);
-    values["received"] = order.is_checkout() ? order.received() : 0;
+    values["received"] = order.is_checkout() ? order.received() + order.kept_surplus() : 0;
     values["charged_back"] = order.charged_back();
     values["due"] = std::max<std::int64_t>(balance, 0);
     values["owed"] = std::max<std::int64_t>(-balance, 0);
@@ -122,8 +122,9 @@ void add_net_prices(Values& values, const shop::OrderView& order, const shop::In
     for (std::size_t i = 0; i < invoice.lines.size(); ++i) {
         const shop::InvoiceLine& line = invoice.lines[i];
         Values& shown = values["lines"].as_array()[i].as_object();
-        const auto sold = std::ranges::find(order.lines, line.item, &shop::SoldLine::item);
-        const std::int64_t cost = line.quantity == 0 || sold == order.lines.end() ? 0 : sold->cost;
+        const std::size_t sold = order.index_of(line.item, line.line);
+        const std::int64_t cost =
+            line.quantity == 0 || sold == order.lines.size() ? 0 : order.lines[sold].cost;
         const auto net_of = [&](std::int64_t gross) { return gross - shop::tax_at(line.tax_rate, gross); };
         if (!on_top) {
             shown["net_price"] = line.tax_rate.empty() ? 0 : net_of(line.quantity == 0 ? line.amount : cost);

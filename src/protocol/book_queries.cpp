@@ -103,7 +103,8 @@ void BookListQuery::read(http::Parameters& given) {
     given.number("stock_max", stock_max, {.min = 0, .must = "a number of copies, 0 or more"});
     bool listed = true;
     given.flag("listed", listed);
-    unlisted = !listed;
+    given.flag("untracked", untracked);
+    unlisted = !listed || untracked;
     if (const auto name = given.text({.name = "author", .min = 1, .max = shop::author_rules.max})) {
         author = base::normalise(*name).value_or("");
         if (const auto problem = record::check(author, "The parameter \"author\"", shop::author_rules))

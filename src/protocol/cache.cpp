@@ -376,8 +376,8 @@ Tag settings_tag() {
 }
 
 /// These decide which lists, searches and look-ups find a book.
-constexpr std::array placing_members{"title",   "topic",     "listed", "isbn",     "variant",
-                                     "authors", "publisher", "sku",    "condition"};
+constexpr std::array placing_members{"title",     "topic", "listed",    "isbn",         "variant",  "authors",
+                                     "publisher", "sku",   "condition", "counter_only", "untracked"};
 
 struct AffectedTags::Visitor {
     AffectedTags& tags;

@@ -63,6 +63,7 @@ std::string Query::cache_key() const {
     if (in_stock) key += "/in_stock";
     if (unlisted) key += "/unlisted";
     if (waiting) key += "/waiting";
+    if (untracked) key += "/untracked";
     return key;
 }
 

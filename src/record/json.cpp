@@ -79,6 +79,11 @@ const json::array* JsonReader::array_of(const json::value& value, const Place& a
 
 std::int64_t JsonReader::integer_of(const json::value& value, const Place& at, const Rules& rules) {
     constexpr double exact_max = 9'007'199'254'740'992.0; // 2^53: from there on a double skips some
+    if (rules.or_word != nullptr && value.is_string()) {
+        if (value.get_string() != rules.or_word)
+            fail(at, "must be an integer, or " + std::string(rules.or_word));
+        return word_number;
+    }
     std::int64_t number = 0;
     if (value.is_int64())
         number = value.get_int64();

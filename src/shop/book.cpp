@@ -26,7 +26,7 @@ struct BookDetails : Book {
                           record::FieldOf<Book, 15>::name == "reserved",
                       "the index of a field is stored, so append new fields to the list");
         return record::slice<9, 6>(Book::fields()) + record::slice<16, 2>(Book::fields()) +
-               record::slice<19, 1>(Book::fields()) + record::slice<21>(Book::fields());
+               record::slice<19, 1>(Book::fields()) + record::slice<23>(Book::fields());
     }
 };
 
@@ -113,6 +113,7 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> days_until_arrival(std::s
 void Book::tidy() {
     isbn = parse_isbn(isbn).value_or(isbn);
     if (means_new(condition)) condition.clear();
+    if (untracked) counter_only = true;
 }
 
 record::Problem Book::problem() const {
@@ -129,6 +130,8 @@ record::Problem Book::problem() const {
         !(arrives.size() == 10 && is_date(arrives)))
         return "arrives must be a day such as 2027-04-15, up to 365 days such as 3 or 2-4, or never";
     if (arrives == arrives_never && orderable > 0) return "orderable must be 0 for a book that never arrives";
+    if (untracked && (stock > 0 || orderable > 0 || minimum > 0 || on_order > 0))
+        return "an untracked item has no stock, so stock, orderable, minimum and on_order must be 0";
     if (!cover.empty() && !is_web_address(cover) && !is_image_url(cover))
         return "cover must be an address that begins with https:// or http://, or the url of an uploaded "
                "image";
@@ -182,6 +185,12 @@ TakenCodes::Clash TakenCodes::take(const Book& book, std::optional<std::size_t> 
     return is_full ? Clash::variants : Clash::none;
 }
 
+Book without_supply(Book book) {
+    book.supplier.clear();
+    book.minimum = book.on_order = 0;
+    return book;
+}
+
 std::string edition_of(const Book& book) {
     if (book.condition.empty()) return book.variant;
     return book.variant + '\n' + spelling_key(book.condition) + '\n' + spelling_key(book.sku);
@@ -229,7 +238,11 @@ record::Problem StoredBook::problem() const {
 StoredBook StoredBook::of(const Book& book) {
     StoredBook stored{book.id, book.title, book.topic, book.cost, book.stock, 0, 0, book.change_number};
     stored.isbn = book.isbn.empty() ? 0 : std::stoull(book.isbn);
-    stored.unlisted = !book.listed;
+    stored.unlisted = !book.is_public();
+    stored.at_counter = book.listed && stored.unlisted;
+    stored.untracked = book.untracked;
+    stored.minimum = book.minimum;
+    stored.on_order = book.on_order;
     stored.orderable = book.orderable;
     // The copy has no spare capacity.
     if (const std::string json = record::to_json(BookDetails{book}); json != "{}")
@@ -250,7 +263,10 @@ Book StoredBook::book() const {
     book.cost = cost;
     book.stock = stock;
     book.change_number = change_number;
-    book.listed = !unlisted;
+    book.listed = !unlisted || at_counter;
+    book.counter_only = book.counter_only || untracked;
+    book.minimum = minimum;
+    book.on_order = on_order;
     book.reserved = reserved;
     book.orderable = orderable;
     book.waiting = waiting;
@@ -263,7 +279,7 @@ std::int64_t StoredBook::on_sale() const {
 }
 
 Book StoredBook::shown() const {
-    Book whole = book();
+    Book whole = without_supply(book());
     whole.stock = on_sale();
     return whole;
 }

@@ -1,5 +1,7 @@
 #include <bookstore/shop/commands.hpp>
 
+#include <set>
+
 #include <bookstore/record/codec.hpp>
 
 namespace bookstore::shop {
@@ -13,6 +15,24 @@ record::Problem EditBook::problem() const {
     return patch.problem();
 }
 
+record::Problem Return::problem() const {
+    if (later && lines && lines->empty()) return "refund can be later only for copies that come back";
+    std::set<std::pair<ItemId, std::int64_t>> named;
+    for (const ReturnedLine& back : lines.value_or(std::vector<ReturnedLine>())) {
+        if (back.item == ItemId{} && back.line == 0) return "item is missing";
+        if (named.emplace(back.line == 0 ? back.item : ItemId{}, back.line).second) continue;
+        if (back.line != 0) return "line " + std::to_string(back.line) + " must not be named twice";
+        return "item " + std::to_string(number(back.item)) + " must not be on more than one line";
+    }
+    return std::nullopt;
+}
+
+record::Problem SellAtCounter::problem() const {
+    if (std::ranges::count_if(payments, [](const Tender& one) { return !one.amount; }) > 1)
+        return "only one payment may lack its amount";
+    return std::nullopt;
+}
+
 void StockChange::tidy() {
     isbn = parse_isbn(isbn).value_or(isbn);
 }
@@ -22,6 +42,7 @@ record::Problem StockChange::problem() const {
         return "each change must have either item or isbn, or a sku";
     if (isbn.empty() && !variant.empty()) return "variant needs an isbn";
     if (delta.has_value() == counted.has_value()) return "each change must have either delta or counted";
+    if (version && !counted) return "version needs counted";
     return problem_with_isbn(isbn);
 }
 

@@ -81,7 +81,7 @@ record::Problem Order::problem() const {
     if (!is_idempotency_key(key)) return "key is not an idempotency key";
     if (total < 0 || total - tax_on_top != total_of(lines) + shipping)
         return "total is not that of the lines";
-    return lines.size() == 1 ? std::nullopt : problem_with(lines_asked(lines));
+    return std::nullopt;
 }
 
 bool is_idempotency_key(std::string_view key) {

@@ -17,17 +17,21 @@ void add_facts(std::vector<OrderLine>& lines, const SaleFacts& sale) {
         lines[i].waiting = sale.lines[i].waiting;
         lines[i].arrives = sale.lines[i].arrives;
         lines[i].special = sale.lines[i].special;
+        lines[i].list_cost = sale.lines[i].list_cost;
+        lines[i].untracked = sale.lines[i].untracked;
     }
 }
 
 void set_taxation(OrderView& order, const Taxation& taxation) {
-    order.country = taxation.country.empty() ? std::nullopt : std::optional(taxation.country);
+    order.country =
+        taxation.country.empty() && !taxation.collected ? std::nullopt : std::optional(taxation.country);
     order.tax = taxation.tax;
     for (std::size_t i = 0; i < std::min(order.lines.size(), taxation.rates.size()); ++i)
         order.lines[i].tax_rate = taxation.rates[i];
     order.tax_area = taxation.area;
     order.added_tax = taxation.added_tax;
     order.unrated = taxation.unrated;
+    order.tax_classes = taxation.classes;
 }
 
 void place(OrderView& order, const Entry& entry) {
@@ -57,6 +61,12 @@ void place(OrderView& order, const Entry& entry) {
         order.pay_seconds = sale->pay_seconds;
         order.prepays = order.may_prepay = sale->prepays;
         order.took_no_stock = std::ranges::none_of(order.lines, &OrderLine::on_shelf);
+        if (const auto& counter = sale->counter) {
+            order.at_counter = true;
+            order.clerk = counter->clerk;
+            order.tendered = counter->tendered;
+            order.change = counter->change;
+        }
         open_account(order);
     }
     order.derive();
@@ -64,11 +74,10 @@ void place(OrderView& order, const Entry& entry) {
 
 /// `sign` is 1, or -1 to take the entry back.
 void count_returns(OrderView& order, const Entry& entry, std::int64_t sign) {
-    for (OrderLine& line : order.lines) {
-        const auto back = std::ranges::find(entry.returned, line.item, &Line::item);
-        line.returned =
-            line.returned.value_or(0) + (back == entry.returned.end() ? 0 : sign * back->quantity);
-    }
+    const std::vector<std::int64_t> copies = copies_by_line(order, entry.returned);
+    for (std::size_t i = 0; i < order.lines.size(); ++i)
+        order.lines[i].returned = order.lines[i].returned.value_or(0) + sign * copies[i];
+    if (entry.reason == entry_reason::owed) order.owed_returns += sign;
 }
 
 void count_refund(OrderView& order, const Entry& entry, bool forwards) {
@@ -136,10 +145,11 @@ void count_waiting(OrderView& order, const QueueChange& queue, bool removes, std
 void undo_step(OrderView& order, const Undone& undone, bool forwards) {
     const std::int64_t sign = forwards ? 1 : -1;
     for (const StepLine& moved : undone.lines) {
-        const auto line = std::ranges::find(order.lines, moved.item, &SoldLine::item);
-        if (line == order.lines.end()) continue;
-        line->returned = line->returned.value_or(0) - sign * moved.returned;
-        line->unsupplied -= sign * moved.unsupplied;
+        const std::size_t i = order.index_of(moved.item, moved.line);
+        if (i == order.lines.size()) continue;
+        OrderLine& line = order.lines[i];
+        line.returned = line.returned.value_or(0) - sign * moved.returned;
+        line.unsupplied -= sign * moved.unsupplied;
     }
     if (undone.adjustment) push_or_pop(order.adjustments, !forwards, *undone.adjustment);
     if (undone.type == entry_type::order_returned && order.withdrawn_at)
@@ -176,6 +186,7 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     if (type == customer_changed) order.corrections += sign;
     if (type == order_ready) order.ready_at = at;
     if (type == order_withdrawn) order.withdrawn_at = at;
+    if (type == withdrawal_settled) order.withdrawal_settled_at = at;
     if (type == order_returned && order.withdrawn_at) order.returns_since_withdrawal += sign;
     if (type == tracking_changed) order.tracking = forwards ? entry.tracking : booking.former;
     if (type == refund_pending || type == refund_succeeded)
@@ -217,12 +228,74 @@ const Invoice* OrderView::invoice() const {
     return last;
 }
 
+std::size_t OrderView::index_of(ItemId item, std::int64_t line) const {
+    if (line == 0)
+        return static_cast<std::size_t>(std::ranges::find(lines, item, &SoldLine::item) - lines.begin());
+    const auto index = static_cast<std::size_t>(line) - 1;
+    return index < lines.size() && (item == ItemId{} || item == lines[index].item) ? index : lines.size();
+}
+
+std::size_t OrderView::next_of_item(std::size_t index) const {
+    std::size_t next = std::min(index + 1, lines.size());
+    while (next < lines.size() && lines[next].item != lines[index].item)
+        ++next;
+    return next;
+}
+
+std::int64_t OrderView::line_at(std::size_t index) const {
+    return std::ranges::count(lines, lines[index].item, &SoldLine::item) > 1
+               ? static_cast<std::int64_t>(index) + 1
+               : 0;
+}
+
+std::optional<std::vector<ReturnedLine>> OrderView::lines_for(const std::vector<ReturnedLine>& wanted) const {
+    std::vector<std::int64_t> free(lines.size()); // for an item alone
+    std::ranges::transform(lines, free.begin(), &OrderLine::left);
+    for (const ReturnedLine& back : wanted) {
+        const std::size_t i = index_of(back.item, back.line);
+        if (i == lines.size()) return std::nullopt;
+        if (back.line != 0) free[i] = std::max<std::int64_t>(free[i] - back.quantity, 0);
+    }
+    std::vector<ReturnedLine> found;
+    for (const ReturnedLine& back : wanted) {
+        std::int64_t rest = back.quantity;
+        for (std::size_t i = index_of(back.item, back.line); rest > 0; i = next_of_item(i)) {
+            const bool is_last = back.line != 0 || next_of_item(i) == lines.size();
+            const ReturnedLine part{lines[i].item, is_last ? rest : std::min(rest, free[i]), line_at(i)};
+            rest -= part.quantity;
+            const auto same = std::ranges::find_if(found, [&](const ReturnedLine& one) {
+                return one.item == part.item && one.line == part.line;
+            });
+            if (same != found.end())
+                same->quantity += part.quantity;
+            else if (part.quantity > 0)
+                found.push_back(part);
+        }
+    }
+    return found;
+}
+
+std::vector<std::int64_t> copies_by_line(const OrderView& order, const std::vector<ReturnedLine>& returned) {
+    std::vector<std::int64_t> copies(order.lines.size());
+    for (const ReturnedLine& back : returned)
+        if (const std::size_t i = order.index_of(back.item, back.line); i < copies.size())
+            copies[i] = back.quantity;
+    return copies;
+}
+
+std::int64_t OrderView::kept_surplus() const {
+    std::int64_t sum = 0;
+    for (const Adjustment& one : adjustments)
+        sum += one.surplus;
+    return sum;
+}
+
 std::int64_t OrderView::received() const {
     if (!has_account() && payments.empty()) return is_unpaid() ? 0 : total;
     std::int64_t sum = 0;
     for (const Payment& one : payments)
         sum += one.amount.value_or(0);
-    return sum;
+    return sum - kept_surplus();
 }
 
 std::int64_t OrderView::charged_back() const {
@@ -449,6 +522,34 @@ Refusal Refused::refusal() const {
     case Reason::method_off:
         return {400, "method-off",
                 "The setting staff_payments does not have this method; nothing was changed."};
+    case Reason::discount_above_price:
+        return {400, "discount-above-price", "A discount exceeds the price; nothing was sold."};
+    case Reason::too_many_lines:
+        return {400, "too-many-lines",
+                "The discounts would split the sale into more than " + std::to_string(lines_rules.max) +
+                    " lines; nothing was sold. Make two sales."};
+    case Reason::payments_differ:
+        return {400, "payments-differ", "The payments do not add up to the total; nothing was sold."};
+    case Reason::too_little_cash:
+        return {400, "too-little-cash",
+                "tendered needs a payment in cash, and must not be below it; nothing was sold."};
+    case Reason::untracked:
+        return {409, "untracked", "An untracked item has no stock; nothing was changed."};
+    case Reason::has_stock:
+        return {409, "has-stock",
+                "An item cannot be untracked while it has copies, open orders, copies on order or a minimum; "
+                "nothing was changed."};
+    case Reason::counted_since:
+        return {409, "counted-since",
+                "Books of this sale were counted since, so the count may have their copies. Enter a return "
+                "instead, and restock only copies that the count lacks."};
+    case Reason::old_account:
+        return {409, "order-state",
+                "This order is a plain purchase, or from before release 0.3.0, and cannot record that."};
+    case Reason::surplus_kept:
+        return {409, "order-state", "The shop has kept a surplus of this order. Undo that step first."};
+    case Reason::not_withdrawn:
+        return {409, "order-state", "The customer has not withdrawn from this order."};
     case Reason::cost_above_price:
         return {400, "cost-above-price",
                 "The cost of a line must not be above the book's price; nothing was ordered."};

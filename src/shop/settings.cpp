@@ -212,11 +212,17 @@ public:
             fail({"prices", "choice", "must be with-tax or without-tax", {}, {}, settings.prices});
         const auto takes = [&](std::string_view method) { return settings.lets_staff_take(method); };
         for (const std::string& method : settings.staff_payments.value_or(std::vector<std::string>()))
-            if (std::ranges::count(Settings::staff_methods, method) == 0)
-                fail({"staff_payments", "choice", "may have only bank, cash and card", {}, {}, method});
+            if (problem_with_method(method))
+                fail({"staff_payments",
+                      "choice",
+                      "may have only bank, cash, card and voucher",
+                      {},
+                      {},
+                      method});
         if (std::ranges::none_of(Settings::staff_methods, takes))
             fail({"staff_payments", "required", "must have bank, cash or card"});
-        if (std::ranges::all_of(Settings::staff_methods, takes)) settings.staff_payments.reset();
+        if (std::ranges::all_of(Settings::staff_methods, takes) && !takes(money_method::voucher))
+            settings.staff_payments.reset();
     }
 
     void check_deliveries(std::vector<Delivery>& deliveries) {

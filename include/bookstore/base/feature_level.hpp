@@ -28,7 +28,9 @@ namespace bookstore::base {
 ///      log, adjustments, tax on top, SKUs and conditions, purposes of files, and orders that wait for books
 ///  12 (release 0.4.0): orders that wait again, corrected deliveries, refunds and adjustments that keep their
 ///      purpose, prepayments, undoing of steps, customers of refused checkouts, and the setting `withdrawal`
-/// Levels 11 and 12 also change rules for older commands. Those rules begin with shop::SwitchRules.
-inline constexpr std::uint64_t feature_level = 12;
+///  13 (release 0.5.0): sales at the counter, goods, vouchers, returns whose refund is owed, kept surpluses,
+///      settled withdrawals, corrected tax classes, counts with a version, and orders to suppliers
+/// Levels from 11 on also change rules for older commands. Those rules begin with shop::SwitchRules.
+inline constexpr std::uint64_t feature_level = 13;
 
 } // namespace bookstore::base

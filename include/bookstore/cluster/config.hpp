@@ -150,7 +150,8 @@ struct Config {
     StripeSettings stripe;
     MailSettings mail;
     std::vector<WebhookEndpoint> webhooks;
-    std::string ping_url; ///< [monitor] ping-url; empty: none
+    std::string ping_url;                  ///< [monitor] ping-url; empty: none
+    std::string book_data_url, covers_url; ///< [book-data] url and covers-url; empty: none
 
     const std::vector<net::Endpoint>& of(Role r) const { return replicas[static_cast<std::size_t>(r)]; }
     std::vector<unsigned> ids(Role r) const;                     ///< of the lines that are not retired

@@ -21,6 +21,8 @@ struct HttpCall {
     http::Headers headers = {};
     std::string body = {};
     base::Duration connect_time = base::seconds(10); ///< for the name, TCP and TLS
+    std::size_t answer_bytes_max = 0; ///< a longer answer counts as none; 0: Network::body_bytes_max
+    bool public_only = false;         ///< it connects to no private, local or link-local address
 };
 
 struct Mail {
@@ -37,6 +39,7 @@ struct Reply {
     base::Duration retry_after = {}; ///< of HTTP
     bool has_message = false;        ///< the mail server has answered after it received the message
     bool cannot_connect = false;     ///< no TCP connection in time, no TLS, or no greeting of a mail server
+    std::string location = {};       ///< of a redirect, as a whole URL
 };
 
 /// Thread: the loop. Calls end by their deadline. Redirects are not followed.

@@ -166,11 +166,14 @@ struct ShownOrder : shop::OrderView {
         derive();
         if (currency.empty()) currency = shop_currency;
         decimals = base::decimals_of(currency);
-        paid = received();
+        paid = received() + kept_surplus();
+        for (std::size_t i = 0; i < lines.size(); ++i)
+            lines[i].line = static_cast<std::int64_t>(i) + 1;
         const auto present = shop::charges_of(*this);
         if (const auto sum = std::reduce(present.begin(), present.end()); sum != total) reduced_total = sum;
         for (shop::Adjustment& one : adjustments)
             if (!for_staff) one.reason.clear();
+        if (!for_staff) clerk.clear();
         if (for_staff) refund_max = shop::refund_max(*this);
     }
 

@@ -140,6 +140,14 @@ struct Shop {
     }
 };
 
+/// PATCH /v1/books/{id}/supply.
+struct SupplyEdit : shop::Book {
+    static constexpr auto fields() {
+        static_assert(record::FieldOf<Book, 21>::name == "minimum");
+        return record::slice<21, 3>(Book::fields());
+    }
+};
+
 /// The body of /update.
 struct ForwardedUpdate : shop::Update {
     std::int64_t order = 1; ///< 1 from outside the group, 0 forwarded already

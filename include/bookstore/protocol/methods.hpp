@@ -9,6 +9,7 @@
 #include <bookstore/protocol/import_protocol.hpp>
 #include <bookstore/protocol/order_queries.hpp>
 #include <bookstore/protocol/settings.hpp>
+#include <bookstore/protocol/supply_protocol.hpp>
 
 namespace bookstore::roles {
 
@@ -137,6 +138,9 @@ inline constexpr Method<FindStrayPayments, FoundStrayPayments> find_stray_paymen
 /// Takes checkouts without a customer (shop::Reserve), and commits nothing. An empty answer means that only
 /// the log can decide; any other is CustomerNeeded. Needs level 11.
 inline constexpr Method<Encoded, Encoded> try_checkouts{0x100a, Callee::catalog};
+/// These two need level 13. The first answers shop::Quoted or a refusal.
+inline constexpr Method<shop::SellAtCounter, shop::CatalogOutcome> quote_sale{0x100b, Callee::catalog};
+inline constexpr Method<FindSupplies, ReorderPage> find_supplies{0x100c, Callee::catalog};
 /// Release 0.1.0 lacks it.
 inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Callee::catalog};
 /// Releases before 0.3.0 lack it.

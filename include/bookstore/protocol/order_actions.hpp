@@ -27,11 +27,7 @@ struct Payment {
                     field("method", &Payment::method, {.optional = true}),
                     field("date", &Payment::date, {.min = 10, .max = 10, .optional = true}));
     }
-    record::Problem problem() const {
-        using namespace shop::money_method;
-        return method == bank || method == cash || method == card ? record::Problem()
-                                                                  : "method must be bank, cash or card";
-    }
+    record::Problem problem() const { return shop::problem_with_method(method); }
     void fill(shop::ChangeOrder& command) const {
         if (amount || method != shop::money_method::bank || !date.empty())
             command.payment = shop::Payment{amount, method, date};
@@ -41,15 +37,20 @@ struct Payment {
 struct NewReturn : shop::Return {
     std::string method = {}; ///< by which the staff has paid the refund
     static constexpr auto fields() {
-        return shop::Return::fields() + list(field("method", &NewReturn::method, {.optional = true}));
+        return record::slice<0, 2>(shop::Return::fields()) +
+               list(field("refund", &NewReturn::refund, {.min = 0, .optional = true, .or_word = "later"}),
+                    field("method", &NewReturn::method, {.optional = true}));
     }
+    void tidy() { later = refund == record::word_number; }
     // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
     record::Problem problem() const {
         if (auto found = shop::Return::problem()) return found;
+        if (later && !method.empty()) return "a refund that is sent later takes no method";
         return method.empty() ? record::Problem() : Payment{{}, method}.problem();
     }
     void fill(shop::ChangeOrder& command) const {
-        command.returned = {lines, restock, refund};
+        const bool is_owed = refund == record::word_number;
+        command.returned = {lines, restock, is_owed ? 0 : refund, is_owed};
         if (!method.empty()) command.payment = shop::Payment{{}, method};
     }
 };
@@ -64,9 +65,12 @@ struct NewInvoice {
 };
 
 struct NewAdjustment : shop::Adjustment {
-    static constexpr auto fields() { return record::slice<0, 5>(Adjustment::fields()); }
+    static constexpr auto fields() {
+        return record::slice<0, 5>(Adjustment::fields()) + record::slice<6, 1>(Adjustment::fields());
+    }
     record::Problem problem() const {
-        if (std::ranges::count(std::array{item != shop::ItemId{}, shipping, write_off}, true) != 1)
+        if (std::ranges::count(std::array{item != shop::ItemId{} || line != 0, shipping, write_off}, true) !=
+            1)
             return "exactly one of item, shipping and write_off must be given";
         if (write_off)
             return amount == 0 ? record::Problem()
@@ -78,12 +82,41 @@ struct NewAdjustment : shop::Adjustment {
     }
 };
 
+struct NewTaxClass {
+    shop::ItemId item{};
+    std::int64_t line = 0;
+    std::string tax_class = {};
+
+    static constexpr auto fields() {
+        return list(
+            field("item", &NewTaxClass::item, {.min = 1, .optional = true}),
+            field("line", &NewTaxClass::line, {.min = 1, .max = shop::lines_rules.max, .optional = true}),
+            field("tax_class", &NewTaxClass::tax_class, {.min = 1, .max = 50}));
+    }
+    record::Problem problem() const {
+        return item != shop::ItemId{} || line != 0 ? record::Problem() : "item or line must be given";
+    }
+    void fill(shop::ChangeOrder& command) const {
+        command.text = tax_class;
+        command.returned.lines.emplace(1, shop::ReturnedLine{item, 1, line});
+    }
+};
+
+/// A scanner types a book's barcode into any field. It has 13 digits, and may have 2 or 5 more.
+inline record::Problem problem_with_tracking(std::string_view tracking) {
+    const bool is_barcode = (tracking.size() == 13 || tracking.size() == 15 || tracking.size() == 18) &&
+                            tracking.find_first_not_of("0123456789") == std::string_view::npos &&
+                            shop::parse_isbn(tracking.substr(0, 13));
+    return is_barcode ? "tracking is a book's ISBN; scan the parcel's label" : record::Problem();
+}
+
 /// The path has its id.
 struct OneRefund : NoMembers {};
 
 struct Tracking {
     std::string tracking; ///< empty: none
     static constexpr auto fields() { return list(field("tracking", &Tracking::tracking, {.max = 200})); }
+    record::Problem problem() const { return problem_with_tracking(tracking); }
     void fill(shop::ChangeOrder& command) const { command.text = tracking; }
 };
 
@@ -92,6 +125,7 @@ struct Shipment {
     static constexpr auto fields() {
         return list(field("tracking", &Shipment::tracking, {.max = 200, .optional = true}));
     }
+    record::Problem problem() const { return problem_with_tracking(tracking); }
     void fill(shop::ChangeOrder& command) const { command.text = tracking; }
 };
 
@@ -148,6 +182,8 @@ void for_each_order_route(const auto& visit) {
     visit(OrderRoute<json::NewAdjustment>{adjust, post, "adjustments", "adjust write_off", 201});
     visit(OrderRoute<json::OneRefund>{undo_refund, delete_, "refunds/{id}", ""});
     visit(OrderRoute<json::NoMembers>{undo, post, "undo", "undo"});
+    visit(OrderRoute<json::NoMembers>{settle_withdrawal, post, "withdrawal/settlement", "settle_withdrawal"});
+    visit(OrderRoute<json::NewTaxClass>{correct_tax_class, post, "tax-class", "correct_tax_class"});
 }
 
 } // namespace bookstore::roles

@@ -67,6 +67,7 @@ struct Query {
     std::string author = {};                    ///< page: only books with this author, in any spelling
     std::string sku = {};                       ///< books
     bool waiting = false;                       ///< page: the books that orders wait for, listed or not
+    bool untracked = false; ///< page: with `unlisted`, only the untracked items that the counter sells
 
     static Query of(Shape shape, std::uint64_t item = 0, std::uint64_t limit = 0) {
         return {.shape = shape, .item = item, .topic = {}, .words = {}, .limit = limit};
@@ -92,7 +93,8 @@ struct Query {
                     field(&Query::sort, added), field(&Query::cursor, added), field(&Query::in_stock, added),
                     field(&Query::unlisted, added), field(&Query::stock_max, added),
                     field(&Query::author, {.since = 10}), field(&Query::sku, shop::sku_rules),
-                    field(&Query::waiting, record::optional_since(11)));
+                    field(&Query::waiting, record::optional_since(11)),
+                    field(&Query::untracked, record::optional_since(13)));
     }
 };
 

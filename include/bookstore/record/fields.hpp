@@ -66,7 +66,10 @@ struct Rules {
     bool binary = false;    ///< free text with any bytes
     bool indexed = false;   ///< archived rows can be selected by this column
     std::uint64_t (*level_of)(std::string_view) = nullptr; ///< level_in(), for a text that is a Word
+    const char* or_word = nullptr; ///< a number in JSON may be this text instead, and then is `word_number`
 };
+
+inline constexpr std::int64_t word_number = std::numeric_limits<std::int64_t>::min();
 
 /// The rules of an optional field that a feature level has added. base/feature_level.hpp lists the levels.
 constexpr Rules optional_since(std::uint64_t level) {
@@ -253,7 +256,9 @@ Problem check(const T& value, std::string_view name = {}, const Rules& rules = {
         if (value) problem = check(*value, name, rules);
     } else if constexpr (Number<T>) {
         const auto number = static_cast<std::int64_t>(value);
-        if (number < rules.min || number > rules.max) problem = problem_with_number(name, number, rules);
+        const bool is_word = rules.or_word != nullptr && number == word_number;
+        if (!is_word && (number < rules.min || number > rules.max))
+            problem = problem_with_number(name, number, rules);
     } else if (!rules.binary && !rules.free_text) {
         problem = problem_with_text(name, value, rules);
     }

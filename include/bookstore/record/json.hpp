@@ -36,6 +36,8 @@ void append_json(std::string& out, const T& value, Hidden hidden = Hidden::left_
                     if (F::is_default(value)) return;
                 out += std::exchange(separator, ',');
                 ((out += '"') += F::name) += "\":";
+                if constexpr (F::rules.or_word != nullptr)
+                    if (F::of(value) == word_number) return append_string(out, F::rules.or_word);
                 append_json(out, F::of(value), hidden);
             }
         });

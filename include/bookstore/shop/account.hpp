@@ -11,13 +11,22 @@ using record::Word;
 
 /// Where money arrives and leaves.
 namespace money_method {
-inline constexpr std::array words{Word("stripe", 10), Word("bank", 10), Word("cash", 10), Word("card", 10)};
+inline constexpr std::array words{Word("stripe", 10), Word("bank", 10), Word("cash", 10), Word("card", 10),
+                                  Word("voucher", 13)};
 inline constexpr std::string_view stripe = word(words, "stripe");
 inline constexpr std::string_view bank = word(words, "bank");
 inline constexpr std::string_view cash = word(words, "cash");
-inline constexpr std::string_view card = word(words, "card"); ///< the shop's own terminal
+inline constexpr std::string_view card = word(words, "card");       ///< the shop's own terminal
+inline constexpr std::string_view voucher = word(words, "voucher"); ///< somebody else's, such as a book token
 inline constexpr record::Rules rules{.optional = true, .level_of = record::level_in<words>};
 } // namespace money_method
+
+/// Nothing for a method by which the staff takes or returns money.
+inline record::Problem problem_with_method(std::string_view method) {
+    if (method != money_method::stripe && std::ranges::count(money_method::words, method, &Word::text) > 0)
+        return std::nullopt;
+    return "method must be bank, cash, card or voucher";
+}
 
 struct Payment {
     static constexpr std::size_t count_max = 100; ///< of one order
@@ -51,6 +60,8 @@ struct Adjustment {
         0; ///< below 0; with or without tax, like the order's prices. A write-off's has tax.
     std::string reason = {};
     std::vector<std::int64_t> lowers = {}; ///< each charge by so much
+    std::int64_t line = 0;                 ///< 0: the lines of `item` in their order
+    std::int64_t surplus = 0; ///< that the shop keeps by a write-off at a balance below 0; `amount` is 0 then
     static constexpr auto fields() {
         using A = Adjustment;
         constexpr record::Rules optional{.optional = true};
@@ -59,7 +70,9 @@ struct Adjustment {
             field("write_off", &A::write_off, optional),
             field("amount", &A::amount, {.min = -INT64_MAX, .max = -1, .optional = true}),
             field("reason", &A::reason, {.max = 200, .optional = true}),
-            field("lowers", &A::lowers, {.max = lines_rules.max + 1, .optional = true, .read_only = true}));
+            field("lowers", &A::lowers, {.max = lines_rules.max + 1, .optional = true, .read_only = true}),
+            field("line", &A::line, line_rules),
+            field("surplus", &A::surplus, {.min = 0, .since = 13, .optional = true, .read_only = true}));
     }
     bool operator==(const Adjustment&) const = default;
 };
@@ -71,11 +84,13 @@ struct RefundPart {
     std::int64_t amount = 0;
     std::int64_t price = 0;    ///< of its line, with the tax of that time; 0: no correction has followed
     std::int64_t deducted = 0; ///< further money for these copies, which has paid a corrected address's tax
+    std::int64_t line = 0;
     static constexpr auto fields() {
         return list(field("refund", &RefundPart::refund), field("item", &RefundPart::item),
                     field("amount", &RefundPart::amount, {.min = 0}),
                     field("price", &RefundPart::price, hidden_since(12)),
-                    field("deducted", &RefundPart::deducted, hidden_since(12)));
+                    field("deducted", &RefundPart::deducted, hidden_since(12)),
+                    field("line", &RefundPart::line, line_rules));
     }
     bool operator==(const RefundPart&) const = default;
 };
@@ -169,11 +184,12 @@ struct InvoiceLine {
     std::int64_t amount = 0;   ///< of all these copies, with tax
     std::string tax_rate = {}; ///< empty: there is no tax, or the order does not record the rate
     bool kept = false;         ///< money that the shop keeps for returned copies
+    std::int64_t line = 0;
     static constexpr auto fields() {
         using L = InvoiceLine;
         return list(field("item", &L::item), field("quantity", &L::quantity), field("amount", &L::amount),
                     field("tax_rate", &L::tax_rate, {.optional = true}),
-                    field("kept", &L::kept, optional_since(11)));
+                    field("kept", &L::kept, optional_since(11)), field("line", &L::line, line_rules));
     }
     bool operator==(const InvoiceLine&) const = default;
 };
@@ -225,6 +241,19 @@ struct Invoice {
     bool is_credit_note() const { return !corrects.empty(); }
 };
 
+/// The additions of a sale at the counter to its order.
+struct CounterFacts {
+    std::string clerk = {};                                 ///< empty: no administrator is configured
+    std::optional<std::int64_t> tendered = {}, change = {}; ///< cash
+
+    static constexpr auto fields() {
+        return list(field("clerk", &CounterFacts::clerk, {.optional = true, .free_text = true}),
+                    field("tendered", &CounterFacts::tendered, {.optional = true}),
+                    field("change", &CounterFacts::change, {.optional = true}));
+    }
+    bool operator==(const CounterFacts&) const = default;
+};
+
 /// The facts of a checkout that its account needs.
 struct SaleFacts {
     std::string country = {};                 ///< of tax; empty: the customer collects the books
@@ -238,6 +267,7 @@ struct SaleFacts {
     std::string delivery_label = {};
     std::int64_t pay_seconds = 0; ///< see OrderView
     bool prepays = false;         ///< see OrderView
+    std::optional<CounterFacts> counter = {};
     static constexpr auto fields() {
         using S = SaleFacts;
         return list(field("country", &S::country, {.max = 2, .optional = true}),
@@ -249,7 +279,8 @@ struct SaleFacts {
                     field("added_tax", &S::added_tax, optional_since(11)),
                     field("delivery_label", &S::delivery_label, hidden_since(11)),
                     field("pay_seconds", &S::pay_seconds, hidden_since(11)),
-                    field("prepays", &S::prepays, optional_since(12)));
+                    field("prepays", &S::prepays, optional_since(12)),
+                    field("counter", &S::counter, optional_since(13)));
     }
     bool operator==(const SaleFacts&) const = default;
 };
@@ -292,11 +323,15 @@ struct Taxation {
     std::string area = {};                    ///< see Tariff
     std::vector<std::int64_t> added_tax = {}; ///< see Quote
     bool unrated = false;                     ///< the settings lack a rate for this place
+    bool collected = false;                   ///< the order is a checkout without an address
+    std::vector<std::string> classes = {};    ///< see OrderView::tax_classes
     static constexpr auto fields() {
         return list(field("country", &Taxation::country), field("rates", &Taxation::rates),
                     field("tax", &Taxation::tax), field("tax_area", &Taxation::area, optional_since(11)),
                     field("added_tax", &Taxation::added_tax, optional_since(11)),
-                    field("unrated", &Taxation::unrated, optional_since(11)));
+                    field("unrated", &Taxation::unrated, optional_since(11)),
+                    field("collected", &Taxation::collected, optional_since(13)),
+                    field("classes", &Taxation::classes, optional_since(13)));
     }
     bool operator==(const Taxation&) const = default;
 };

@@ -46,6 +46,8 @@ std::uint64_t level_of_cover(std::string_view cover);
 
 inline constexpr record::Rules sku_rules{.max = 64, .since = 11, .optional = true};
 inline constexpr record::Rules orderable_rules{.min = 0, .max = amount_max, .since = 11, .optional = true};
+inline constexpr record::Rules supply_rules{.min = 0, .max = amount_max, .since = 13, .optional = true};
+inline constexpr record::Rules supplier_rules{.max = 200, .since = 13, .optional = true};
 
 /// No further book gets an ISBN that so many listed books have, or so many in all.
 inline constexpr std::size_t variants_max = 10, isbn_books_max = 100;
@@ -87,37 +89,52 @@ struct Book {
     std::int64_t orderable = 0; ///< copies that checkouts may order beyond the stock
     std::string arrives = {};   ///< "2027-04-15", days such as "2-4", or arrives_never; empty: unknown
     std::int64_t waiting = 0;   ///< copies that orders wait for
+    std::int64_t minimum = 0;   ///< copies that the shop wants to have; see without_supply()
+    std::int64_t on_order = 0;  ///< copies that a supplier has yet to deliver
+    std::string supplier = {};
+    bool counter_only = false; ///< customers see it as they see an unlisted book
+    bool untracked = false;    ///< it has no stock, and is `counter_only`
 
     static constexpr auto fields() {
         constexpr auto detail = [](std::int64_t max, bool lines = false) {
             return record::Rules{.max = max, .since = 7, .optional = true, .lines = lines};
         };
-        return list(field("id", &Book::id, {.min = 1, .optional = true}),
-                    field("title", &Book::title, title_rules), field("topic", &Book::topic, topic_rules),
-                    field("cost", &Book::cost, amount_rules), field("stock", &Book::stock, amount_rules),
-                    field("version", &Book::change_number, {.read_only = true}),
-                    field("listed", &Book::listed, detail(1)),
-                    field("description", &Book::description, detail(20'000, true)),
-                    field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
-                    field("variant", &Book::variant, detail(100)),
-                    field("publisher", &Book::publisher, detail(200)),
-                    field("published", &Book::published, detail(10)),
-                    field("cover", &Book::cover,
-                          {.max = 500, .since = 7, .optional = true, .level_of = level_of_cover}),
-                    field("tax_class", &Book::tax_class, detail(50)),
-                    field("reserved", &Book::reserved, {.since = 8, .optional = true, .read_only = true}),
-                    field("sku", &Book::sku, sku_rules),
-                    field("condition", &Book::condition, {.max = 100, .since = 11, .optional = true}),
-                    field("orderable", &Book::orderable, orderable_rules),
-                    field("arrives", &Book::arrives, {.max = 100, .since = 11, .optional = true}),
-                    field("waiting", &Book::waiting, {.since = 11, .optional = true, .read_only = true}));
+        return list(
+            field("id", &Book::id, {.min = 1, .optional = true}), field("title", &Book::title, title_rules),
+            field("topic", &Book::topic, topic_rules), field("cost", &Book::cost, amount_rules),
+            field("stock", &Book::stock, amount_rules),
+            field("version", &Book::change_number, {.read_only = true}),
+            field("listed", &Book::listed, detail(1)),
+            field("description", &Book::description, detail(20'000, true)),
+            field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
+            field("variant", &Book::variant, detail(100)), field("publisher", &Book::publisher, detail(200)),
+            field("published", &Book::published, detail(10)),
+            field("cover", &Book::cover,
+                  {.max = 500, .since = 7, .optional = true, .level_of = level_of_cover}),
+            field("tax_class", &Book::tax_class, detail(50)),
+            field("reserved", &Book::reserved, {.since = 8, .optional = true, .read_only = true}),
+            field("sku", &Book::sku, sku_rules),
+            field("condition", &Book::condition, {.max = 100, .since = 11, .optional = true}),
+            field("orderable", &Book::orderable, orderable_rules),
+            field("arrives", &Book::arrives, {.max = 100, .since = 11, .optional = true}),
+            field("waiting", &Book::waiting, {.since = 11, .optional = true, .read_only = true}),
+            field("minimum", &Book::minimum, supply_rules), field("on_order", &Book::on_order, supply_rules),
+            field("supplier", &Book::supplier, supplier_rules),
+            field("counter_only", &Book::counter_only, optional_since(13)),
+            field("untracked", &Book::untracked, optional_since(13)));
     }
     auto operator<=>(const Book&) const = default;
 
-    /// Turns a valid ISBN into its 13 digits, and removes a condition that means_new().
+    bool is_public() const { return listed && !counter_only && !untracked; }
+
+    /// Turns a valid ISBN into its 13 digits, removes a condition that means_new(), and completes
+    /// `untracked`.
     void tidy();
     record::Problem problem() const;
 };
+
+/// Clears `supplier`, `minimum` and `on_order`. Only the journal and the routes for supply show them.
+Book without_supply(Book book);
 
 /// Tells the books with one ISBN apart: the variant, and for a used copy its condition and its SKU.
 std::string edition_of(const Book& book);
@@ -170,28 +187,34 @@ struct StoredBook {
     std::string details = {};           ///< JSON of the members of Book after `isbn`; empty: it has none
     std::uint64_t description_hash = 0; ///< 0: it has no description
     std::uint64_t description_key = 0;  ///< of its row in the table `descriptions`
-    bool unlisted = false;
+    bool unlisted = false;              ///< not Book::is_public()
     std::int64_t reserved = 0, orderable = 0, waiting = 0;
     std::uint64_t details_version =
         0; ///< only copies have moved since this change_number; 0: the present one
+    std::int64_t minimum = 0, on_order = 0;
+    bool at_counter = false; ///< it is listed, but only the counter sells it
+    bool untracked = false;
 
     static constexpr auto fields() {
         using B = StoredBook;
         constexpr record::Rules added{.since = 7};
-        return list(field("id", &B::id, item_rules), field("title", &B::title, title_rules),
-                    field("topic", &B::topic, topic_rules), field("cost", &B::cost, amount_rules),
-                    field("stock", &B::stock, amount_rules),
-                    field("sold", &B::sold, {.min = 0, .max = INT64_MAX - amount_max}),
-                    field("received", &B::received),
-                    field("version", &B::change_number, {.min = 1, .max = change_number_max}),
-                    field("isbn", &B::isbn, added), field("details", &B::details, added),
-                    field("description_hash", &B::description_hash, added),
-                    field("description_key", &B::description_key, added),
-                    field("unlisted", &B::unlisted, added),
-                    field("reserved", &B::reserved, {.min = 0, .max = INT64_MAX / 4, .since = 8}),
-                    field("orderable", &B::orderable, orderable_rules),
-                    field("waiting", &B::waiting, {.min = 0, .since = 11}),
-                    field("details_version", &B::details_version, {.since = 12}));
+        return list(
+            field("id", &B::id, item_rules), field("title", &B::title, title_rules),
+            field("topic", &B::topic, topic_rules), field("cost", &B::cost, amount_rules),
+            field("stock", &B::stock, amount_rules),
+            field("sold", &B::sold, {.min = 0, .max = INT64_MAX - amount_max}),
+            field("received", &B::received),
+            field("version", &B::change_number, {.min = 1, .max = change_number_max}),
+            field("isbn", &B::isbn, added), field("details", &B::details, added),
+            field("description_hash", &B::description_hash, added),
+            field("description_key", &B::description_key, added), field("unlisted", &B::unlisted, added),
+            field("reserved", &B::reserved, {.min = 0, .max = INT64_MAX / 4, .since = 8}),
+            field("orderable", &B::orderable, orderable_rules),
+            field("waiting", &B::waiting, {.min = 0, .since = 11}),
+            field("details_version", &B::details_version, {.since = 12}),
+            field("minimum", &B::minimum, supply_rules), field("on_order", &B::on_order, supply_rules),
+            field("at_counter", &B::at_counter, {.since = 13}),
+            field("untracked", &B::untracked, {.since = 13}));
     }
     bool operator==(const StoredBook&) const = default;
     record::Problem problem() const;
@@ -203,7 +226,7 @@ struct StoredBook {
     Book book() const;
     /// Nothing is on sale while orders wait, also while a long queue gets the copies of `stock` step by step.
     std::int64_t on_sale() const;
-    /// book() with on_sale() as its stock.
+    /// book() with on_sale() as its stock, and without_supply().
     Book shown() const;
 };
 

@@ -58,6 +58,7 @@ enum CatalogTable : std::uint8_t {
     kept_changes_table,
     shortfalls_table,
     waiting_counts_table,
+    supply_histories_table,
 };
 
 /// A limit of the whole shop refuses requests when `used` reaches `max`. A `max` of 0 means no limit.
@@ -73,7 +74,8 @@ struct Catalog;
 ///
 /// Tables, which operators read with sqlite3:
 ///   books(id, title, topic, cost, stock, sold, received, version, isbn, details, description_hash,
-///         description_key, unlisted, reserved, orderable, waiting)
+///         description_key, unlisted, reserved, orderable, waiting, details_version, minimum, on_order,
+///         at_counter, untracked)
 ///       received = stock + sold + reserved, counted separately as a check. `details` is JSON. The columns
 ///       after `version` appear with the first book that needs them.
 ///   descriptions(key, description)
@@ -140,6 +142,8 @@ struct Catalog;
 ///       books whose open orders have yet to give up copies
 ///   waiting_counts(id, orders)
 ///       the unpaid waiting orders that a client has placed on one day; `id` has the day and Quota::client
+///   supply_histories(id, after, copies, changes)
+///       the latest orders and deliveries of each book that was ever on order
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
@@ -227,7 +231,11 @@ public:
     /// At most `limit` books above `after` that orders wait for, listed or not, by id.
     std::vector<const StoredBook*> awaited(ItemId after, std::size_t limit) const;
     bool needs_serving(const StoredBook& book) const; ///< see ServeQueues
-    NoteTime time_note() const;                       ///< the last one that was applied, or the default value
+
+    /// Quoted with its `facts`, or the refusal that the sale would get. Its payments count only if it has
+    /// any.
+    CatalogOutcome quote(const SellAtCounter& sale) const;
+    NoteTime time_note() const; ///< the last one that was applied, or the default value
 
     const Settings* settings() const; ///< null until the first save
     Staff staff() const;

@@ -89,7 +89,8 @@ inline std::int64_t taken_copies(const auto& made, std::size_t i) {
     const std::optional<CheckoutTerms>& terms = made.checkout;
     if (!terms) return made.lines[i].quantity;
     const std::optional<SaleFacts>& sale = terms->sale;
-    return made.lines[i].quantity - (sale && i < sale->lines.size() ? sale->lines[i].waiting : 0);
+    if (!sale || i >= sale->lines.size()) return made.lines[i].quantity;
+    return sale->lines[i].untracked ? 0 : made.lines[i].quantity - sale->lines[i].waiting;
 }
 
 namespace reservation_status {
@@ -155,6 +156,9 @@ struct OrderLine : SoldLine {
     /// The copies that it has taken from Book::orderable. Set when `waiting` changes, from level 12
     /// on.
     std::optional<std::int64_t> awaited = {};
+    std::optional<std::int64_t> list_cost = {}; ///< see LineFacts
+    bool untracked = false;
+    std::int64_t line = 0; ///< its position, from 1; only frontends set it, for their answers
     static constexpr auto fields() {
         return SoldLine::fields() +
                list(field("returned", &OrderLine::returned,
@@ -166,11 +170,14 @@ struct OrderLine : SoldLine {
                     field("arrives", &OrderLine::arrives, optional_since(11)),
                     field("special", &OrderLine::special, hidden_since(11)),
                     field("unsupplied", &OrderLine::unsupplied, hidden_since(11)),
-                    field("awaited", &OrderLine::awaited, hidden_since(12)));
+                    field("awaited", &OrderLine::awaited, hidden_since(12)),
+                    field("list_cost", &OrderLine::list_cost, optional_since(13)),
+                    field("untracked", &OrderLine::untracked, optional_since(13)),
+                    field("line", &OrderLine::line, line_rules));
     }
     bool operator==(const OrderLine&) const = default;
     std::int64_t left() const { return quantity - returned.value_or(0); }
-    std::int64_t on_shelf() const { return left() - waiting; } ///< while the order is open
+    std::int64_t on_shelf() const { return untracked ? 0 : left() - waiting; } ///< while the order is open
 };
 
 /// OrderLine::awaited for each line. An order that was served below level 12 has forgotten it.
@@ -226,12 +233,14 @@ struct StepLine {
     std::int64_t orderable = 0;                ///< added to the book
     std::int64_t ahead =
         0; ///< that older orders waited for, while this one had its copies from a reservation
+    std::int64_t line = 0;
     static constexpr auto fields() {
         using L = StepLine;
         return list(field("item", &L::item, item_rules), field("returned", &L::returned, delta_rules),
                     field("unsupplied", &L::unsupplied, delta_rules), field("shelf", &L::shelf, delta_rules),
                     field("orderable", &L::orderable, delta_rules),
-                    field("ahead", &L::ahead, {.min = 0, .optional = true, .hidden = true}));
+                    field("ahead", &L::ahead, {.min = 0, .optional = true, .hidden = true}),
+                    field("line", &L::line, line_rules));
     }
     bool operator==(const StepLine&) const = default;
 };
@@ -322,6 +331,15 @@ struct OrderView {
     std::vector<StaffStep> steps = {};     ///< that are not undone
     std::int64_t corrections = 0;          ///< its entries customer.changed
 
+    // From level 13 on.
+    bool at_counter = false; ///< see CounterFacts for the next three
+    std::string clerk = {};
+    std::optional<std::int64_t> tendered = {}, change = {};
+    std::int64_t owed_returns = 0; ///< its entries order.returned whose refund was left for later
+    std::optional<base::WallTime> withdrawal_settled_at = {};
+    std::vector<std::string> tax_classes =
+        {}; ///< of each line, if the staff has corrected any; empty: its book's
+
     static constexpr auto fields() {
         using O = OrderView;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -365,7 +383,14 @@ struct OrderView {
             field("prepays", &O::prepays, hidden_since(12)),
             field("may_prepay", &O::may_prepay, hidden_since(12)),
             field("steps", &O::steps, hidden_since(12)),
-            field("corrections", &O::corrections, hidden_since(12)));
+            field("corrections", &O::corrections, hidden_since(12)),
+            field("at_counter", &O::at_counter, optional_since(13)),
+            field("clerk", &O::clerk, {.since = 13, .optional = true, .free_text = true}),
+            field("tendered", &O::tendered, optional_since(13)),
+            field("change", &O::change, optional_since(13)),
+            field("owed_returns", &O::owed_returns, hidden_since(13)),
+            field("withdrawal_settled_at", &O::withdrawal_settled_at, optional_since(13)),
+            field("tax_classes", &O::tax_classes, hidden_since(13)));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;
@@ -386,7 +411,18 @@ struct OrderView {
     /// The last one that is no credit note, or null.
     const Invoice* invoice() const;
 
-    std::int64_t received() const;     ///< the sum of the payments
+    /// The index of `line`, or without one, of the first line of `item`. The number of lines if there is
+    /// none.
+    std::size_t index_of(ItemId item, std::int64_t line = 0) const;
+    /// The index of the next line with the same item, or the number of lines.
+    std::size_t next_of_item(std::size_t index) const;
+    /// The `line` by which records name this one: see line_rules.
+    std::int64_t line_at(std::size_t index) const;
+    /// `wanted` with the item of each line, and with line_at(). Nothing if the order lacks one of them.
+    std::optional<std::vector<ReturnedLine>> lines_for(const std::vector<ReturnedLine>& wanted) const;
+
+    std::int64_t kept_surplus() const; ///< the sum of Adjustment::surplus
+    std::int64_t received() const;     ///< the sum of the payments, less kept_surplus()
     std::int64_t charged_back() const; ///< the sum of the lost disputes
     /// The money that the shop has received and still has.
     std::int64_t refundable() const { return received() - refunded.value_or(0) - charged_back(); }

@@ -182,16 +182,18 @@ struct ServeQueues {
 
 /// The body of POST /v1/orders/{number}/returns.
 struct Return {
-    std::optional<std::vector<Line>> lines = {}; ///< nothing: all that are left
+    std::optional<std::vector<ReturnedLine>> lines = {}; ///< nothing: all that are left
     bool restock = true;
     std::int64_t refund = 0;
+    bool later = false; ///< the copies leave the bill, and the shop owes their price
     static constexpr auto fields() {
         return list(field("lines", &Return::lines, {.max = lines_rules.max, .optional = true}),
                     field("restock", &Return::restock, {.optional = true}),
-                    field("refund", &Return::refund, {.min = 0, .optional = true}));
+                    field("refund", &Return::refund, {.min = 0, .optional = true}),
+                    field(&Return::later, optional_since(13)));
     }
     bool operator==(const Return&) const = default;
-    record::Problem problem() const { return lines && !lines->empty() ? problem_with(*lines) : std::nullopt; }
+    record::Problem problem() const;
 };
 
 /// Outcome: OrderChanged or Refused. The catalog holds only open and recently changed orders, so the proposer
@@ -220,10 +222,12 @@ struct ChangeOrder {
         replace_invoice, ///< without `billing` the recipient stays
         undo,            ///< the last StaffStep
         note_correction, ///< `text` has the changed members of the customer, between blanks
+        settle_withdrawal,
+        correct_tax_class, ///< `text` is the class of `returned.lines`, which has one; `tariff` has the rates
     };
     friend constexpr auto levels_of(Action) {
-        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u,
-                          10u, 10u, 10u, 10u, 11u, 11u, 11u, 12u, 12u};
+        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u, 10u,
+                          10u, 10u, 10u, 11u, 11u, 11u, 12u, 12u, 13u, 13u};
     }
 
     Action action = Action::pay;
@@ -267,7 +271,8 @@ struct ChangeOrder {
     /// Whether a second copy of the command changes nothing.
     bool is_repeatable() const {
         using enum Action;
-        constexpr std::array by_state{note_refund, note_dispute, withdraw, invoice, change_tax, cover_refund};
+        constexpr std::array by_state{note_refund, note_dispute, withdraw,         invoice,
+                                      change_tax,  cover_refund, settle_withdrawal};
         return !terms.key.empty() || std::ranges::count(by_state, action) > 0;
     }
 

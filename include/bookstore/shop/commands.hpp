@@ -14,6 +14,7 @@
 #include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/time.hpp>
 #include <bookstore/shop/checkout_commands.hpp>
+#include <bookstore/shop/counter.hpp>
 #include <bookstore/shop/customer.hpp>
 #include <bookstore/shop/images.hpp>
 #include <bookstore/shop/mail.hpp>
@@ -145,6 +146,7 @@ struct StockChange {
     std::optional<std::int64_t> delta = {};
     std::optional<std::int64_t> counted = {}; ///< copies on the shelf
     std::string sku = {};
+    std::optional<std::uint64_t> version = {}; ///< of the book when it was counted
     static constexpr auto fields() {
         using C = StockChange;
         return list(field("item", &C::item, {.min = 1, .optional = true}),
@@ -152,7 +154,8 @@ struct StockChange {
                     field("variant", &C::variant, {.max = 100, .optional = true}),
                     field("delta", &C::delta, delta_rules),
                     field("counted", &C::counted, {.min = 0, .max = amount_max, .optional = true}),
-                    field("sku", &C::sku, sku_rules));
+                    field("sku", &C::sku, sku_rules),
+                    field("version", &C::version, {.min = 1, .since = 13, .optional = true}));
     }
     bool operator==(const StockChange&) const = default;
     void tidy();
@@ -168,13 +171,32 @@ struct ChangeStock {
     std::vector<StockChange> changes;
     ChangeTerms terms = {};
     bool take_from_orders = false; ///< the newest open orders give up the copies that the stock lacks
+    bool delivery = false;         ///< the copies that come also lower Book::on_order
     static constexpr auto fields() {
         return list(field("reason", &ChangeStock::reason, {.max = 200, .optional = true}),
                     field("changes", &ChangeStock::changes, {.min = 1, .max = changes_max}),
                     &ChangeStock::terms,
-                    field("take_from_orders", &ChangeStock::take_from_orders, optional_since(12)));
+                    field("take_from_orders", &ChangeStock::take_from_orders, optional_since(12)),
+                    field("delivery", &ChangeStock::delivery, optional_since(13)));
     }
     bool operator==(const ChangeStock&) const = default;
+};
+
+/// Raises Book::on_order. Outcome: StockChanged.
+struct OrderFromSupplier {
+    static constexpr std::uint64_t feature_level = 13;
+
+    std::string supplier;
+    std::vector<Line> lines;
+    ChangeTerms terms = {};
+
+    static constexpr auto fields() {
+        return list(
+            field("supplier", &OrderFromSupplier::supplier, {.max = supplier_rules.max, .optional = true}),
+            field("lines", &OrderFromSupplier::lines, {.min = 1, .max = ChangeStock::changes_max}),
+            &OrderFromSupplier::terms);
+    }
+    bool operator==(const OrderFromSupplier&) const = default;
 };
 
 /// A row of a file.
@@ -375,11 +397,13 @@ struct SwitchRules {
     /// A page of the open orders. With `level_12`, the outcome is Outdated until the last page has come.
     std::vector<AwaitedCopies> awaited = {};
     bool is_last_page = false;
+    bool level_13 = false;
     static constexpr auto fields() {
         return list(field("plain_tariff", &SwitchRules::plain_tariff),
                     field(&SwitchRules::level_12, optional_since(12)),
                     field(&SwitchRules::awaited, optional_since(12)),
-                    field(&SwitchRules::is_last_page, optional_since(12)));
+                    field(&SwitchRules::is_last_page, optional_since(12)),
+                    field(&SwitchRules::level_13, optional_since(13)));
     }
 
     bool operator==(const SwitchRules&) const = default;
@@ -558,7 +582,7 @@ using CatalogCommand =
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
                  SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, SwitchRules,
-                 ServeQueues>;
+                 ServeQueues, SellAtCounter, OrderFromSupplier>;
 
 // ---- Commands of the order group ----
 

@@ -67,6 +67,8 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"order.deallocated", 12}, Subject::order},
     {{"order.undone", 12}, Subject::order},
     {{"customer.changed", 12}, Subject::order},
+    {{"withdrawal.settled", 13}, Subject::order},
+    {{"supplier.ordered", 13}, Subject::stock},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -112,6 +114,8 @@ inline constexpr std::string_view order_rescheduled = word(words, "order.resched
 inline constexpr std::string_view order_deallocated = word(words, "order.deallocated");
 inline constexpr std::string_view order_undone = word(words, "order.undone");
 inline constexpr std::string_view customer_changed = word(words, "customer.changed");
+inline constexpr std::string_view withdrawal_settled = word(words, "withdrawal.settled");
+inline constexpr std::string_view supplier_ordered = word(words, "supplier.ordered");
 } // namespace entry_type
 
 struct StockDelta {
@@ -215,6 +219,27 @@ struct Undone {
     bool reopens() const { return step == step_kind::shipment || step == step_kind::cancellation; }
 };
 
+/// The change to the copies that suppliers have yet to deliver.
+struct SupplyChange {
+    std::vector<StockDelta>
+        lines; ///< above 0: ordered; below 0: delivered. EntryDetails::stock has these books, too.
+    std::string supplier = {}; ///< of supplier.ordered
+    EntryNumber delivery{};    ///< the import whose copies it books, corrects or takes back
+
+    static constexpr auto fields() {
+        return list(field("lines", &SupplyChange::lines),
+                    field("supplier", &SupplyChange::supplier, {.optional = true}),
+                    field("delivery", &SupplyChange::delivery, {.optional = true}));
+    }
+    bool operator==(const SupplyChange&) const = default;
+};
+
+/// Values of EntryDetails::reason that the shop gives from level 13 on.
+namespace entry_reason {
+inline constexpr std::string_view owed = "owed";   ///< of order.returned: see Return::later
+inline constexpr std::string_view voided = "void"; ///< of order.cancelled
+} // namespace entry_reason
+
 /// The change. It is enough for a catalog that lacks the entry to make the same change.
 struct EntryDetails {
     static constexpr std::int64_t stock_max = 1'000;
@@ -242,8 +267,8 @@ struct EntryDetails {
     /// The money that goes back; for refund.failed, that did not. With a `payment_id` and without a
     /// `refund_id`, Stripe has to be asked for it.
     std::int64_t refund = 0;
-    std::string refund_id;      ///< Refund::id, for order.refunded and refund.failed
-    std::vector<Line> returned; ///< of order.returned
+    std::string refund_id;              ///< Refund::id, for order.refunded and refund.failed
+    std::vector<ReturnedLine> returned; ///< of order.returned
     std::string tracking, dispute;
     std::optional<Booking> booking;      ///< of every change to an order with an account
     std::optional<Invoice> invoice;      ///< of invoice.issued
@@ -262,6 +287,7 @@ struct EntryDetails {
     std::optional<StaffStep> step; ///< that the entry begins or undoes
     std::optional<Undone> undone;
     std::optional<FormerCounts> former_counts;
+    std::optional<SupplyChange> supply;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -296,7 +322,8 @@ struct EntryDetails {
             field("queue", &E::queue, optional_since(11)),
             field("shortfall", &E::shortfall, optional_since(12)), field("step", &E::step, hidden_since(12)),
             field("undone", &E::undone, optional_since(12)),
-            field("former_counts", &E::former_counts, hidden_since(12)));
+            field("former_counts", &E::former_counts, hidden_since(12)),
+            field("supply", &E::supply, optional_since(13)));
     }
     bool operator==(const EntryDetails&) const = default;
     std::span<const QueueDelta> queue_deltas() const {

@@ -24,8 +24,8 @@ struct Share {
     bool operator==(const Share&) const = default;
 };
 
-// With Basis::paid, `gross` adds up to OrderView::refundable(). Money beyond the charges has no tax: it is
-// in a last share without a rate, or in the share of the shipping.
+// With Basis::paid, `gross` adds up to OrderView::refundable() and the kept surplus. Money beyond the
+// charges has no tax: it is in a last share without a rate, or in the share of the shipping.
 
 /// One share for each of the order's rates.
 std::vector<Share> by_rate(const OrderView& order, Basis basis);
@@ -47,10 +47,11 @@ std::int64_t balance_of(const OrderView& order);
 std::optional<std::int64_t> forgiven_debt(const OrderView& order);
 /// The most that a return can refund.
 std::int64_t refund_max(const OrderView& order);
-/// The refund that leaves the shop no money for returned copies, once `returned` have come back, too. It
-/// includes the shop's debt, and the shipping of a withdrawn order that is back whole. `purposes`: the shop
-/// has level 12.
-std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned, bool purposes = false);
+/// The price of `returned`, which OrderView::lines_for() has given, and the shop's debt. It includes the
+/// shipping of a withdrawn order that is back whole. Without any copies, it has the money that was kept for
+/// earlier ones. `level`: that of the shop's rules. Below 13, every suggestion has that money.
+std::int64_t suggested_refund(OrderView order, const std::vector<ReturnedLine>& returned,
+                              std::uint64_t level);
 /// The money_method of the money that `entry` moves. Orders that record none count as paid to the bank.
 std::string method_of(const OrderView& order, const Entry& entry);
 
@@ -65,9 +66,8 @@ struct Posting {
 /// stray payment.
 std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first = true);
 
-/// The names of the changes that the rules allow now, such as "ship". `accounts`: the shop has
-/// level 10. `totals`: it has level 11.
-std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool totals = false);
+/// The names of the changes that the rules of the shop's feature level allow now, such as "ship".
+std::vector<std::string> actions_of(const OrderView& order, std::uint64_t level);
 
 /// The step that the action "undo" concerns, or null.
 const StaffStep* last_step(const OrderView& order);

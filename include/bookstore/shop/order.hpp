@@ -45,6 +45,24 @@ struct Line {
     auto operator<=>(const Line&) const = default;
 };
 
+/// Names one of an order's lines, from 1. Records have it only where the item stands in several lines.
+inline constexpr record::Rules line_rules{.min = 1, .max = lines_rules.max, .since = 13, .optional = true};
+
+/// Copies that come back. A request has `item` or `line`; an item alone means its lines in their order.
+struct ReturnedLine {
+    ItemId item{};
+    std::int64_t quantity = 1;
+    std::int64_t line = 0;
+
+    static constexpr auto fields() {
+        return list(field("item", &ReturnedLine::item, {.min = 1, .optional = true}),
+                    field("quantity", &ReturnedLine::quantity,
+                          {.min = 1, .max = base::limits::quantity_max, .optional = true}),
+                    field("line", &ReturnedLine::line, line_rules));
+    }
+    auto operator<=>(const ReturnedLine&) const = default;
+};
+
 /// A sold line, with title and cost at the time of the sale.
 struct SoldLine {
     ItemId item{};

@@ -389,11 +389,21 @@ struct Refused {
         copies_gone,
         customer_erased,
         count_first,
+        discount_above_price,
+        too_many_lines,
+        payments_differ,
+        too_little_cash,
+        untracked,
+        has_stock,
+        counted_since,
+        old_account,
+        surplus_kept,
+        not_withdrawn,
     };
     friend constexpr auto levels_of(Reason) {
-        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,
-                          10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u,
-                          11u, 11u, 11u, 11u, 12u, 12u, 12u, 12u, 12u, 12u, 12u};
+        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u,
+                          10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u, 12u, 12u,
+                          12u, 12u, 12u, 12u, 12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }
@@ -448,12 +458,24 @@ struct PageRefused {
     Refusal refusal() const;
 };
 
+/// Nothing changed: these books have another version than StockChange::version.
+struct CountOutdated {
+    std::vector<ItemId> items;
+
+    static constexpr auto fields() { return list(field("items", &CountOutdated::items)); }
+    bool operator==(const CountOutdated&) const = default;
+    Refusal refusal() const {
+        return {409, "count-outdated",
+                "Some books have changed since they were counted; nothing was changed. Count those again."};
+    }
+};
+
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
                  Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied, ImportRecord, UnknownImport,
-                 PageChanged, PageRefused>;
+                 PageChanged, PageRefused, CountOutdated>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

@@ -80,10 +80,12 @@ struct Waits {
 /// The details of a checkout's line, besides its title and price.
 struct LineFacts {
     std::string variant = {}, isbn = {};
-    std::string tax_rate = {}; ///< as in TaxPart; empty: the shop has no tax
-    std::int64_t waiting = 0;  ///< copies that the stock lacks
-    std::string arrives = {};  ///< of those: Book::arrives
-    bool special = false;      ///< they are not taken from Book::orderable
+    std::string tax_rate = {};                  ///< as in TaxPart; empty: the shop has no tax
+    std::int64_t waiting = 0;                   ///< copies that the stock lacks
+    std::string arrives = {};                   ///< of those: Book::arrives
+    bool special = false;                       ///< they are not taken from Book::orderable
+    std::optional<std::int64_t> list_cost = {}; ///< the book's price, if the line has another one
+    bool untracked = false;                     ///< it took no copies
     static constexpr auto fields() {
         constexpr record::Rules optional{.optional = true};
         return list(field("variant", &LineFacts::variant, optional),
@@ -91,7 +93,9 @@ struct LineFacts {
                     field("tax_rate", &LineFacts::tax_rate, optional),
                     field("waiting", &LineFacts::waiting, waiting_rules),
                     field("arrives", &LineFacts::arrives, optional_since(11)),
-                    field("special", &LineFacts::special, optional_since(11)));
+                    field("special", &LineFacts::special, optional_since(11)),
+                    field("list_cost", &LineFacts::list_cost, optional_since(13)),
+                    field("untracked", &LineFacts::untracked, optional_since(13)));
     }
     bool operator==(const LineFacts&) const = default;
 };
@@ -103,7 +107,7 @@ struct Quote {
     std::int64_t total = 0;
     /// For each line, and then for the shipping. Empty: the prices include the tax.
     std::vector<std::int64_t> added_tax = {};
-    std::vector<LineFacts> facts = {}; ///< for each line, if any waits
+    std::vector<LineFacts> facts = {}; ///< for each line, if any waits, and of a sale at the counter
     static constexpr auto fields() {
         return list(field("lines", &Quote::lines, lines_rules), field("shipping", &Quote::shipping),
                     field("tax", &Quote::tax), field("total", &Quote::total),

@@ -96,7 +96,7 @@ struct Settings : Seller {
     std::int64_t new_arrivals = 0;        ///< how many of the newest books the home page shows
     // These stay empty while they have their default, which earlier releases then can read.
     std::string prices = {};                                     ///< or "without-tax"
-    std::optional<std::vector<std::string>> staff_payments = {}; ///< some of staff_methods
+    std::optional<std::vector<std::string>> staff_payments = {}; ///< nothing: staff_methods
     std::vector<std::string> hours = {};                         ///< lines
     std::vector<std::string> cover_origins = {}; ///< in addition to those of the configuration file
     std::vector<Redirect> redirects = {};
@@ -143,7 +143,8 @@ struct Settings : Seller {
     bool adds_tax() const { return prices == "without-tax"; }
     bool offers_withdrawal() const { return withdrawal.value_or(true); }
     bool lets_staff_take(std::string_view method) const {
-        return !staff_payments || std::ranges::count(*staff_payments, method) > 0;
+        return staff_payments ? std::ranges::count(*staff_payments, method) > 0
+                              : method != money_method::voucher;
     }
     /// Whether invoices would lack the seller's address, or a tax number. Shops with tax on top need none.
     bool lacks_seller() const { return seller.empty() || (tax_number.empty() && !adds_tax()); }

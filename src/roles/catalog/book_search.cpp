@@ -52,6 +52,7 @@ bool has_author(const StoredBook& book, const std::string& name) {
 
 bool passes_filters(const Query& query, const StoredBook& book) {
     return (book.unlisted == query.unlisted || query.waiting) &&
+           (!query.untracked || (book.untracked && book.at_counter)) &&
            (!query.topic || book.topic == *query.topic) && (!query.in_stock || book.on_sale() > 0) &&
            (!query.stock_max || book.on_sale() <= *query.stock_max) &&
            (query.author.empty() || has_author(book, query.author));

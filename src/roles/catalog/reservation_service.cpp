@@ -4,6 +4,8 @@
 
 #include <bookstore/base/mutant.hpp>
 
+#include "roles/catalog/query_service.hpp"
+
 namespace bookstore::roles::catalog {
 namespace {
 
@@ -38,6 +40,8 @@ void ReservationService::start() {
     serve(transport, method::find_reservations, std::bind_front(&ReservationService::find, this));
     serve(transport, method::find_stray_payments, std::bind_front(&ReservationService::find_payments, this));
     serve(transport, method::quote, std::bind_front(&ReservationService::quote, this));
+    serve(transport, method::quote_sale, std::bind_front(&ReservationService::quote_sale, this));
+    serve(transport, method::find_supplies, std::bind_front(&ReservationService::find_supplies, this));
     serve(transport, method::try_checkouts, std::bind_front(&ReservationService::try_checkouts, this));
     serve(transport, method::find_overdue, std::bind_front(&ReservationService::find_overdue, this));
     task_.start();
@@ -88,6 +92,19 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
     if (wanted.settings != (saved == nullptr ? shop::EntryNumber{} : saved->version))
         co_return shop::CatalogOutcome(shop::NotReady());
     co_return replica_.state().quote(wanted.lines, wanted.tariff, wanted.waits);
+}
+
+Call<shop::CatalogOutcome> ReservationService::quote_sale(shop::SellAtCounter sale,
+                                                          base::TimePoint deadline) {
+    CO_CHECK(co_await confirm_leadership(deadline));
+    co_return replica_.state().quote(sale);
+}
+
+Call<ReorderPage> ReservationService::find_supplies(FindSupplies wanted, base::TimePoint deadline) {
+    if (wanted.limit == 0 || wanted.limit > base::limits::page_books_max)
+        co_return base::Errc::invalid_argument;
+    CO_CHECK(co_await confirm_leadership(deadline));
+    co_return catalog::find_supplies(wanted, replica_.state());
 }
 
 /// Confirms no leadership. After a wrong answer the log refuses the checkout, as it does when another

@@ -20,10 +20,9 @@ public:
     /// The lower one of both groups, because the order group stores the entries of changes. That of the
     /// catalog while the other is unknown.
     std::uint64_t of_shop() const;
-    /// Whether both groups are known to use `level`.
-    bool has(std::uint64_t level) const {
-        return of(cluster::Role::catalog) >= level && of(cluster::Role::order) >= level;
-    }
+    /// The level that both groups are known to use.
+    std::uint64_t of_both() const { return std::min(of(cluster::Role::catalog), of(cluster::Role::order)); }
+    bool has(std::uint64_t level) const { return of_both() >= level; }
     /// A new shop raises its level at once, but only the next heartbeat tells of it. Waits until `reached`
     /// holds, for two heartbeats and half the time to `deadline` at most, and returns its value.
     boost::asio::awaitable<bool> wait_until(std::function<bool()> reached, base::TimePoint deadline) const;

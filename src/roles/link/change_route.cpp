@@ -114,6 +114,10 @@ Handling propose_change(const ChangeContext& context, http::Request& request, sh
     shop::ChangeTerms& terms = terms_of(command);
     auto* import = std::get_if<shop::ImportBooks>(&command);
     if (import != nullptr) fit_to_level(*import, context.link.feature_level());
+    // Below level 13 nothing is on order.
+    if (auto* change = std::get_if<shop::ChangeStock>(&command);
+        change != nullptr && context.link.feature_level() < 13)
+        change->delivery = false;
     // A repeated step changes nothing, and a repeated request makes the next one.
     const bool undoes = std::holds_alternative<shop::UndoImport>(command);
     if (undoes) terms.key.clear();

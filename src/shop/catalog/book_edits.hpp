@@ -27,6 +27,11 @@ inline std::int64_t held_copies(const Catalog& catalog, const StoredBook& book) 
     return reserved_on_shelf(catalog, book) + copies_in_orders(catalog, book.id);
 }
 
+/// Whether `edited` is untracked, although copies of `book` are reserved or in open orders.
+inline bool untracks_orders(const Catalog& catalog, const StoredBook& book, const Book& edited) {
+    return edited.untracked && book.reserved + book.waiting + catalog.holdings.ordered_copies(book.id) > 0;
+}
+
 /// The lowest stock that publish_edit() accepts. Open orders and reservations give up the copies below 0.
 inline std::int64_t stock_min(const Catalog& catalog, const StoredBook& book) {
     if (MUTANT("keeps-reserved-copies")) return -copies_in_orders(catalog, book.id);
@@ -60,6 +65,7 @@ Edited edited(const StoredBook& stored, const record::Patch<Values>& patch) {
     Edited edit{before, {}};
     patch.apply_to(edit.book);
     edit.book.id = stored.id;
+    if (edit.book.untracked) edit.book.counter_only = true;
     if (edit.book.arrives == arrives_never && edit.book.orderable > 0) // the newer of the two counts
         patch.has("arrives") ? void(edit.book.orderable = 0) : edit.book.arrives.clear();
     std::string description = std::exchange(edit.book.description, {});

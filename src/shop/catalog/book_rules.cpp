@@ -24,6 +24,9 @@ std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book)
 void publish_edit(Catalog& catalog, const StoredBook& stored, Edited edit, bool moves, Entry entry) {
     entry.type = entry_type::stock_changed;
     if (moves) set_stock(entry, stored, edit.book.stock, entry.import && !entry.count);
+    if (const auto& mark = entry.import; mark && moves && parse_purpose(mark->purpose) == Purpose::delivery)
+        note_delivery(catalog, entry, {stored.id, edit.book.stock - stored.stock},
+                      mark->replaces != EntryNumber{} ? mark->replaces : mark->id);
     edit.book.stock = std::max<std::int64_t>(edit.book.stock, 0);
     entry.changed = std::move(edit.changed);
     std::erase(entry.changed, "stock");
@@ -55,6 +58,11 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
     Edited edit = edited(*book, patch);
     if (patch.has("stock")) edit.book.stock = stock_set_to(catalog, *book, edit.book.stock, false);
     edit.book.stock += patch.values.delta.value_or(0);
+    const Book& wanted = edit.book;
+    if (wanted.untracked && (wanted.stock != 0 || wanted.orderable + wanted.minimum + wanted.on_order > 0))
+        return Refused{book->untracked ? Refused::Reason::untracked : Refused::Reason::has_stock};
+    if (!book->untracked && wanted.untracked && (book->stock > 0 || untracks_orders(catalog, *book, wanted)))
+        return Refused{Refused::Reason::has_stock};
     if (record::check(edit.book)) return UpdateRefused{book->book()};
     if (const auto taken = isbn_conflict(catalog, edit.book)) return *taken;
     if (patch.has("stock") && catalog.rules_level() >= 11) entry.count = Count{{item}};
@@ -120,10 +128,15 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
     if (command.take_from_orders && catalog.rules_level() < 12) return NotReady{};
     Inventory::Books books; // each once, in the order of the changes
     std::map<ItemId, std::int64_t> stocks;
+    CountOutdated outdated;
     for (const StockChange& one : command.changes) {
         auto found = book_of(catalog, one);
         if (auto* refusal = std::get_if<CatalogOutcome>(&found)) return std::move(*refusal);
         const StoredBook* book = std::get<const StoredBook*>(found);
+        if (book->untracked) return Refused{Refused::Reason::untracked};
+        if (one.version.value_or(book->change_number) != book->change_number &&
+            std::ranges::count(outdated.items, book->id) == 0)
+            outdated.items.push_back(book->id);
         const auto [stock, is_first] = stocks.try_emplace(book->id, book->stock);
         if (is_first) books.push_back(book);
         if (one.counted && catalog.rules_level() >= 11)
@@ -131,6 +144,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
         stock->second =
             one.counted ? *one.counted - held_copies(catalog, *book) : stock->second + one.delta.value_or(0);
     }
+    if (!outdated.items.empty()) return outdated;
     StockShort shortages;
     for (const StoredBook* book : books) {
         const std::int64_t stock = stocks.at(book->id);
@@ -138,6 +152,8 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
         if (stock < (command.take_from_orders ? -copies_in_orders(catalog, book->id) : 0))
             shortages.items.push_back({book->id, book->stock});
         set_stock(entry, *book, stock, false);
+        if (command.delivery && stock > book->stock)
+            note_delivery(catalog, entry, {book->id, stock - book->stock});
     }
     if (!shortages.items.empty()) return shortages;
     entry.type = entry_type::stock_changed;

@@ -104,6 +104,33 @@ struct WaitingCount {
     }
 };
 
+/// The latest changes to a book's copies on order. Book::on_order follows from replaying them, so a delivery
+/// that is undone or corrected counts as if it had been right at once. A book gets its row with its first
+/// order.
+struct SupplyHistory {
+    static constexpr std::size_t changes_max = 10; ///< then the oldest becomes a part of `copies`
+
+    struct Change {
+        EntryNumber entry{};     ///< or the id of a delivery note
+        std::int64_t copies = 0; ///< as in SupplyChange
+
+        static constexpr auto fields() {
+            return list(field("entry", &Change::entry), field("copies", &Change::copies));
+        }
+    };
+
+    ItemId id{};
+    EntryNumber after{}; ///< `copies` were on order after this entry
+    std::int64_t copies = 0;
+    std::vector<Change> changes = {}; ///< the oldest first
+
+    static constexpr auto fields() {
+        using H = SupplyHistory;
+        return list(field("id", &H::id), field("after", &H::after), field("copies", &H::copies),
+                    field("changes", &H::changes));
+    }
+};
+
 struct Catalog {
     explicit Catalog(InventoryObserver* observer) : inventory(tables, shop, observer) {}
 
@@ -170,6 +197,7 @@ struct Catalog {
     record::Table<KeptChanges> kept_changes{tables, {kept_changes_table, "kept_changes", 11}};
     record::Table<ShortBook> shortfalls{tables, {shortfalls_table, "shortfalls", 12}};
     record::Table<WaitingCount> waiting_counts{tables, {waiting_counts_table, "waiting_counts", 12}};
+    record::Table<SupplyHistory> supply_histories{tables, {supply_histories_table, "supply_histories", 13}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
     ServeQueues touched;      ///< the awaited books that the present command has changed
 };
@@ -199,6 +227,11 @@ inline std::uint64_t request_hash(ImportBooks import) {
     return request_hash<ImportBooks>(import);
 }
 
+inline std::uint64_t request_hash(ChangeStock change) {
+    change.delivery = false; // frontends clear it below level 13
+    return request_hash<ChangeStock>(change);
+}
+
 // ---- catalog_rules.cpp ----
 
 /// The lines with their titles and prices, or the refusal.
@@ -213,9 +246,9 @@ bool is_remembered(const Catalog& catalog, const std::string& key);
 // ---- checkout_rules.cpp ----
 
 /// The books of `lines` exist. Fills `facts`. Without them, as below level 10, the case of a class
-/// counts.
+/// counts. `corrected`: see OrderView::tax_classes.
 Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff,
-                std::vector<LineFacts>* facts);
+                std::vector<LineFacts>* facts, const std::vector<std::string>& corrected = {});
 /// The rates of a purchase or a reservation without a checkout; nothing: it records none.
 std::optional<Tariff> plain_tariff(const Catalog& catalog);
 /// The part of `expected` that is for the books at their present prices.
@@ -225,15 +258,34 @@ std::int64_t expected_for_books(const Catalog& catalog, const std::vector<Line>&
 CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff,
                           const std::vector<AgreedCost>& costs = {});
 /// The rates of `lines`, whose books exist.
-Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff);
+Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff,
+                     const std::vector<std::string>& corrected = {});
+
 bool decides_checkouts(const Catalog& catalog);
-/// Adds the delta to `entry`. A stock cannot grow beyond amount_max.
+bool lacks_room(const Catalog& catalog);
+/// Adds the delta to `entry`. A stock cannot grow beyond amount_max, and an untracked item gets none.
 void put_back(const Catalog& catalog, Entry& entry, ItemId item, std::int64_t copies);
 bool needs_only_customer(const Catalog& catalog, const Reserve& command);
 CatalogOutcome decide(Catalog& catalog, const Reserve& command);
 CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command);
 CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment);
 CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
+
+// ---- counter_rules.cpp ----
+
+CatalogOutcome preview(const Catalog& catalog, const SellAtCounter& sale);
+CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry);
+
+// ---- supply_rules.cpp ----
+
+CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry entry);
+
+/// Enters delivered copies into Entry::supply if the book was ever on order. `note`: see
+/// SupplyChange::delivery.
+void note_delivery(const Catalog& catalog, Entry& entry, StockDelta copies, EntryNumber note = {});
+
+/// Adds `copies` to the change `entry` in the book's SupplyHistory, and sets Book::on_order.
+void note_supply(Catalog& catalog, EntryNumber entry, StockDelta copies);
 
 // ---- order_rules.cpp ----
 

@@ -38,7 +38,7 @@ void complete_books(const Catalog& catalog, std::vector<Updated>& books) {
     for (Updated& one : books) {
         const StoredBook* current = catalog.inventory.find(one.book.id);
         INVARIANT(current != nullptr);
-        one = {with_numbers_of(current->book(), one.book), current->description_hash};
+        one = {with_numbers_of(current->shown(), one.book), current->description_hash};
         if (one.book.change_number == current->change_number) continue;
         outdated.emplace(one.book.id, &one);
         oldest = std::min(oldest, one.book.change_number);
@@ -46,7 +46,8 @@ void complete_books(const Catalog& catalog, std::vector<Updated>& books) {
     for (const FormerBook& former : catalog.former_books.rows_from(oldest)) {
         const auto found = outdated.find(former.book.id);
         if (found == outdated.end() || former.version < found->second->book.change_number) continue;
-        *found->second = {with_numbers_of(former.book, found->second->book), former.description_hash};
+        *found->second = {with_numbers_of(without_supply(former.book), found->second->book),
+                          former.description_hash};
         outdated.erase(found);
     }
 }
@@ -138,6 +139,7 @@ CatalogOutcome decide(Catalog& catalog, const SwitchRules& command) {
     if (command.level_12 && !std::exchange(catalog.shop.level_12, true))
         for (const WithdrawnBook& row : catalog.withdrawn_books.rows())
             if (row.staying == 0) catalog.withdrawn_books.put({row.id, row.import, WithdrawnBook::none});
+    if (command.level_13) catalog.shop.level_13 = true;
     for (const AwaitedCopies& first : command.awaited)
         recall_awaited(catalog.holdings, first);
     if (command.is_last_page) catalog.shop.knows_awaited = true;
@@ -311,8 +313,10 @@ CatalogOutcome decide(Catalog& catalog, const LoadCatalog& load) {
             codes.take(book, catalog.inventory.with_isbn(book.isbn).size()) != TakenCodes::Clash::none)
             return InvalidCommand{};
     }
-    for (const Book& book : load.books)
+    for (const Book& book : load.books) {
         catalog.inventory.put(book, true);
+        note_supply(catalog, EntryNumber{1}, {book.id, book.on_order});
+    }
     ++catalog.shop.parts;
     if (load.last)
         catalog.shop.open = load.waits_for_order_number ? ShopRow::Open::waiting : ShopRow::Open::yes;
@@ -326,9 +330,11 @@ CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
     return Done{};
 }
 
-/// After any other outcome, the key can be used again.
+/// After any other outcome, the key can be used again. The table `sales` has the key of Sold.
 bool is_final(const CatalogOutcome& outcome) {
-    return !std::holds_alternative<ConditionFailed>(outcome) &&
+    return !std::holds_alternative<Sold>(outcome) && !std::holds_alternative<MemoryFull>(outcome) &&
+           !std::holds_alternative<CountOutdated>(outcome) &&
+           !std::holds_alternative<ConditionFailed>(outcome) &&
            !std::holds_alternative<InvalidCommand>(outcome) && !std::holds_alternative<Outdated>(outcome) &&
            !std::holds_alternative<NotReady>(outcome) && !std::holds_alternative<Denied>(outcome) &&
            outcome != CatalogOutcome(Refused{Refused::Reason::other_version});
@@ -363,6 +369,13 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
     serve_touched(catalog, outcome);
     if (is_final(outcome)) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});
     return outcome;
+}
+
+CatalogOutcome decide(Catalog& catalog, const SellAtCounter& sale) {
+    if (!decides_checkouts(catalog) || catalog.rules_level() < 13) return NotReady{};
+    if (!is_idempotency_key(sale.terms.key)) return InvalidCommand{};
+    const OrderNumber order = catalog.order_of_reservation(sale.terms.key);
+    return order != OrderNumber{} ? AlreadySold{order} : decide<SellAtCounter>(catalog, sale);
 }
 
 /// A frontend of a release without the journal sends no author, and cannot decode the details of a book.

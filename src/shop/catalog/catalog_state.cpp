@@ -172,6 +172,10 @@ CatalogOutcome CatalogState::quote(const std::vector<Line>& lines, const Tariff&
     return Quoted{std::move(quote)};
 }
 
+CatalogOutcome CatalogState::quote(const SellAtCounter& sale) const {
+    return shop::preview(*impl_, sale);
+}
+
 std::vector<const StoredBook*> CatalogState::awaited(ItemId after, std::size_t limit) const {
     std::vector<const StoredBook*> books;
     const auto& queues = impl_->holdings.queues();

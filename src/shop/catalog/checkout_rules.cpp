@@ -139,11 +139,6 @@ std::optional<std::int64_t> expected_in(const Catalog& catalog, const Reserve& c
     return expected_for_books(catalog, command.lines, *command.expected_total, tariff, costs);
 }
 
-bool lacks_room(const Catalog& catalog) {
-    return catalog.holdings.is_full() || catalog.journal.is_full() ||
-           catalog.sales.bytes() >= catalog.shop.memory_max();
-}
-
 /// Publishes the entry that takes the copies.
 Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLine> lines,
                     const Tariff& tariff) {
@@ -241,21 +236,31 @@ bool decides_checkouts(const Catalog& catalog) {
     return catalog.is_open() && !catalog.is_waiting() && catalog.shop.journal;
 }
 
+bool lacks_room(const Catalog& catalog) {
+    return catalog.holdings.is_full() || catalog.journal.is_full() ||
+           catalog.sales.bytes() >= catalog.shop.memory_max();
+}
+
 void put_back(const Catalog& catalog, Entry& entry, ItemId item, std::int64_t copies) {
-    if (const StoredBook* book = catalog.inventory.find(item))
-        entry.stock.push_back({item, std::min(copies, amount_max - book->stock)});
+    const StoredBook* book = catalog.inventory.find(item);
+    if (book == nullptr || book->untracked) return;
+    const auto same = std::ranges::find(entry.stock, item, &StockDelta::item);
+    StockDelta& change = same != entry.stock.end() ? *same : entry.stock.emplace_back(StockDelta{item});
+    change.delta = std::min(change.delta + copies, amount_max - book->stock);
 }
 
 Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff,
-                std::vector<LineFacts>* facts) {
+                std::vector<LineFacts>* facts, const std::vector<std::string>& corrected) {
     std::vector<std::string> classes(lines.size());
     if (facts != nullptr) facts->assign(lines.size(), {});
     for (std::size_t i = 0; i < lines.size() && (tariff.rates.size() > 1 || facts != nullptr); ++i) {
         const StoredBook* stored = catalog.inventory.find(lines[i].item); // a recovery may have lost it
         Book book = stored == nullptr ? Book() : stored->book();
-        classes[i] = std::move(book.tax_class);
+        classes[i] = i < corrected.size() && !corrected[i].empty() ? corrected[i] : std::move(book.tax_class);
         if (facts == nullptr) continue;
         (*facts)[i] = {edition_label(book), std::move(book.isbn)};
+        if (catalog.rules_level() >= 13 && lines[i].cost != book.cost) (*facts)[i].list_cost = book.cost;
+        (*facts)[i].untracked = book.untracked;
         if (tariff.rates.empty()) continue;
         const TaxRate& rate = rate_of(classes[i], tariff.rates);
         classes[i] = rate.tax_class;
@@ -287,11 +292,13 @@ CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const 
     return refusal;
 }
 
-Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff) {
+Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff,
+                     const std::vector<std::string>& corrected) {
     std::vector<LineFacts> facts;
-    Quote quote = quote_for(catalog, lines, tariff, &facts);
+    Quote quote = quote_for(catalog, lines, tariff, &facts, corrected);
     Taxation taxation{"", std::vector<std::string>(facts.size()), std::move(quote.tax), tariff.area,
                       std::move(quote.added_tax)};
+    taxation.classes = corrected;
     std::ranges::transform(facts, taxation.rates.begin(), &LineFacts::tax_rate);
     return taxation;
 }

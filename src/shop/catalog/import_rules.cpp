@@ -50,9 +50,9 @@ bool knows_replaced(const Catalog& catalog, const ImportBooks& import) {
     return entries == import.replaced_entries;
 }
 
-/// Sales lower these members, and a file does not know of them.
+/// Sales or deliveries lower these members, and a file does not know of them.
 bool counts_copies(std::string_view member) {
-    return member == "stock" || member == "orderable";
+    return member == "stock" || member == "orderable" || member == "on_order";
 }
 
 /// As tills write titles.
@@ -271,6 +271,9 @@ private:
 
     std::optional<RowDecision> refuse_invalid(const Book& book, ItemId item = {}) const {
         if (auto problem = check_edited(book)) return refuse_row("invalid", std::move(*problem), item);
+        if (const StoredBook* known = catalog_.inventory.find(book.id);
+            known != nullptr && untracks_orders(catalog_, *known, book))
+            return refuse_row("invalid", "an item cannot be untracked while it has open orders", item);
         const auto taken = isbn_conflict(catalog_, book);
         return taken ? std::optional(refuse_row("isbn_taken", problem_text_of(*taken), item)) : std::nullopt;
     }

@@ -141,12 +141,15 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     if (check_edited(edit.book)) return true;
     if (wanted < 0 && catalog.rules_level() >= 12)
         note_lacking(catalog, made.mark.id, -edit.book.stock, {book->id, edit.book.stock - wanted});
-    if (edit.changed.empty() && !was_count) return keeps;
+    if (parse_purpose(made.mark.purpose) == Purpose::delivery)
+        note_delivery(catalog, entry, {book->id, -std::clamp(made.stock.delta, -amount_max, amount_max)},
+                      made.mark.replaces != EntryNumber{} ? made.mark.replaces : made.mark.id);
+    if (edit.changed.empty() && !was_count && !entry.supply) return keeps;
     mark.added = made.mark.added && edit.changes("listed");
     if (is_counted) mark.former_count = standing;
     if (mark.added && catalog.rules_level() >= 11)
         mark.staying = is_counted ? amount_max : delta - (book->stock - edit.book.stock);
-    const bool moves = was_count || edit.changes("stock");
+    const bool moves = was_count || entry.supply || edit.changes("stock");
     publish_edit(catalog, *book, std::move(edit), moves, std::move(entry));
     return keeps;
 }

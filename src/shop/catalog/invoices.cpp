@@ -13,23 +13,24 @@ std::int64_t count_invoice(Catalog& catalog, std::int64_t year) {
     return catalog.invoice_counts.put({year, last == nullptr ? 1 : last->count + 1}).count;
 }
 
-/// Appends the lines that the order's papers lack for one of its lines. `price` is that of the copies that
-/// are left.
+/// Appends the lines that the order's papers lack for one of its lines. `position` is OrderView::line_at(),
+/// and `price` that of the copies that are left.
 void add_missing_lines(std::vector<InvoiceLine>& lines, const OrderView& order, const Share& share,
-                       std::int64_t price) {
+                       std::int64_t position, std::int64_t price) {
     const std::int64_t difference = share.gross - price;
     InvoiceLine copies{share.item, share.copies, price, share.rate};
     InvoiceLine reduction{share.item, 0, std::min<std::int64_t>(difference, 0), share.rate};
     InvoiceLine kept{share.item, 0, std::max<std::int64_t>(difference, 0), share.rate, true};
     for (const Invoice& paper : order.issued()) {
         for (const InvoiceLine& line : paper.lines) {
-            if (line.item != share.item) continue;
+            if (line.item != share.item || line.line != position) continue;
             copies.quantity -= line.quantity;
             (line.kept ? kept : line.quantity == 0 ? reduction : copies).amount -= line.amount;
         }
     }
     // A paper from below level 11 has all three in one line.
     if (copies.quantity == 0) reduction.amount += std::exchange(copies.amount, 0);
+    copies.line = reduction.line = kept.line = position;
     for (const InvoiceLine& line : {copies, reduction, kept})
         if (line.quantity != 0 || line.amount != 0) lines.push_back(line);
 }
@@ -109,7 +110,7 @@ Invoice missing_figures(const OrderView& order) {
     const std::vector<Share> shares = by_line(order, Basis::charged);
     const Charges prices = order.is_cancelled() ? Charges(shares.size()) : prices_of_rest(order);
     for (std::size_t i = 0; i < order.lines.size(); ++i)
-        add_missing_lines(missing.lines, order, shares[i], prices[i]);
+        add_missing_lines(missing.lines, order, shares[i], order.line_at(i), prices[i]);
     missing.shipping = shares.back().gross;
     for (const Invoice& paper : order.issued()) {
         missing.shipping -= paper.shipping;
@@ -136,7 +137,7 @@ void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base
     for (std::size_t i = 0; i < order.lines.size(); ++i)
         for (const std::int64_t sign : {1, -1})
             paper.lines.push_back({order.lines[i].item, sign * order.lines[i].quantity, sign * prices[i],
-                                   order.lines[i].tax_rate});
+                                   order.lines[i].tax_rate, false, order.line_at(i)});
 }
 
 } // namespace bookstore::shop

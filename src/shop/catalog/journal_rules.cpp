@@ -13,7 +13,7 @@ constexpr std::size_t remembered_change_bytes_max = 1'024;
 // ---- Making the change of an entry ----
 
 /// Keeps what a remembered outcome lacks of the book's former version.
-const StoredBook& put_book(Catalog& catalog, const Book& book, bool described) {
+const StoredBook& put_book(Catalog& catalog, const Book& book, bool described, EntryNumber entry) {
     const StoredBook* old = catalog.inventory.find(book.id);
     if (old != nullptr && catalog.outcomes.bytes(RememberedOutcomes::Kind::change) > 0) {
         Book former = old->book();
@@ -23,11 +23,34 @@ const StoredBook& put_book(Catalog& catalog, const Book& book, bool described) {
             catalog.former_books.put({old->change_number, std::move(former), old->description_hash});
         }
     }
-    return catalog.inventory.put(book, described);
+    const std::int64_t more_on_order = book.on_order - (old == nullptr ? 0 : old->on_order);
+    const StoredBook& stored = catalog.inventory.put(book, described);
+    note_supply(catalog, entry, {book.id, more_on_order});
+    return stored;
 }
 
 bool is_held(Subject subject) {
     return subject == Subject::reservation || subject == Subject::order || subject == Subject::payment;
+}
+
+/// Also for an entry that the journal has not appended yet.
+EntryNumber own_number(const Catalog& catalog, const Entry& entry) {
+    return entry.number != EntryNumber{} ? entry.number
+                                         : EntryNumber{number(catalog.journal.head().number) + 1};
+}
+
+bool needs_opening(const ShopRow& shop, const StoredBook& book) {
+    return shop.opening != ItemId{} && book.id >= shop.opening && book.change_number <= shop.opening_change;
+}
+
+/// Copies that were put aside leave the shelf, so a count from before is outdated: see StockChange::version.
+void note_handover(Catalog& catalog, const Entry& entry) {
+    if (entry.type != entry_type::order_shipped || catalog.rules_level() < 13) return;
+    const OrderView order = catalog.holdings.order(entry.order).value_or(HeldOrder()).state;
+    for (const OrderLine& line : order.lines)
+        if (const StoredBook* book = catalog.inventory.find(line.item);
+            book != nullptr && !order.at_counter && !needs_opening(catalog.shop, *book))
+            move_stock(catalog, line.item, 0, true);
 }
 
 /// The key of an entry that places an order, as `sales` remembers it.
@@ -60,6 +83,11 @@ void note_queues(Catalog& catalog, const Entry& entry, std::int64_t sign) {
             catalog.shortfalls.erase(item);
         if (entry.subject() == Subject::order) add_sold(catalog, item, more);
     }
+    if (const auto& supply = entry.supply)
+        for (const auto& [item, delta] : supply->lines)
+            note_supply(catalog,
+                        supply->delivery != EntryNumber{} ? supply->delivery : own_number(catalog, entry),
+                        {item, sign * std::clamp(delta, -amount_max, amount_max)});
     if (!entry.undone) return;
     // A count after a wrong step has booked its copies as lost or found.
     const Undone& undone = *entry.undone;
@@ -97,11 +125,13 @@ void enact(Catalog& catalog, Entry& entry) {
     if (is_held(subject))
         enact_holdings(catalog, entry);
     else if (subject == Subject::book && entry.book)
-        entry.book->change_number = put_book(catalog, *entry.book, described).change_number;
+        entry.book->change_number =
+            put_book(catalog, *entry.book, described, own_number(catalog, entry)).change_number;
     else
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, sold_key(catalog, entry));
+    note_handover(catalog, entry);
     note_queues(catalog, entry, 1);
     enact_settings(catalog, entry);
     if (entry.book || entry.import || entry.count) enact_import(catalog, entry);
@@ -144,10 +174,6 @@ std::vector<ItemId> changed_books(const Entry& entry) {
 void open_all_again(ShopRow& shop) {
     shop.opening = ItemId{1};
     shop.opening_change = shop.changes;
-}
-
-bool needs_opening(const ShopRow& shop, const StoredBook& book) {
-    return shop.opening != ItemId{} && book.id >= shop.opening && book.change_number <= shop.opening_change;
 }
 
 /// A book that has changed since the opening began was opened before that change.

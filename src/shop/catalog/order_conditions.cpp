@@ -12,6 +12,16 @@ std::optional<Reason> refuse_if(bool condition, Reason reason) {
     return condition ? std::optional(reason) : std::nullopt;
 }
 
+bool takes_method(const Catalog& catalog, std::string_view method) {
+    return catalog.settings() != nullptr ? catalog.settings()->lets_staff_take(method)
+                                         : Settings().lets_staff_take(method);
+}
+
+std::int64_t keepable_surplus(const OrderView& order) {
+    const bool has_room = order.adjustments.size() < Adjustment::count_max;
+    return has_room && order.by_totals && order.unsent == 0 && order.unexplained == 0 ? shop_debt(order) : 0;
+}
+
 std::int64_t shop_debt(const OrderView& order) {
     return std::max<std::int64_t>(order.unexplained - balance_of(order), 0);
 }
@@ -40,6 +50,7 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
     case undo_payment:
         if (order.payments.empty() || order.payments.back().method == money_method::stripe)
             return Reason::no_payment;
+        if (order.kept_surplus() > 0) return Reason::surplus_kept;
         return refuse_if(order.payments.back().amount > order.refundable(), Reason::payment_refunded);
     case ship:
     case cancel:
@@ -59,6 +70,12 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
         if (order.is_cancelled()) return Reason::cancelled;
         return refuse_if(is_full || (action == adjust && order.adjustments.size() >= Adjustment::count_max),
                          Reason::too_many_records);
+    case settle_withdrawal:
+        return refuse_if(!order.withdrawn_at, Reason::not_withdrawn);
+    case correct_tax_class:
+        if (order.is_cancelled()) return Reason::cancelled;
+        if (!order.by_totals || !order.country) return Reason::old_account;
+        return refuse_if(is_full, Reason::too_many_records);
     case take_back:
     case change_tax:
     case undo_refund:
@@ -72,12 +89,13 @@ std::int64_t refund_max(const OrderView& order) {
     return std::max<std::int64_t>(order.refundable() + order.unexplained, 0);
 }
 
-std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool totals) {
+std::vector<std::string> actions_of(const OrderView& order, std::uint64_t level) {
     using enum OrderAction;
-    if (accounts && order.is_checkout() && !order.has_account()) {
+    const bool totals = level >= 11;
+    if (level >= 10 && order.is_checkout() && !order.has_account()) {
         OrderView opened = order;
         open_account(opened);
-        return actions_of(opened, accounts, totals);
+        return actions_of(opened, level);
     }
     const bool takes_returns = order.has_account() || !order.is_open();
     std::vector<std::string> actions;
@@ -88,14 +106,14 @@ std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool 
     if (obstacle_to(pay, order) && !obstacle_to(pay, order, true, totals)) actions.emplace_back("pay_more");
     offer("undo_payment", undo_payment);
     offer("ship", ship);
-    offer("correct_tracking", correct_tracking);
+    offer("correct_tracking", correct_tracking, !order.at_counter);
     offer("ready", ready);
     offer("cancel", cancel);
     offer("return", take_back,
           takes_returns && !order.is_cancelled() && copies_left(order) > (order.is_open() ? 1 : 0));
     offer("refund", take_back, takes_returns && refund_max(order) > 0 && has_room_for_refund(order));
     offer("invoice", invoice, order.invoice() == nullptr);
-    offer("withdraw", withdraw, !order.withdrawn_at);
+    offer("withdraw", withdraw, !order.withdrawn_at && !order.at_counter);
     if (!totals) return actions;
     const auto by_staff = [](const Refund& refund) {
         return !refund.method.empty() && refund.method != money_method::stripe;
@@ -105,6 +123,10 @@ std::vector<std::string> actions_of(const OrderView& order, bool accounts, bool 
     offer("undo_refund", undo_refund, std::ranges::any_of(order.refunds, by_staff));
     offer("replace_invoice", replace_invoice, order.invoice() != nullptr);
     offer("undo", OrderAction::undo);
+    if (level < 13) return actions;
+    if (keepable_surplus(order) > 0) actions.emplace_back("write_off");
+    offer("settle_withdrawal", settle_withdrawal, std::ranges::count(flags_of(order), "withdrawn") > 0);
+    offer("correct_tax_class", correct_tax_class, !order.lines.front().tax_rate.empty());
     return actions;
 }
 

@@ -18,6 +18,12 @@ using OrderAction = ChangeOrder::Action;
 /// The last refund is kept for a cancellation.
 bool has_room_for_refund(const OrderView& order);
 std::optional<Reason> refuse_if(bool condition, Reason reason);
+/// Whether the settings let the staff take money in this way.
+bool takes_method(const Catalog& catalog, std::string_view method);
+
+/// The debt that a write-off can end, or 0. The shop still has to send a refund that failed.
+std::int64_t keepable_surplus(const OrderView& order);
+
 /// The money that the shop owes, apart from lost refunds.
 std::int64_t shop_debt(const OrderView& order);
 /// The money that the customer owes, apart from lost refunds.
@@ -45,10 +51,18 @@ public:
     /// The order's papers add up to 0.
     CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing);
 
+    /// Pays a new order at the counter, and hands it over.
+    void complete_sale(const std::vector<Payment>& payments, const std::optional<Issuer>& issuer);
+
 private:
     CatalogOutcome done() const { return outcome_; }
 
     bool by_purposes() const { return by_totals_ && (catalog_.rules_level() >= 12 || order_.purposes); }
+
+    // ---- counter_rules.cpp ----
+
+    /// Undoes the handover and the payments, and cancels the order. No step can bring it back.
+    CatalogOutcome void_sale(const StaffStep& handover);
 
     // ---- order_rules.cpp ----
 
@@ -66,6 +80,10 @@ private:
     std::optional<Reason> take_copies_back(const Return& wanted, Entry& made) const;
     /// With a `method` the staff has paid the money back, so Stripe is not asked.
     CatalogOutcome take_back(const Return& wanted, const std::string& method, bool unavailable = false);
+    /// The refund of a cancellation that the staff has not asked for. Kept money stays a debt, for them to
+    /// decide.
+    std::int64_t unasked_refund() const;
+
     /// For a book that never arrives. Money that the staff has to send stays a debt.
     CatalogOutcome remove_waiting(const OrderLine& line);
     CatalogOutcome take_away(const OrderLine& line, const StoredBook& book, const ShortBook& missing);
@@ -90,8 +108,11 @@ private:
     CatalogOutcome note_dispute(const std::string& status, const std::optional<Dispute>& dispute);
     /// The order keeps the way in which it was priced. So only tax on top changes its charges.
     CatalogOutcome change_tax(const ChangeOrder& command);
+    CatalogOutcome correct_tax_class(const ChangeOrder& command);
+    /// Publishes tax.changed, and replaces the invoice.
+    CatalogOutcome replace_taxation(Taxation taxation, std::uint64_t billing);
     /// The charges after a return, without OrderView::by_totals.
-    Charges charges_after(const std::vector<Line>& returned, std::int64_t refund) const;
+    Charges charges_after(const std::vector<ReturnedLine>& returned, std::int64_t refund) const;
 
     // ---- order_entries.cpp ----
 

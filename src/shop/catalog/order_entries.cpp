@@ -48,7 +48,9 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
 
 StaffStep OrderDecision::recorded(StaffStep step, const Entry& made, const Booking& booking,
                                   const OrderView& after) const {
-    note_copies(catalog_, step, made, order_, after);
+    // A void returns the copies by its cancellation.
+    if (!order_.at_counter || step.kind != step_kind::shipment)
+        note_copies(catalog_, step, made, order_, after);
     if (step.kind == step_kind::shipment) return step;
     if (step.kind == step_kind::take_back && made.returned.empty()) step.kind = step_kind::refund;
     if (step.methods.empty() && made.refund > 0) step.methods = {booking.method};

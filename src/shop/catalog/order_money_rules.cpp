@@ -1,5 +1,7 @@
 // The decisions about an order's payments, adjustments, refunds, disputes and tax (docs/design/checkout.md).
 
+#include <bookstore/base/money.hpp>
+
 #include "shop/catalog/order_decision.hpp"
 
 namespace bookstore::shop {
@@ -41,11 +43,21 @@ CatalogOutcome OrderDecision::undo_payment() {
 }
 
 CatalogOutcome OrderDecision::adjust(Adjustment adjustment) {
+    adjustment.surplus = adjustment.write_off && catalog_.rules_level() >= 13 ? keepable_surplus(order_) : 0;
+    if (adjustment.surplus > 0) {
+        Entry kept = entry(entry_type::order_adjusted);
+        kept.adjustment =
+            Adjustment{.write_off = true, .reason = adjustment.reason, .surplus = adjustment.surplus};
+        return commit(std::move(kept));
+    }
     if (adjustment.write_off) adjustment.amount = -std::min(customer_debt(order_), sum_of(order_.charges));
     if (adjustment.amount == 0) return Refused{Reason::nothing_owed};
-    if (!adjustment.write_off && !adjustment.shipping &&
-        std::ranges::count(order_.lines, adjustment.item, &SoldLine::item) == 0)
-        return Refused{Reason::not_in_order};
+    if (!adjustment.write_off && !adjustment.shipping) {
+        const std::size_t i = order_.index_of(adjustment.item, adjustment.line);
+        if (i == order_.lines.size()) return Refused{Reason::not_in_order};
+        adjustment.item = order_.lines[i].item;
+        if (adjustment.line != 0) adjustment.line = order_.line_at(i);
+    }
     adjustment.lowers = lowered_by(adjustment, order_);
     const Charges charges = plus(order_.charges, adjustment.lowers, -1);
     if (adjustment.lowers.empty() || (!by_totals_ && std::ranges::min(charges) < 0))
@@ -132,15 +144,60 @@ CatalogOutcome OrderDecision::change_tax(const ChangeOrder& command) {
         if (catalog_.inventory.find(line.item) == nullptr) return UnknownItem{line.item};
     const Tariff tariff{order_.shipping.value_or(0), given.rates, 0, 0,
                         !order_.added_tax.empty(),   given.area};
+    Taxation taxation = taxation_of(catalog_, lines, tariff, order_.tax_classes);
+    taxation.country = command.text;
+    taxation.unrated = command.unrated;
+    return replace_taxation(std::move(taxation), command.billing);
+}
+
+/// The other lines keep their rates, although their books or the settings may have changed.
+CatalogOutcome OrderDecision::correct_tax_class(const ChangeOrder& command) {
+    const auto named = command.returned.lines.value_or(std::vector<ReturnedLine>());
+    Tariff tariff = command.tariff.value_or(Tariff());
+    if (named.size() != 1 || tariff.rates.empty() || command.text.empty()) return InvalidCommand{};
+    const std::size_t first = order_.index_of(named.front().item, named.front().line);
+    if (first == order_.lines.size()) return Refused{Reason::not_in_order};
+    if (order_.lines.front().tax_rate.empty()) return Refused{Reason::old_account};
+
+    std::vector<std::string> classes = order_.tax_classes;
+    classes.resize(order_.lines.size());
+    std::vector<std::string> used = classes;
+    for (std::size_t i = 0; i < order_.lines.size(); ++i) {
+        const OrderLine& line = order_.lines[i];
+        const StoredBook* book = catalog_.inventory.find(line.item);
+        if (book == nullptr) return UnknownItem{line.item};
+        if (i == first || (named.front().line == 0 && line.item == named.front().item)) {
+            used[i] = classes[i] = command.text;
+        } else if (percent_text(
+                       rate_of(used[i].empty() ? book->book().tax_class : used[i], tariff.rates).rate) !=
+                   line.tax_rate) {
+            used[i] = "\n" + line.tax_rate; // no class has a line break
+            tariff.rates.push_back({used[i], base::parse_amount(line.tax_rate, 3).value_or(0)});
+        }
+    }
+    const std::vector<SoldLine> lines(order_.lines.begin(), order_.lines.end());
+    Taxation taxation = taxation_of(
+        catalog_, lines,
+        {order_.shipping.value_or(0), tariff.rates, 0, 0, !order_.added_tax.empty(), order_.tax_area}, used);
+    if (std::ranges::equal(taxation.rates, order_.lines, {}, {}, &OrderLine::tax_rate)) return done();
+    taxation.country = order_.country.value_or("");
+    taxation.collected = taxation.country.empty();
+    taxation.unrated = order_.unrated;
+    taxation.classes = std::move(classes);
+    return replace_taxation(std::move(taxation), 0);
+}
+
+CatalogOutcome OrderDecision::replace_taxation(Taxation taxation, std::uint64_t billing) {
     TaxChange change{{order_.country.value_or(""),
                       {},
                       order_.tax.value_or(std::vector<TaxPart>()),
                       order_.tax_area,
                       order_.added_tax,
-                      order_.unrated},
-                     taxation_of(catalog_, lines, tariff)};
-    change.to.country = command.text;
-    change.to.unrated = command.unrated;
+                      order_.unrated,
+                      taxation.collected,
+                      order_.tax_classes},
+                     {}};
+    change.to = std::move(taxation);
     for (const OrderLine& line : order_.lines)
         change.from.rates.push_back(line.tax_rate);
     Entry made = entry(entry_type::tax_changed);
@@ -150,20 +207,20 @@ CatalogOutcome OrderDecision::change_tax(const ChangeOrder& command) {
     if (sum_of(before.charges) == 0 && sum_of(order_.charges) == 0) return done();
     credit(has_rules_11_ ? missing_figures(without_charges(before))
                          : invoice_between(before, without_charges(before)));
-    invoice_again(command.billing);
+    invoice_again(billing);
     return done();
 }
 
 /// In a paid order the charges fall by the refund: first those of the returned copies, then the shipping,
 /// then all in proportion. Money that the shop owed already lowers none.
-Charges OrderDecision::charges_after(const std::vector<Line>& returned, std::int64_t refund) const {
+Charges OrderDecision::charges_after(const std::vector<ReturnedLine>& returned, std::int64_t refund) const {
     Charges charges = order_.charges, prices(charges.size()), shipping(charges.size());
     for (std::size_t i = 0; i < order_.lines.size(); ++i)
-        if (const auto back = std::ranges::find(returned, order_.lines[i].item, &Line::item);
+        if (const auto back = std::ranges::find(returned, order_.lines[i].item, &ReturnedLine::item);
             back != returned.end())
             prices[i] = std::min(back->quantity * order_.lines[i].cost, charges[i]);
     std::int64_t kept = copies_left(order_);
-    for (const Line& back : returned)
+    for (const ReturnedLine& back : returned)
         kept -= back.quantity;
     // Nothing else could end a debt for the shipping alone.
     if (order_.is_unpaid())

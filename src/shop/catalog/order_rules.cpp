@@ -1,6 +1,8 @@
 // Leads each command about an order to its decision, and decides about the order's copies: shipments,
 // cancellations, returns and undoing (docs/design/checkout.md).
 
+#include <set>
+
 #include <boost/algorithm/string/split.hpp>
 
 #include "shop/catalog/order_decision.hpp"
@@ -53,11 +55,14 @@ CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
         command.action >= OrderAction::adjust || command.refunds_later || !payment.date.empty();
     if (needs_level_11 && order_.has_account() && !has_rules_11_) return NotReady{};
     if (command.action >= OrderAction::undo && catalog_.rules_level() < 12) return NotReady{};
-    if (const auto reason = obstacle_to(command.action, order_, payment.amount.has_value(), has_rules_11_))
+    const bool keeps_surplus = command.action == OrderAction::adjust && command.adjustment &&
+                               command.adjustment->write_off && catalog_.rules_level() >= 13 &&
+                               keepable_surplus(order_) > 0;
+    if (const auto reason = obstacle_to(command.action, order_, payment.amount.has_value(), has_rules_11_);
+        reason && !keeps_surplus)
         return Refused{*reason};
-    const Settings* settings = catalog_.settings();
-    if (settings != nullptr && (command.action == OrderAction::pay || !payment.method.empty()) &&
-        !settings->lets_staff_take(payment.method.empty() ? money_method::bank : payment.method))
+    if ((command.action == OrderAction::pay || !payment.method.empty()) &&
+        !takes_method(catalog_, payment.method.empty() ? money_method::bank : payment.method))
         return Refused{Reason::method_off};
     const bool hands_over = command.action == OrderAction::ship || command.action == OrderAction::ready;
     if ((hands_over || !command.returned.restock) && loses_copies(catalog_, order_))
@@ -106,7 +111,7 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command) {
     case OrderAction::withdraw:
         if (!order_.withdrawn_at) commit(entry(entry_type::order_withdrawn));
         // No parcel can be on its way, and the next order should get the copies.
-        return order_.waits() ? cancel("withdrawn", true, order_.refundable(), true) : done();
+        return order_.waits() ? cancel("withdrawn", true, unasked_refund(), true) : done();
     case OrderAction::cancel:
         return cancel(command.text, command.returned.restock || !order_.has_account(), order_.refundable(),
                       command.refunds_later);
@@ -144,6 +149,10 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command) {
         return command.customer_erased ? Refused{Reason::customer_erased} : undo();
     case OrderAction::note_correction:
         return note_correction(command.text);
+    case OrderAction::settle_withdrawal:
+        return order_.withdrawal_settled_at ? done() : commit(entry(entry_type::withdrawal_settled));
+    case OrderAction::correct_tax_class:
+        return correct_tax_class(command);
     }
     return InvalidCommand{};
 }
@@ -196,7 +205,8 @@ CatalogOutcome OrderDecision::cancel(const std::string& reason, bool restock, st
     made.reason = reason;
     made.refund = std::max<std::int64_t>(refund, 0);
     for (const OrderLine& line : order_.lines)
-        if (restock && line.left() > 0) put_back(catalog_, made, line.item, line.on_shelf());
+        if (restock && line.left() > 0 && !line.untracked)
+            put_back(catalog_, made, line.item, line.on_shelf());
     // Money that has gone back twice belongs to an earlier refund, which cover_refund() will lower.
     const std::int64_t twice = std::min(made.refund - refund, order_.unexplained);
     // Without charges, an order of any age follows its totals.
@@ -208,32 +218,37 @@ CatalogOutcome OrderDecision::cancel(const std::string& reason, bool restock, st
 }
 
 std::optional<Reason> OrderDecision::take_copies_back(const Return& wanted, Entry& made) const {
-    made.returned = wanted.lines.value_or(std::vector<Line>());
-    for (const Line& line : made.returned)
-        if (std::ranges::count(order_.lines, line.item, &SoldLine::item) == 0) return Reason::not_in_order;
+    auto named = order_.lines_for(wanted.lines.value_or(std::vector<ReturnedLine>()));
+    if (!named) return Reason::not_in_order;
+    made.returned = std::move(*named);
     if (order_.is_open() && !order_.has_account()) return Reason::not_completed;
     // The refund of a cancelled order may have failed.
     const bool money_only = wanted.lines && wanted.lines->empty();
     if (order_.is_cancelled() && !money_only)
         return order_.has_account() ? Reason::cancelled : Reason::not_completed;
     std::int64_t left = copies_left(order_);
-    for (const OrderLine& line : order_.lines) {
-        if (!wanted.lines && line.left() > 0) made.returned.push_back({line.item, line.left()});
-        const auto back = std::ranges::find(made.returned, line.item, &Line::item);
-        if (back == made.returned.end()) continue;
-        if (back->quantity > line.left()) return Reason::too_many_copies;
-        if (wanted.restock)
-            put_back(catalog_, made, line.item, back->quantity - std::min(back->quantity, line.waiting));
-        left -= back->quantity;
+    const std::vector<std::int64_t> named_copies = copies_by_line(order_, made.returned);
+    for (std::size_t i = 0; i < order_.lines.size(); ++i) {
+        const OrderLine& line = order_.lines[i];
+        const std::int64_t copies = wanted.lines ? named_copies[i] : line.left();
+        if (copies == 0) continue;
+        if (copies > line.left()) return Reason::too_many_copies;
+        if (!wanted.lines) made.returned.push_back({line.item, copies, order_.line_at(i)});
+        if (wanted.restock && !line.untracked)
+            put_back(catalog_, made, line.item, copies - std::min(copies, line.waiting));
+        left -= copies;
     }
     if (made.returned.empty() && wanted.refund == 0) return Reason::too_many_copies;
     return refuse_if(order_.is_open() && left == 0, Reason::last_copies);
 }
 
 CatalogOutcome OrderDecision::take_back(const Return& wanted, const std::string& method, bool unavailable) {
-    if (method == money_method::stripe) return InvalidCommand{};
+    if (method == money_method::stripe || (wanted.later && wanted.refund != 0)) return InvalidCommand{};
     Entry made = entry(entry_type::order_returned);
     if (unavailable) made.reason = QueueChange::unavailable;
+
+    if (wanted.later && !by_purposes()) return Refused{Reason::old_account};
+    if (wanted.later) made.reason = entry_reason::owed;
     if (const auto reason = take_copies_back(wanted, made)) return Refused{*reason};
     if (wanted.refund > refund_max(order_)) return Refused{Reason::too_much_money};
     Booking booking{.unexplained = -std::min(wanted.refund, order_.unexplained)};
@@ -244,13 +259,23 @@ CatalogOutcome OrderDecision::take_back(const Return& wanted, const std::string&
     return commit_refund(std::move(made), std::move(booking), unavailable);
 }
 
+std::int64_t OrderDecision::unasked_refund() const {
+    const std::int64_t money = order_.refundable();
+    return catalog_.rules_level() >= 13 && money > 0 ? std::max<std::int64_t>(money - kept_money(order_), 0)
+                                                     : money;
+}
+
 CatalogOutcome OrderDecision::remove_waiting(const OrderLine& line) {
     if (copies_left(order_) == line.waiting)
-        return cancel(std::string(QueueChange::unavailable), true, order_.refundable(), true);
-    const std::vector<Line> copies{{line.item, line.waiting}};
+        return cancel(std::string(QueueChange::unavailable), true, unasked_refund(), true);
+    const std::vector<ReturnedLine> copies{{line.item, line.waiting}};
     return take_back(
-        {copies, true, has_room_for_refund(order_) ? suggested_refund(order_, copies, by_purposes()) : 0}, "",
-        true);
+        {copies, true,
+         has_room_for_refund(order_)
+             ? suggested_refund(order_, copies,
+                                by_purposes() ? std::max<std::uint64_t>(catalog_.rules_level(), 12) : 11)
+             : 0},
+        "", true);
 }
 
 CatalogOutcome OrderDecision::take_away(const OrderLine& line, const StoredBook& book,
@@ -274,6 +299,7 @@ CatalogOutcome OrderDecision::cancel_without_money(CatalogOutcome outcome) {
 
 CatalogOutcome OrderDecision::undo() {
     const StaffStep step = *last_step(order_);
+    if (order_.at_counter && step.kind == step_kind::shipment) return void_sale(step);
     if (needs_count(catalog_, order_, step)) return Refused{Reason::count_first};
     Entry made = entry(entry_type::order_undone);
     if (!describe_undoing(catalog_, made, order_, step)) return Refused{Reason::copies_gone};
@@ -296,8 +322,10 @@ CatalogOutcome OrderDecision::undo() {
     if (waits) made.expires_at.reset();
     commit(std::move(made), std::move(booking));
     if (step.kind == step_kind::cancellation && sum_of(order_.charges) > 0) invoice_again();
+    std::set<ItemId> listed;
     for (const StepLine& moved : step.lines)
-        if (const StoredBook* book = catalog_.inventory.find(moved.item))
+        if (const StoredBook* book = catalog_.inventory.find(moved.item);
+            book != nullptr && listed.insert(moved.item).second)
             list_moves(catalog_, book->id, book->stock, outcome_.put_aside, outcome_.taken);
     return done();
 }

@@ -43,10 +43,25 @@ std::int64_t copies_ahead(const Catalog& catalog, ItemId item, OrderNumber order
     return sum;
 }
 
-/// False: the shelf lacks the copies that the step has added to it, or the line would wait in vain.
+/// `step` with one line for each item.
+StaffStep by_item(StaffStep step) {
+    for (const StepLine& moved : std::exchange(step.lines, {})) {
+        const auto same = std::ranges::find(step.lines, moved.item, &StepLine::item);
+        if (same == step.lines.end()) {
+            step.lines.push_back(moved);
+        } else {
+            same->returned += moved.returned;
+            same->shelf += moved.shelf;
+        }
+    }
+    return step;
+}
+
+/// False: the shelf lacks the copies that the step has added to it, or the line would wait in vain. `line`
+/// has all copies of its item.
 bool restore_line(const Catalog& catalog, Entry& entry, const OrderView& order, const OrderLine& line,
                   const StaffStep& step) {
-    const StoredBook* book = catalog.inventory.find(line.item);
+    const StoredBook* book = line.untracked ? nullptr : catalog.inventory.find(line.item);
     const auto moved = std::ranges::find(step.lines, line.item, &StepLine::item);
     if (book == nullptr || moved == step.lines.end() || MUTANT("undo-keeps-stock")) return true;
     // A later count has corrected the shelf already.
@@ -87,12 +102,20 @@ const StaffStep* last_step(const OrderView& order) {
 
 void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, const OrderView& before,
                  const OrderView& after) {
+    std::vector<StockDelta> unassigned = entry.stock;
     for (std::size_t i = 0; i < before.lines.size(); ++i) {
         const OrderLine &former = before.lines[i], &line = after.lines[i];
         StepLine moved{line.item, former.left() - line.left(), line.unsupplied - former.unsupplied,
                        copies_put_aside(after, line) - copies_put_aside(before, former)};
-        for (const StockDelta& change : entry.stock)
-            moved.shelf += change.item == line.item ? change.delta : 0;
+        moved.line = before.line_at(i);
+        if (const auto change = std::ranges::find(unassigned, line.item, &StockDelta::item);
+            change != unassigned.end()) {
+            const bool is_last = before.next_of_item(i) == before.lines.size();
+            const std::int64_t part =
+                is_last ? change->delta : std::min(change->delta, moved.returned - moved.shelf);
+            moved.shelf += part;
+            change->delta -= part;
+        }
         for (const QueueDelta& change : entry.queue_deltas())
             moved.orderable += change.item == line.item ? change.orderable : 0;
         if (moved.shelf < 0) moved.ahead = copies_ahead(catalog, line.item, before.number);
@@ -125,8 +148,16 @@ bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& ord
     if (undone.type == entry_type::order_adjusted && !order.adjustments.empty())
         undone.adjustment = order.adjustments.back();
     entry.step = step;
-    return std::ranges::all_of(
-        order.lines, [&](const OrderLine& line) { return restore_line(catalog, entry, order, line, step); });
+    const StaffStep merged = by_item(step);
+    for (std::size_t i = 0; i < order.lines.size(); ++i) {
+        OrderLine line = order.lines[i];
+        if (order.index_of(line.item) != i) continue;
+        for (std::size_t next = order.next_of_item(i); next < order.lines.size();
+             next = order.next_of_item(next))
+            line.quantity += order.lines[next].left();
+        if (!restore_line(catalog, entry, order, line, merged)) return false;
+    }
+    return true;
 }
 
 } // namespace bookstore::shop

@@ -27,7 +27,7 @@ std::int64_t leaving_copies(const Entry& entry, const OrderLine& line) {
     if (entry.type == entry_type::order_cancelled) return line.waiting;
     if (entry.type == entry_type::order_allocated)
         return entry.stock.front().item == line.item ? -entry.stock.front().delta : 0;
-    const auto back = std::ranges::find(entry.returned, line.item, &Line::item);
+    const auto back = std::ranges::find(entry.returned, line.item, &ReturnedLine::item);
     if (back == entry.returned.end()) return 0;
     // Without restocking, the staff means the copies that have come, such as a damaged one.
     return std::clamp<std::int64_t>(back->quantity - (entry.stock.empty() ? line.on_shelf() : 0), 0,
@@ -155,7 +155,7 @@ std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const 
     base::WallTime start = std::max(entry.at, order.at);
     for (const OrderLine& line : order.lines) {
         const StoredBook* book = catalog.inventory.find(line.item);
-        const auto back = std::ranges::find(entry.returned, line.item, &Line::item);
+        const auto back = std::ranges::find(entry.returned, line.item, &ReturnedLine::item);
         const bool stays = line.left() > (back == entry.returned.end() ? 0 : back->quantity);
         if (catalog.rules_level() < 12 || book == nullptr || !stays) continue;
         // At noon in UTC, the day has begun in every time zone.

@@ -60,6 +60,9 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::
 void note_state_before(Payment& payment, const OrderView& order);
 /// Adjustment::lowers; empty if all adjustments together would exceed the price.
 Charges lowered_by(const Adjustment& adjustment, const OrderView& order);
+/// The money that stays charged for returned copies. The shop does not owe it.
+std::int64_t kept_money(const OrderView& order);
+
 /// A refund may not record it.
 std::string method_of(const OrderView& order, const Refund& refund);
 /// Divides a refund among the methods by which the money came, beginning with the last payment.
@@ -73,6 +76,9 @@ std::int64_t further_tax(const OrderView& order);
 bool waits_without_money(const OrderView& order);
 
 // ---- order_view.cpp ----
+
+/// The copies of each line in `returned`, which OrderView::lines_for() has given.
+std::vector<std::int64_t> copies_by_line(const OrderView& order, const std::vector<ReturnedLine>& returned);
 
 /// See StaffStep::basis. Orders store these sums, so their list must stay as it is.
 std::vector<std::int64_t> basis_of(const OrderView& order, const StaffStep& step);

@@ -29,7 +29,7 @@ Charges prices_without(const OrderView& order, const Copies& gone) {
 
 /// The copies that had come back when the order was paid in full. Nothing: no payment has done that.
 std::optional<Copies> removed_before_payment(const OrderView& order) {
-    std::int64_t unnoted = order.received(); // from Stripe, or from below level 11
+    std::int64_t unnoted = order.received() + order.kept_surplus(); // from Stripe, or from below level 11
     std::optional<Copies> removed;
     for (const Payment& payment : order.payments) {
         if (payment.at != base::WallTime{}) unnoted -= payment.amount.value_or(0);
@@ -38,10 +38,19 @@ std::optional<Copies> removed_before_payment(const OrderView& order) {
     return unnoted >= order.total ? Copies(order.lines.size()) : removed;
 }
 
+/// An adjustment that names only its item fills that item's lines in their order.
 Charges named_adjustments(const OrderView& order) {
     Charges sums(order.lines.size() + 1);
-    for (const Adjustment& one : order.adjustments)
-        sums[charge_of(one.item, order)] -= one.write_off ? 0 : one.amount;
+    for (const Adjustment& one : order.adjustments) {
+        std::int64_t rest = one.write_off ? 0 : -one.amount;
+        std::size_t i = charge_of(one, order);
+        for (; one.line == 0 && order.next_of_item(i) < order.lines.size(); i = order.next_of_item(i)) {
+            const std::int64_t part = std::min(rest, shown_price(order, i) - sums[i]);
+            sums[i] += part;
+            rest -= part;
+        }
+        sums[i] += rest;
+    }
     return sums;
 }
 
@@ -76,15 +85,15 @@ std::int64_t forgiven(const OrderView& order, const Purposes& purposes) {
 
 // ---- The purposes of refunds ----
 
-/// Gives `amount` of the newest refunds a purpose: see RefundPart::item.
-void earmark(Purposes& purposes, const OrderView& order, ItemId item, std::int64_t amount) {
+/// Gives `amount` of the newest refunds a purpose: see part_for().
+void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int64_t amount) {
     for (const Refund& refund : order.refunds | std::views::reverse) {
         if (amount <= 0) return;
         std::int64_t free = refund.amount;
         for (const RefundPart& part : purposes.refunds)
             free -= part.refund == refund.id ? part.amount : 0;
         if (free <= 0) continue;
-        part_for(purposes, refund, item).amount += std::min(free, amount);
+        part_for(purposes, order, refund, i).amount += std::min(free, amount);
         amount -= free;
     }
 }
@@ -137,9 +146,9 @@ Charges remove_copies(Purposes& purposes, const OrderView& before, const OrderVi
 }
 
 /// A discount beyond the price of the copies that are left lowers the money kept for returned ones.
-void add_discount(Purposes& purposes, const OrderView& order, const Adjustment& adjustment) {
-    Charges wanted = purposes.discounts;
-    wanted[charge_of(adjustment.item, order)] -= adjustment.amount;
+void add_discount(Purposes& purposes, const OrderView& before, const OrderView& order) {
+    const Charges wanted =
+        plus(purposes.discounts, plus(named_adjustments(order), named_adjustments(before), -1));
     purposes.discounts = lesser(wanted, shown_prices_of_rest(order));
     const Charges beyond = plus(with_tax(order, wanted), with_tax(order, purposes.discounts), -1);
     purposes.kept = plus(purposes.kept, lesser(beyond, free_kept(purposes)), -1);
@@ -152,11 +161,6 @@ Copies returned_copies(const OrderView& order) {
     std::ranges::transform(order.lines, copies.begin(),
                            [](const OrderLine& line) { return line.returned.value_or(0); });
     return copies;
-}
-
-std::size_t charge_of(ItemId item, const OrderView& order) {
-    return static_cast<std::size_t>(std::ranges::find(order.lines, item, &SoldLine::item) -
-                                    order.lines.begin());
 }
 
 std::int64_t shown_price(const OrderView& order, std::size_t i) {
@@ -213,18 +217,21 @@ std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole
     return part <= 0 ? 0 : apportion(amount, {part, std::max<std::int64_t>(whole - part, 0)}).front();
 }
 
-RefundPart& part_for(Purposes& purposes, const Refund& refund, ItemId item) {
+RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i) {
+    const ItemId item = i < order.lines.size() ? order.lines[i].item : ItemId{};
+    const std::int64_t line = i < order.lines.size() ? order.line_at(i) : 0;
     const auto same = std::ranges::find_if(purposes.refunds, [&](const RefundPart& part) {
-        return part.refund == refund.id && part.item == item && part.price == 0;
+        return part.refund == refund.id && part.item == item && part.line == line && part.price == 0;
     });
-    return same != purposes.refunds.end() ? *same
-                                          : purposes.refunds.emplace_back(RefundPart{refund.id, item});
+    return same != purposes.refunds.end()
+               ? *same
+               : purposes.refunds.emplace_back(RefundPart{.refund = refund.id, .item = item, .line = line});
 }
 
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts) {
     if (MUTANT("refunds-at-average-rate")) return;
     for (std::size_t i = 0; i < order.lines.size(); ++i)
-        earmark(purposes, order, order.lines[i].item, amounts[i]);
+        earmark(purposes, order, i, amounts[i]);
     purposes.kept = plus(purposes.kept, amounts, -1);
 }
 
@@ -281,7 +288,7 @@ Purposes purposes_of(const OrderView& order) {
                       returned_by_totals(order)};
     const std::int64_t reduction = std::max<std::int64_t>(reduction_by_totals(order), 0);
     pay_for_copies(purposes, order, part_of(reduction, purposes.kept));
-    earmark(purposes, order, {}, granted_refunds(order) - reduction);
+    earmark(purposes, order, order.lines.size(), granted_refunds(order) - reduction);
     return purposes;
 }
 
@@ -291,7 +298,9 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     Purposes purposes = present_purposes(before);
     const std::int64_t former_bill = bill_of(before, purposes);
     if (!entry.returned.empty()) returned = remove_copies(purposes, before, after);
-    if (entry.adjustment && !entry.adjustment->write_off) add_discount(purposes, after, *entry.adjustment);
+    if (!entry.returned.empty() && entry.reason == entry_reason::owed)
+        purposes.kept = plus(purposes.kept, std::exchange(returned, {}), -1);
+    if (entry.adjustment && !entry.adjustment->write_off) add_discount(purposes, before, after);
     if (entry.adjustment && entry.adjustment->write_off) note_write_off(purposes, before, *entry.adjustment);
     const std::int64_t fall = std::max<std::int64_t>(former_bill - bill_of(after, purposes), 0);
     const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
@@ -322,7 +331,7 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     if ((entry.type == entry_type::order_unpaid || before.is_unpaid()) && !was_paid_in_full(after) &&
         debt + write_offs_left(after, purposes) < 0)
         repaid = goodwill + std::exchange(purposes.goodwill_for_tax, 0);
-    earmark(purposes, after, {}, std::min(repaid, goodwill_of(after, purposes)));
+    earmark(purposes, after, after.lines.size(), std::min(repaid, goodwill_of(after, purposes)));
     pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), free_kept(purposes)));
     if (refund > 0 || goodwill_of(after, purposes) > 0) deduct_tax_from_refund(purposes, after);
     if (entry.type == entry_type::order_unpaid && !was_paid_in_full(after))
@@ -373,20 +382,28 @@ void note_state_before(Payment& payment, const OrderView& order) {
 
 Charges lowered_by(const Adjustment& adjustment, const OrderView& order) {
     if (adjustment.write_off) return apportion(-adjustment.amount, order.charges);
-    const std::size_t i = charge_of(adjustment.item, order);
-    if (-adjustment.amount > shown_price(order, i) - named_adjustments(order)[i]) return {};
+    if (-adjustment.amount > order.total) return {}; // the sums below cannot overflow
     OrderView after = order;
     after.adjustments.push_back(adjustment);
+    const Charges sums = named_adjustments(after);
+    for (std::size_t i = 0; i < sums.size(); ++i)
+        if (sums[i] > shown_price(order, i)) return {};
     return plus(adjusted_amounts(after), adjusted_amounts(order), -1);
 }
 
-std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned, bool purposes) {
+std::int64_t kept_money(const OrderView& order) {
+    return order.by_totals && !order.is_cancelled() ? sum_of(free_kept(present_purposes(order))) : 0;
+}
+
+std::int64_t suggested_refund(OrderView order, const std::vector<ReturnedLine>& returned,
+                              std::uint64_t level) {
     const OrderView before = order;
-    for (OrderLine& line : order.lines)
-        if (const auto back = std::ranges::find(returned, line.item, &Line::item); back != returned.end())
-            line.returned = std::min(line.returned.value_or(0) + back->quantity, line.quantity);
+    const Copies copies = copies_by_line(order, returned);
+    for (std::size_t i = 0; i < copies.size(); ++i)
+        if (OrderLine& line = order.lines[i]; copies[i] > 0)
+            line.returned = std::min(line.returned.value_or(0) + copies[i], line.quantity);
     Charges fair = rest_by_totals(order);
-    if (order.purposes || (purposes && order.by_totals)) {
+    if (order.purposes || (level >= 12 && order.by_totals)) {
         Entry entry;
         entry.returned = returned;
         Charges kept;
@@ -394,7 +411,9 @@ std::int64_t suggested_refund(OrderView order, const std::vector<Line>& returned
         fair = lesser(charges_by_purposes(order, after), agreed_prices(order, after));
     }
     if (order.withdrawn_at && !has_copies(order)) fair.back() = 0;
-    return std::max<std::int64_t>(refund_max(order) - sum_of(fair), 0);
+    const std::int64_t for_others =
+        level >= 13 && copies_left(order) < copies_left(before) ? kept_money(before) : 0;
+    return std::max<std::int64_t>(refund_max(order) - sum_of(fair) - for_others, 0);
 }
 
 std::string method_of(const OrderView& order, const Refund& refund) {

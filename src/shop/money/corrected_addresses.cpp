@@ -37,7 +37,7 @@ void set_kept(Purposes& purposes, const OrderView& order, std::size_t i, const E
 } // namespace
 
 void keep_again(Purposes& purposes, const OrderView& order, const RefundPart& part, std::int64_t amount) {
-    const std::size_t i = charge_of(part.item, order);
+    const std::size_t i = charge_of(part, order);
     const std::int64_t price = ordered_prices(order)[i];
     if (part.price == 0 || part.price == price) {
         purposes.kept[i] += amount;
@@ -49,7 +49,7 @@ void keep_again(Purposes& purposes, const OrderView& order, const RefundPart& pa
 }
 
 void note_write_off(Purposes& purposes, const OrderView& order, const Adjustment& write_off) {
-    if (order.added_tax.empty()) return;
+    if (order.added_tax.empty() || write_off.surplus > 0) return;
     ForgivenBill bill{returned_copies(order), purposes.discounts};
     bill.rest = price_of(bill, order) - write_offs_left(order, purposes) + write_off.amount;
     purposes.forgiven_bill = std::move(bill);
@@ -78,15 +78,14 @@ void deduct_tax_from_refund(Purposes& purposes, const OrderView& order) {
     if (sum_of(free_kept(purposes)) > 0 || order.refunds.empty()) return;
     for (std::size_t i = 0; i < order.lines.size(); ++i)
         if (purposes.kept[i] > 0)
-            part_for(purposes, order.refunds.back(), order.lines[i].item).deducted +=
-                std::exchange(purposes.kept[i], 0);
+            part_for(purposes, order, order.refunds.back(), i).deducted += std::exchange(purposes.kept[i], 0);
     purposes.kept_for_tax.clear();
 }
 
 void undo_deduction(Purposes& purposes, const OrderView& order) {
     for (RefundPart& part : purposes.refunds)
         if (part.deducted > 0 && part.refund == order.refunds.back().id)
-            purposes.kept[charge_of(part.item, order)] += std::exchange(part.deducted, 0);
+            purposes.kept[charge_of(part, order)] += std::exchange(part.deducted, 0);
 }
 
 Purposes with_tax_paid(Purposes purposes, const OrderView& order) {
@@ -117,7 +116,7 @@ Purposes after_correction(const Purposes& former, const OrderView& before, const
         set_kept(purposes, after, i, uncorrected_charge(before, former, i));
     for (RefundPart& part : purposes.refunds)
         if (part.price == 0 && part.item != ItemId{})
-            part.price = ordered_prices(before)[charge_of(part.item, before)];
+            part.price = ordered_prices(before)[charge_of(part, before)];
     // A bill that was refunded or written off in full before the corrections has no tax.
     if (!former.tax_fall && sum_of(before.charges) == 0) {
         purposes.waived_tax = 0;

@@ -105,7 +105,8 @@ std::string subaccount(const OrderView& order, const std::string& rate) {
 /// Adds the order's position, whose amounts add up to 0.
 void add_position(Accounts& accounts, const OrderView& order, const std::string& method, std::int64_t sign) {
     const std::int64_t balance = balance_of(order), money = order.refundable();
-    accounts["assets:" + method] += sign * money;
+    accounts["assets:" + method] += sign * (money + order.kept_surplus());
+    accounts["income:surplus"] -= sign * order.kept_surplus();
     if (order.prepays) {
         // A dispute may take more than the shop had left.
         const std::int64_t loss = std::clamp<std::int64_t>(-money, 0, order.charged_back());
@@ -173,7 +174,7 @@ std::vector<Share> by_rate(const OrderView& order, Basis basis) {
         share.rate = parts[r].rate;
         share.shipping_tax = share.shipping == share.gross ? share.tax : tax_at(share.rate, share.shipping);
     }
-    if (const std::int64_t surplus = order.refundable() - sum_of(amounts);
+    if (const std::int64_t surplus = order.refundable() + order.kept_surplus() - sum_of(amounts);
         basis == Basis::paid && surplus != 0)
         (shares.back().rate.empty() ? shares.back() : shares.emplace_back()).gross += surplus;
     return shares;
@@ -204,7 +205,9 @@ std::vector<Share> by_line(const OrderView& order, Basis basis) {
         shares[i] = {line.item, line.tax_rate.empty() ? only_rate : line.tax_rate,
                      kept_copies(order, line, basis), amounts[i], taxes[i]};
     }
-    shares.back().gross = amounts.back() + (basis == Basis::paid ? order.refundable() - sum_of(amounts) : 0);
+    shares.back().gross =
+        amounts.back() +
+        (basis == Basis::paid ? order.refundable() + order.kept_surplus() - sum_of(amounts) : 0);
     shares.back().tax = taxes.back();
     return shares;
 }
@@ -271,9 +274,11 @@ std::vector<std::string> flags_of(const OrderView& order) {
     const bool is_repaid = order.by_totals ? sum_of(order.charges) <= order.charged_back() &&
                                                  (order.total > 0 || !has_copies(order))
                                            : order.returns_since_withdrawal > 0 || !has_copies(order);
-    if (order.withdrawn_at && !order.is_cancelled() && !is_repaid) flags.emplace_back("withdrawn");
+    if (order.withdrawn_at && !order.withdrawal_settled_at && !order.is_cancelled() && !is_repaid)
+        flags.emplace_back("withdrawn");
     const bool is_due = order.by_totals && !order.lapsed &&
-                        (order.is_cancelled() || std::ranges::any_of(order.lines, &OrderLine::unsupplied));
+                        (order.is_cancelled() || order.owed_returns > 0 ||
+                         std::ranges::any_of(order.lines, &OrderLine::unsupplied));
     if (owes && !failed) flags.emplace_back(is_due ? "refund_due" : "overpaid");
     if (!order.is_unpaid() && further_tax(order) > 0 && balance_of(order) > order.unexplained)
         flags.emplace_back("underpaid");

@@ -12,8 +12,10 @@ using Copies = std::vector<std::int64_t>; ///< for each line
 // ---- charges.cpp ----
 
 Copies returned_copies(const OrderView& order);
-/// The position of its charge; without an item, that of the shipping.
-std::size_t charge_of(ItemId item, const OrderView& order);
+/// The position of the charge that a record names; without an item, that of the shipping.
+std::size_t charge_of(const auto& named, const OrderView& order) {
+    return order.index_of(named.item, named.line);
+}
 /// As the order shows it: without the tax on top.
 std::int64_t shown_price(const OrderView& order, std::size_t i);
 /// The prices of the copies that are left, and of the shipping, after their discounts.
@@ -31,8 +33,9 @@ std::int64_t price_of(const ForgivenBill& bill, const OrderView& order);
 std::int64_t write_offs_left(const OrderView& order, const Purposes& purposes);
 /// The share `part` / `whole` of `amount`, and at most all of it.
 std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole);
-/// Adds it if it is missing under the present tax.
-RefundPart& part_for(Purposes& purposes, const Refund& refund, ItemId item);
+/// The part for charge `i`; that of the shipping stands for a debt. Adds it if it is missing under the
+/// present tax.
+RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i);
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts);
 /// Up to `most` of the goodwill that has repaid a lower tax is goodwill again.
 void free_goodwill(Purposes& purposes, std::int64_t most);

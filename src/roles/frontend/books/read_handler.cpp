@@ -79,7 +79,7 @@ bool ReadHandler::shows_copies(const shop::Line& line) const {
     const auto* cached = cache_.peek(Query::of(Query::Shape::book, number(line.item)).cache_key());
     if (cached == nullptr || cached->status != 200) return false;
     const auto book = record::own_json<shop::Book>(cached->body);
-    return book.listed && book.stock >= line.quantity;
+    return book.is_public() && book.stock >= line.quantity;
 }
 
 Checking<ReadHandler::Found> ReadHandler::find(const Query& query, base::TimePoint deadline,

@@ -119,6 +119,23 @@ struct NewCheckout : Cart<CheckoutLine> {
     }
 };
 
+/// POST /v1/sales.
+struct NewSale : shop::SellAtCounter {
+    static constexpr auto fields() { return record::slice<0, request_fields>(SellAtCounter::fields()); }
+};
+
+/// The answer to POST /v1/sales?dry_run=true.
+struct PricedSale {
+    std::vector<shop::OrderLine> lines;
+    std::vector<shop::TaxPart> tax;
+    std::int64_t total = 0;
+
+    static constexpr auto fields() {
+        return list(field("lines", &PricedSale::lines), field("tax", &PricedSale::tax),
+                    field("total", &PricedSale::total));
+    }
+};
+
 struct ShownCheckout : shop::CheckoutTerms {
     shop::EntryNumber id{};
     std::string key, status;

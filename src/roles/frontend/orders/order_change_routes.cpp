@@ -3,6 +3,7 @@
 #include <boost/algorithm/string/split.hpp>
 
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 
@@ -45,12 +46,36 @@ Checked<void> set_time(shop::Payment& payment, const std::string& time_zone, bas
     return {};
 }
 
+/// Sets the rates of the order's place, which must have the command's class.
+Checking<void> add_tax_rates(const RouteContext& context, shop::ChangeOrder& command,
+                             base::TimePoint deadline) {
+    const ReadOrder wanted{.number = command.order, .with_customer = true};
+    CO_TRY(found, co_await context.link.read(wanted, deadline));
+    if (!found.order) co_return unknown_order();
+    CO_TRY(view, co_await context.settings.read(deadline));
+    const std::string place = found.order->tax_place().value_or("");
+    shop::Destination to = destination_of(found.customer.value_or(shop::Customer()));
+    if (place.empty() || to.country != place.substr(0, 2)) // the address may be erased
+        to = {place.substr(0, 2), place.substr(std::min<std::size_t>(place.size(), 3))};
+    const auto tariff = tariff_for(view->settings, "", to);
+    if (!tariff.value) co_return http::problem(400, tariff.problem);
+    const std::vector<shop::TaxRate>& rates = tariff.value->rates;
+    const std::string known = rates.empty() ? "" : rate_of(command.text, rates).tax_class;
+    if (base::lower_ascii(known) != base::lower_ascii(command.text))
+        co_return http::problem(400, "tax_class must be one of the classes in the setting taxes");
+    command.tariff = tariff.value;
+    co_return Checked<void>();
+}
+
 Handling change_order(const RouteContext& context, const http::Request& request, shop::ChangeOrder command,
                       int status) {
     using enum shop::ChangeOrder::Action;
     CO_CHECK(prepare_change(context, request, command));
-    // An order that opens again gets a new invoice.
-    if ((command.action == pay || command.action == undo) && command.opens_account) {
+    if (command.action == correct_tax_class)
+        CO_CHECK(co_await add_tax_rates(context, command, request.deadline));
+    // An order that opens again, or gets other rates, gets a new invoice.
+    if ((command.action == pay || command.action == undo || command.action == correct_tax_class) &&
+        command.opens_account) {
         CO_TRY(view, co_await context.settings.read(request.deadline));
         command.issuer = issuer_of(view->settings, command.terms.author.at);
         if (command.payment)
@@ -148,26 +173,35 @@ struct RefundPath : OrderPath {
     }
 };
 
-/// The copies that would come back: ?lines=3:2,5:1. Without the parameter, all that are left.
+/// The copies that would come back: ?lines=3:2,5:1 by item, or ?line=1:2,2:1 by line. Without either, all
+/// that are left.
 struct PlannedReturn : OrderPath {
-    std::optional<std::vector<shop::Line>> lines;
+    std::optional<std::vector<shop::ReturnedLine>> lines;
     // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): as above
     void read(http::Parameters& given) {
         OrderPath::read(given);
-        const auto text = given.text({"lines"});
+        read_copies(given, "lines");
+        read_copies(given, "line");
+    }
+
+private:
+    void read_copies(http::Parameters& given, const std::string& name) {
+        const auto text = given.text({name});
         if (!text) return;
-        std::vector<shop::Line>& all = lines.emplace();
+        std::vector<shop::ReturnedLine>& all = lines ? *lines : lines.emplace();
         std::vector<std::string> words;
         if (!text->empty()) boost::split(words, *text, [](char c) { return c == ','; });
         for (const std::string_view word : words) {
             const std::size_t colon = std::min(word.find(':'), word.size());
             const auto quantity =
                 colon == word.size() ? 1 : json::parse_positive(word.substr(colon + 1)).value_or(0);
-            all.push_back({shop::ItemId{json::parse_positive(word.substr(0, colon)).value_or(0)},
-                           static_cast<std::int64_t>(quantity)});
+            const std::uint64_t id = json::parse_positive(word.substr(0, colon)).value_or(0);
+            all.push_back({shop::ItemId{name == "line" ? 0 : id}, static_cast<std::int64_t>(quantity),
+                           static_cast<std::int64_t>(name == "line" ? id : 0)});
         }
         if (record::check(shop::Return{lines}))
-            given.refuse("lines", "must be items with their copies, such as 3:2,5:1, or empty");
+            given.refuse(name, std::string(name == "line" ? "must be lines" : "must be items") +
+                                   " with their copies, such as 3:2,5:1, or empty");
     }
 };
 
@@ -176,9 +210,15 @@ Handling suggest_refund(const RouteContext& context, http::Request& request, Pla
     CO_TRY(found, co_await context.link.read(wanted, request.deadline));
     const std::optional<shop::OrderView>& order = found.order;
     if (!order) co_return unknown_order();
-    const std::vector<shop::SoldLine> all(order->lines.begin(), order->lines.end());
-    co_return json::SuggestedRefund{shop::suggested_refund(
-        *order, planned.lines.value_or(shop::lines_asked(all)), context.levels.has(12))};
+    std::vector<shop::ReturnedLine> copies = planned.lines.value_or(std::vector<shop::ReturnedLine>());
+    for (std::size_t i = 0; i < order->lines.size() && !planned.lines; ++i)
+        copies.push_back({order->lines[i].item, order->lines[i].quantity, order->line_at(i)});
+    std::erase_if(copies, [&](const shop::ReturnedLine& one) {
+        return one.line == 0 && order->index_of(one.item) == order->lines.size();
+    });
+    const auto named = order->lines_for(copies);
+    if (!named) co_return refusal_response(shop::Refused{shop::Refused::Reason::not_in_order}.refusal());
+    co_return json::SuggestedRefund{shop::suggested_refund(*order, *named, context.levels.of_both())};
 }
 
 struct PaymentsAfter : FindStrayPayments {

@@ -46,7 +46,7 @@ boost::asio::awaitable<std::string> PageReader::read_json(Query query, Part part
 
 boost::asio::awaitable<void> PageReader::read_book(std::uint64_t item) {
     co_await read(Query::of(Query::Shape::book, item), contents_.book, Part::main);
-    if (contents_.has_main && !contents_.book.listed) contents_ = PageContents{.status = 404};
+    if (contents_.has_main && !contents_.book.is_public()) contents_ = PageContents{.status = 404};
     if (contents_.status != 200) co_return;
     co_await read(Query::of(Query::Shape::variants, item), contents_.variants);
     co_await read(Query::of(Query::Shape::related, item, related_books), contents_.related);

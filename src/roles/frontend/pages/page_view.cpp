@@ -159,7 +159,7 @@ struct PageViewBuilder {
     ViewList cards(const std::vector<shop::Book>& books, std::size_t count_max = SIZE_MAX) const {
         ViewList all(memory);
         for (const shop::Book& book : books)
-            if (all.size() < count_max && book.listed && number(book.id) != address.number &&
+            if (all.size() < count_max && book.is_public() && number(book.id) != address.number &&
                 (!address.in_stock || book.stock != 0))
                 all.push_back(card(book));
         return all;

@@ -150,6 +150,7 @@ Handling save_settings(const RouteContext& context, http::Request& request, shop
             CO_CHECK(context.levels.check(*level));
         // An earlier release can read a region, but would ignore it.
         if (has_regional_tax(command.settings)) CO_CHECK(context.levels.check(11));
+        if (command.settings.lets_staff_take(shop::money_method::voucher)) CO_CHECK(context.levels.check(13));
         const auto outcome = co_await context.link.propose(std::move(proposed), request.deadline);
         if (!outcome && refusal && outcome.error() == base::Errc::invalid_argument)
             co_return std::move(*refusal);

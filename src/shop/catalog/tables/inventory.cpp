@@ -233,6 +233,10 @@ void Inventory::note_queue(ItemId item, std::int64_t waiting, std::int64_t order
     });
 }
 
+void Inventory::set_on_order(ItemId item, std::int64_t copies) {
+    books_.change(item, [&](StoredBook& book) { book.on_order = copies; });
+}
+
 void Inventory::renumber_changes(std::uint64_t last_known, std::uint64_t next) {
     shop_.changes = std::max(shop_.changes, next - 1);
     Books uncertain;
@@ -245,8 +249,8 @@ void Inventory::renumber_changes(std::uint64_t last_known, std::uint64_t next) {
 
 void Inventory::index(const StoredBook& stored, const Book& book) {
     const auto add_to = [&](ById& books) { books.insert(books.end(), &stored); }; // ids usually rise
-    add_to(book.listed ? listed_ : unlisted_);
-    if (book.listed) add_to(topics_[book.topic]);
+    add_to(stored.unlisted ? unlisted_ : listed_);
+    if (!stored.unlisted) add_to(topics_[book.topic]);
     if (!book.isbn.empty()) by_isbn_.emplace(isbn_key(book.isbn, edition_of(book)), book.id);
     if (!book.sku.empty()) by_sku_.emplace(base::hash64(spelling_key(book.sku)), book.id);
     if (const std::string key = title_spelling(book.title); key != base::lower_ascii(book.title))
@@ -257,8 +261,8 @@ void Inventory::index(const StoredBook& stored, const Book& book) {
 
 void Inventory::leave_indexes(const StoredBook& stored) {
     const Book book = stored.book();
-    (book.listed ? listed_ : unlisted_).erase(book.id);
-    if (book.listed) {
+    (stored.unlisted ? unlisted_ : listed_).erase(book.id);
+    if (!stored.unlisted) {
         const auto topic = topics_.find(book.topic);
         topic->second.erase(book.id);
         if (topic->second.empty()) topics_.erase(topic);
@@ -286,7 +290,7 @@ void Inventory::check_invariants() const {
         const Book book = stored.book();
         INVARIANT(!record::check(stored) && !record::check(book) && book.change_number <= shop_.changes);
         INVARIANT(change_numbers.insert(book.change_number).second);
-        const ById& by_id = book.listed ? listed_ : unlisted_;
+        const ById& by_id = stored.unlisted ? unlisted_ : listed_;
         INVARIANT(by_id.contains(book.id) && *by_id.find(book.id) == &stored);
         INVARIANT(by_name_.contains(std::pair(name_key(book, !book.isbn.empty()), book.id)));
         INVARIANT(book.sku.empty() || with_sku(book.sku) != nullptr);

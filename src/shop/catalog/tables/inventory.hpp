@@ -93,6 +93,9 @@ public:
     /// Sets `waiting`, and adds to `orderable` as far as it can. Does nothing for an unknown or unchanged
     /// book.
     void note_queue(ItemId item, std::int64_t waiting, std::int64_t orderable_delta);
+    /// Keeps the change number. The entry raises it through the book's delta.
+    void set_on_order(ItemId item, std::int64_t copies);
+
     /// See RenumberChanges.
     void renumber_changes(std::uint64_t last_known, std::uint64_t next);
 

@@ -1,0 +1,101 @@
+#pragma once
+/// \file
+/// A sale at the counter, and its discounts (docs/design/checkout.md).
+
+#include <bookstore/shop/change_terms.hpp>
+#include <bookstore/shop/checkout.hpp>
+
+namespace bookstore::shop {
+
+/// Has one of its members. It includes the tax if the shop's prices do.
+struct Discount {
+    std::string percent = {};                ///< "10", "12.5"
+    std::optional<std::int64_t> amount = {}; ///< for all copies together
+
+    static constexpr auto fields() {
+        return list(field("percent", &Discount::percent, {.max = 20, .optional = true}),
+                    field("amount", &Discount::amount, {.min = 0, .optional = true}));
+    }
+    bool operator==(const Discount&) const = default;
+
+    record::Problem problem() const;
+};
+
+/// Copies with one price.
+struct PricedCopies {
+    std::size_t origin = 0; ///< the caller's index of their line
+    std::int64_t quantity = 0, cost = 0;
+};
+
+/// Divides a valid discount among the copies by largest remainder, in proportion to their prices. Copies of
+/// one origin that then differ become two elements. Nothing if the discount exceeds the price.
+std::optional<std::vector<PricedCopies>> discounted(const std::vector<PricedCopies>& copies,
+                                                    const Discount& discount);
+
+struct SaleLine {
+    ItemId item{};
+    std::int64_t quantity = 1;
+    std::optional<std::int64_t> cost = {}; ///< of one copy; nothing: the list price
+    std::optional<Discount> discount = {};
+
+    static constexpr auto fields() {
+        return list(field("item", &SaleLine::item, item_rules),
+                    field("quantity", &SaleLine::quantity,
+                          {.min = 1, .max = base::limits::quantity_max, .optional = true}),
+                    field("cost", &SaleLine::cost, {.min = 0, .max = amount_max, .optional = true}),
+                    field("discount", &SaleLine::discount, {.optional = true}));
+    }
+    bool operator==(const SaleLine&) const = default;
+};
+
+struct Tender {
+    static constexpr std::int64_t count_max = 20; ///< of one sale
+
+    std::string method;                      ///< a money_method
+    std::optional<std::int64_t> amount = {}; ///< nothing: the rest
+
+    static constexpr auto fields() {
+        return list(field("method", &Tender::method),
+                    field("amount", &Tender::amount, {.min = 0, .optional = true}));
+    }
+    bool operator==(const Tender&) const = default;
+
+    record::Problem problem() const { return problem_with_method(method); }
+};
+
+/// Places an order, pays it and hands it over, or does none of that. Outcome: Sold, whose `entry` is the
+/// sale's last. A repetition gets AlreadySold, and the caller compares its request as for Reserve.
+struct SellAtCounter {
+    static constexpr std::uint64_t feature_level = 13;
+    static constexpr std::size_t request_fields = 5; ///< the first ones are the body of POST /v1/sales
+
+    std::vector<SaleLine> lines;
+    std::optional<Discount> discount = {}; ///< follows those of the lines
+    std::vector<Tender> payments = {};
+    std::optional<std::int64_t> tendered = {}; ///< the cash that was handed over
+    std::optional<std::int64_t> expected_total = {};
+
+    Tariff tariff = {};
+    std::string currency = {};
+    PlacedUnder settings = {};          ///< the outcome is NotReady unless the catalog has this version
+    std::optional<Issuer> invoice = {}; ///< the order gets an invoice
+    ChangeTerms terms = {};             ///< has a key
+
+    static constexpr auto fields() {
+        using S = SellAtCounter;
+        constexpr record::Rules amount{.min = 0, .optional = true}, own{.read_only = true};
+        return list(
+            field("lines", &S::lines, lines_rules), field("discount", &S::discount, {.optional = true}),
+            field("payments", &S::payments, {.max = Tender::count_max, .optional = true}),
+            field("tendered", &S::tendered, amount), field("expected_total", &S::expected_total, amount),
+            field("tariff", &S::tariff, own), field("currency", &S::currency, own),
+            field("settings", &S::settings, own), field("invoice", &S::invoice, own), &S::terms);
+    }
+    bool operator==(const SellAtCounter&) const = default;
+
+    record::Problem problem() const;
+    /// Whether it repeats the request that made `reservation`.
+    bool has_made(const Reservation& reservation) const;
+};
+
+} // namespace bookstore::shop

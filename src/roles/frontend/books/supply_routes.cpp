@@ -1,0 +1,109 @@
+// The books to reorder, and orders to suppliers.
+
+#include <bookstore/base/time_zone.hpp>
+
+#include "roles/frontend/orders/sales_report.hpp"
+#include "roles/frontend/routes.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+struct ReorderFilter : FindSupplies {
+    void read(http::Parameters& given) {
+        read_after(given, after, "an item number");
+        limit = base::limits::page_books_default;
+        given.number("limit", limit, {.max = base::limits::page_books_max});
+        given.flag("all", all);
+    }
+};
+
+using SoldCopies = std::map<shop::ItemId, std::int64_t>;
+
+/// The copies of the books after `after` in the sales report of the last 30 days, with today.
+Checking<SoldCopies> recent_sales(const RouteContext& context, shop::ItemId after, base::TimePoint deadline) {
+    constexpr std::chrono::days earlier_days{29};
+    CO_TRY(view, co_await context.settings.read(deadline));
+    const std::string& time_zone = view->settings.time_zone;
+    ReportRequest days;
+    days.by = "book";
+    days.last =
+        base::parse_day(base::local_day(context.node.scheduler.wall_now(), time_zone)).value_or(days.last);
+    days.first = days.last - earlier_days;
+    ReadSales wanted{days.scope(time_zone)};
+    wanted.by = days.by;
+    SoldCopies sold;
+    for (std::optional next = shop::ItemId{number(after) + 1}; next;) {
+        wanted.first = *next;
+        CO_TRY(page, co_await context.link.ask(method::read_sales, wanted, deadline));
+        for (const SalesPart& part : page.parts)
+            sold[part.item] += part.figures.copies;
+        next = page.next;
+    }
+    std::erase_if(sold, [](const auto& book) { return book.second <= 0; });
+    co_return sold;
+}
+
+Handling list_reorder(const RouteContext& context, http::Request& request, ReorderFilter filter) {
+    CO_TRY(sold, co_await recent_sales(context, filter.after, request.deadline));
+    for (const auto& book : sold)
+        filter.sold.push_back(book.first);
+    const base::Scheduler& clock = context.node.scheduler;
+    const base::TimePoint stop = request.deadline - (request.deadline - clock.now()) / 2;
+    ReorderPage found;
+    do {
+        filter.after = found.next.value_or(filter.after);
+        CO_TRY(page, co_await context.link.ask(method::find_supplies, filter, request.deadline));
+        filter.limit -= page.books.size();
+        found.books.insert(found.books.end(), page.books.begin(), page.books.end());
+        found.next = page.next;
+    } while (found.next && filter.limit > 0 && clock.now() < stop);
+    for (ReorderedBook& book : found.books)
+        if (const auto copies = sold.find(book.item); copies != sold.end()) book.sold = copies->second;
+    co_return Reply(found).with("Cache-Control", "no-store");
+}
+
+Handling show_supply(const RouteContext& context, http::Request& request, BookQuery path) {
+    const FindSupplies wanted{shop::ItemId{path.item - 1}, 1, true};
+    CO_TRY(found, co_await context.link.ask(method::find_supplies, wanted, request.deadline));
+    if (found.books.empty() || number(found.books.front().item) != path.item)
+        co_return refusal_response(shop::UnknownItem{shop::ItemId{path.item}}.refusal());
+    const Supply& supply = found.books.front();
+    co_return Reply(supply)
+        .with("ETag", entity_tag(found.books.front().version))
+        .with("Cache-Control", "no-store");
+}
+
+Handling edit_supply(const RouteContext& context, http::Request& request, BookQuery path,
+                     record::Patch<json::SupplyEdit> patch) {
+    if (patch.members.empty())
+        co_return http::problem(400, "name at least one of supplier, minimum and on_order");
+    shop::EditBook edit{shop::ItemId{path.item}, {}};
+    static_cast<shop::Book&>(edit.patch.values) = static_cast<const shop::Book&>(patch.values);
+    edit.patch.members = patch.members;
+    shop::CatalogCommand command = std::move(edit);
+    Reply changed = co_await propose_change(context.changes, request, std::move(command));
+    if (changed.status != 200) co_return changed;
+    co_return co_await show_supply(context, request, std::move(path));
+}
+
+Handling order_from_supplier(const RouteContext& context, http::Request& request,
+                             shop::OrderFromSupplier order) {
+    shop::CatalogCommand command = order;
+    Reply changed = co_await propose_change(context.changes, request, std::move(command));
+    if (changed.status != 200) co_return changed;
+    co_return Reply(order, 201);
+}
+
+} // namespace
+
+void supply_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    constexpr RouteRules rules{http::Access::administrator, shop::OrderFromSupplier::feature_level};
+    const auto route = routes.of(context);
+    route(get, "/v1/reorder", rules, &list_reorder);
+    route(get, "/v1/books/{id}/supply", rules, &show_supply);
+    route(patch, "/v1/books/{id}/supply", {rules.access, rules.level, BodyType::merge_patch}, &edit_supply);
+    route(post, "/v1/supplier-orders", rules, &order_from_supplier);
+}
+
+} // namespace bookstore::roles::frontend

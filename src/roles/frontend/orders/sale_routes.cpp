@@ -1,0 +1,80 @@
+// Sales at the counter.
+
+#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/orders/order_routes.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+struct SaleOptions {
+    bool dry_run = false;
+
+    void read(http::Parameters& given) { given.flag("dry_run", dry_run); }
+};
+
+Handling price_sale(const RouteContext& context, shop::SellAtCounter sale, base::TimePoint deadline) {
+    CO_TRY(outcome, co_await context.link.ask(method::quote_sale, sale, deadline));
+    const auto* quoted = std::get_if<shop::Quoted>(&outcome);
+    if (quoted == nullptr) co_return reservation_refusal(outcome);
+    shop::CheckoutTerms terms;
+    terms.sale.emplace().lines = quoted->quote.facts;
+    json::PricedSale priced{shop::lines_with_facts(quoted->quote.lines, terms), quoted->quote.tax,
+                            quoted->quote.total};
+    for (std::size_t i = 0; i < priced.lines.size(); ++i)
+        priced.lines[i].line = static_cast<std::int64_t>(i) + 1;
+    co_return priced;
+}
+
+/// Returns the read that gives the sale's order.
+Checking<ReadOrder> make_sale(const RouteContext& context, shop::SellAtCounter sale,
+                              base::TimePoint deadline) {
+    shop::CatalogCommand command = sale;
+    const auto outcome = co_await context.link.propose(std::move(command), deadline);
+    if (!outcome) co_return change_failure(outcome.error(), true);
+    if (const auto* sold = std::get_if<shop::Sold>(&*outcome))
+        co_return ReadOrder{sold->number, "", sold->entry};
+    const auto* repeated = std::get_if<shop::AlreadySold>(&*outcome);
+    if (repeated == nullptr) co_return reservation_refusal(*outcome);
+    const RecallReservation ordered{{}, repeated->number};
+    const auto found = co_await context.link.ask(method::recall_reservation, ordered, deadline);
+    // Empty after a gap in the journal. A refusal would make the clerk sell again.
+    if (!found || found->reservations.empty()) co_return change_failure(base::Errc::outcome_unknown, true);
+    if (!sale.has_made(found->reservations.front())) co_return refusal_response(shop::KeyReused().refusal());
+    co_return ReadOrder{repeated->number};
+}
+
+Handling sell_at_counter(const RouteContext& context, http::Request& request, json::NewSale body,
+                         SaleOptions options, shop::ChangeTerms terms) {
+    if (terms.expected) co_return http::problem(400, "A sale takes neither If-Match nor If-None-Match.");
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    const shop::Settings& settings = view->settings;
+    const auto tariff = tariff_for(settings, "", shop::Destination());
+    if (!tariff.value) co_return http::problem(400, tariff.problem);
+    shop::SellAtCounter sale = std::move(static_cast<shop::SellAtCounter&>(body));
+    sale.tariff = *tariff.value;
+    sale.currency = context.config.currency;
+    sale.settings.version = settings.version;
+    if (!settings.is_saved()) sale.settings.seller = static_cast<const shop::Seller&>(settings);
+    if (options.dry_run) co_return co_await price_sale(context, std::move(sale), request.deadline);
+
+    sale.terms = keyed_terms(context.node, request, std::move(terms));
+    if (settings.always_invoices()) sale.invoice = issuer_of(settings, sale.terms.at);
+    const std::string key = sale.terms.key;
+    auto made = co_await make_sale(context, std::move(sale), request.deadline);
+    if (!made) co_return http::Response(made.error()).with("Idempotency-Key", key);
+    auto found = co_await context.link.read(*made, request.deadline);
+    if (!found || !found->order)
+        co_return change_failure(base::Errc::outcome_unknown, true).with("Idempotency-Key", key);
+    co_return shown_order(context, std::move(*found), request, 201)
+        .with("Location", "/v1/orders/" + std::to_string(number(made->number)))
+        .with("Idempotency-Key", key);
+}
+
+} // namespace
+
+void sale_routes(Routes& routes, const RouteContext& context) {
+    routes.of(context)(http::Verb::post, "/v1/sales",
+                       {http::Access::administrator, shop::SellAtCounter::feature_level}, &sell_at_counter);
+}
+
+} // namespace bookstore::roles::frontend

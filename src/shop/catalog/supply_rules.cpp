@@ -1,0 +1,63 @@
+// Orders to suppliers, and the copies that are on order (docs/design/books.md).
+#include "shop/catalog/catalog.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+/// A surplus of one delivery counts against no later order.
+std::int64_t on_order_after(std::int64_t copies, const SupplyHistory::Change& next) {
+    return std::clamp<std::int64_t>(copies + next.copies, 0, amount_max);
+}
+
+} // namespace
+
+CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry entry) {
+    if (record::check(command)) return InvalidCommand{};
+    std::vector<StockDelta> ordered;
+    for (const auto& [item, quantity] : command.lines) {
+        const StoredBook* book = catalog.inventory.find(item);
+        if (book == nullptr) return UnknownItem{item};
+        if (book->untracked) return Refused{Refused::Reason::untracked};
+        const auto same = std::ranges::find(ordered, item, &StockDelta::item);
+        if (same == ordered.end()) entry.stock.push_back({item, 0}); // the book's history shows the entry
+        (same != ordered.end() ? *same : ordered.emplace_back(StockDelta{item})).delta += quantity;
+    }
+    entry.type = entry_type::supplier_ordered;
+    entry.supply = SupplyChange{std::move(ordered), command.supplier};
+    entry.of_several = true;
+    publish(catalog, entry);
+    return outcome_of(catalog, entry);
+}
+
+void note_delivery(const Catalog& catalog, Entry& entry, StockDelta copies, EntryNumber note) {
+    const SupplyHistory* history = catalog.supply_histories.find(copies.item);
+    if (history == nullptr || copies.delta == 0 || (note != EntryNumber{} && note <= history->after)) return;
+    if (catalog.inventory.find(copies.item)->untracked) return;
+    SupplyChange& supply = entry.supply ? *entry.supply : entry.supply.emplace();
+    supply.lines.push_back({copies.item, -copies.delta});
+    supply.delivery = note;
+}
+
+void note_supply(Catalog& catalog, EntryNumber entry, StockDelta copies) {
+    if (catalog.inventory.find(copies.item) == nullptr || copies.delta == 0) return;
+    const SupplyHistory* known = catalog.supply_histories.find(copies.item);
+    SupplyHistory history =
+        known != nullptr ? *known : SupplyHistory{copies.item, EntryNumber{number(entry) - 1}};
+    auto& changes = history.changes;
+    auto place = std::ranges::lower_bound(changes, entry, {}, &SupplyHistory::Change::entry);
+    if (place == changes.end() || place->entry != entry) place = changes.insert(place, {entry});
+    place->copies = std::clamp(place->copies + std::clamp(copies.delta, -amount_max, amount_max), -amount_max,
+                               amount_max);
+    if (changes.size() > SupplyHistory::changes_max) {
+        history.after = changes.front().entry;
+        history.copies = on_order_after(history.copies, changes.front());
+        changes.erase(changes.begin());
+    }
+    std::int64_t on_order = history.copies;
+    for (const SupplyHistory::Change& next : changes)
+        on_order = on_order_after(on_order, next);
+    catalog.inventory.set_on_order(copies.item, on_order);
+    catalog.supply_histories.put(std::move(history));
+}
+
+} // namespace bookstore::shop
