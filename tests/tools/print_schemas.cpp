@@ -16,6 +16,7 @@
 #include <bookstore/protocol/order_actions.hpp>
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/protocol/staff_json.hpp>
+#include <bookstore/protocol/supply_protocol.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/group/node.hpp>
 
@@ -88,7 +89,9 @@ object schema_of(Source source, const Rules& rules = {}) {
     } else if constexpr (std::is_same_v<T, base::WallTime>) {
         return {{"type", "string"}, {"format", "date-time"}};
     } else if constexpr (record::Number<T>) {
-        return limited("integer", "minimum", "maximum", rules);
+        object schema = limited("integer", "minimum", "maximum", rules);
+        if (rules.or_word != nullptr) schema["type"] = array{"integer", "string"};
+        return schema;
     } else {
         return limited("string", "minLength", "maxLength", rules);
     }
@@ -169,6 +172,8 @@ void add_checkout(Places& places) {
             places.request<Body>("/v1/orders/{number}/" + std::string(row.part) + " " +
                                  base::lower_ascii(to_string(row.verb)));
     });
+    places.request<json::NewSale>("/v1/sales post");
+    places.response<json::PricedSale>("/v1/sales post");
     places.response<json::SuggestedRefund>("/v1/orders/{number}/suggested-refund get");
     places.response<roles::LedgerPage>("/v1/ledger get");
     places.response<roles::InvoicePage>("/v1/invoices get");
@@ -283,6 +288,12 @@ int main() try {
         .erase("id");
     places.request<shop::ChangeStock>("/v1/stock-changes post");
     places.response<shop::StockChanged>("/v1/stock-changes post");
+    places.response<roles::ReorderPage>("/v1/reorder get");
+    places.response<roles::Supply>("/v1/books/{id}/supply get");
+    places.response<roles::Supply>("/v1/books/{id}/supply patch");
+    places.request<record::Patch<json::SupplyEdit>>("/v1/books/{id}/supply patch");
+    places.request<shop::OrderFromSupplier>("/v1/supplier-orders post");
+    places.response<shop::OrderFromSupplier>("/v1/supplier-orders post", "201");
     places.request<shop::ImportBooks>("/v1/book-batches post");
     places.response<shop::Imported>("/v1/book-batches post");
     places.response<roles::FoundImports>("/v1/imports get");
@@ -302,6 +313,7 @@ int main() try {
     orders.at("orders").at("items") = schema_of<roles::ShownOrder>(Source::own); // frontends add the customer
     places.response<json::Shop>("/v1/shop get");
     places.refusal<shop::StockShort>(); // also OutOfStock
+    places.refusal<shop::CountOutdated>();
     places.refusal<shop::IsbnTaken>();
     places.refusal<shop::UnknownIsbn>();
     places.refusal<shop::TotalChanged>();

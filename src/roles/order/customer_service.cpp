@@ -82,6 +82,8 @@ bool has_only_recipient(const shop::CustomerRow& row) {
 class NamePattern {
 public:
     explicit NamePattern(std::string_view sought) {
+        if (sought.find_first_not_of("0123456789+-()/. ") == std::string_view::npos)
+            phone_ = phone_digits(sought);
         for (const base::Umlauts umlauts : spellings) {
             std::vector<std::string> words;
             boost::split(words, folded(sought, umlauts), [](char c) { return c == ' ' || c == ','; });
@@ -92,8 +94,13 @@ public:
 
     bool matches(const shop::CustomerRow& row) const {
         if (!row.data || has_only_recipient(row)) return false;
-        const shop::Customer& data = *row.data;
-        const std::string name = folded(data.name, spellings[0]) + " " + folded(data.name, spellings[1]);
+        constexpr std::size_t phone_digits_min = 4;
+        return matches(row.data->name) ||
+               (phone_.size() >= phone_digits_min && has_phone(phone_digits(row.data->phone)));
+    }
+
+    bool matches(std::string_view text) const {
+        const std::string name = folded(text, spellings[0]) + " " + folded(text, spellings[1]);
         const auto occurs = [&](const std::string& word) { return name.find(word) != std::string::npos; };
         return std::ranges::any_of(choices_,
                                    [&](const auto& words) { return std::ranges::all_of(words, occurs); });
@@ -109,6 +116,22 @@ private:
         return plain;
     }
 
+    /// Without leading zeros, which a country code replaces.
+    static std::string phone_digits(std::string_view text) {
+        std::string digits;
+        for (const char c : text)
+            if (c >= '0' && c <= '9' && (c != '0' || !digits.empty())) digits += c;
+        return digits;
+    }
+
+    /// Either number may have a country code that the other lacks.
+    bool has_phone(const std::string& stored) const {
+        constexpr std::size_t national_digits_min = 7;
+        return stored.find(phone_) != std::string::npos ||
+               (stored.size() >= national_digits_min && phone_.ends_with(stored));
+    }
+
+    std::string phone_;
     std::set<std::vector<std::string>> choices_;
 };
 
@@ -487,14 +510,23 @@ Call<std::vector<shop::OrderNumber>> orders_with_name(OrderReplica& replica,
         if (const auto order = static_cast<shop::OrderNumber>(std::get<std::int64_t>(pair[0]));
             order <= std::max(orders.front(), orders.back()))
             by_customer.emplace(std::get<std::int64_t>(pair[1]), order);
-    if (by_customer.empty()) co_return std::vector<shop::OrderNumber>();
-
-    base::Selection first_rows = Customers::select_rows(
-        static_cast<std::uint64_t>(by_customer.begin()->first - 1), by_customer.size());
-    std::ranges::unique_copy(by_customer | std::views::keys, std::back_inserter(first_rows.keys));
-    CO_TRY(rows, co_await read_customer_rows(replica, first_rows, deadline));
     const NamePattern pattern(sought);
     std::set<shop::OrderNumber> found;
+    const base::Selection sold{shop::OrderState::orders_table, range.after, orders.size()};
+    CO_TRY(sales, co_await read_archive(replica, replica.state(), sold, deadline));
+    for (const base::Row& sale : sales)
+        if (const shop::Order order = shop::OrderState::order_of(sale); std::ranges::any_of(
+                order.lines, [&](const shop::SoldLine& line) { return pattern.matches(line.title); }))
+            found.insert(order.number);
+
+    std::vector<StoredCustomer> rows;
+    if (!by_customer.empty()) {
+        base::Selection first_rows = Customers::select_rows(
+            static_cast<std::uint64_t>(by_customer.begin()->first - 1), by_customer.size());
+        std::ranges::unique_copy(by_customer | std::views::keys, std::back_inserter(first_rows.keys));
+        CO_TRY(stored, co_await read_customer_rows(replica, first_rows, deadline));
+        rows = std::move(stored);
+    }
     for (StoredCustomer& row : rows) {
         if (!row.data && row.customer != 0) { // it was corrected
             CO_TRY(current, co_await read_current_row(replica, row.customer, deadline));

@@ -53,8 +53,8 @@ Call<std::optional<shop::Customer>> read_whole_customer(OrderReplica& replica, s
 boost::asio::awaitable<base::result<std::vector<shop::OrderNumber>>>
 orders_of_customer(OrderReplica& replica, std::string email, shop::OrderNumber after, std::size_t limit,
                    base::TimePoint deadline);
-/// Those of `orders` whose customer's name has all words of `sought`, whatever their case and accents.
-/// `orders` are neighbours, at least one.
+/// Those of `orders` whose customer's name, or one of whose titles, has all words of `sought`, whatever their
+/// case and accents, or whose telephone number has its digits. `orders` are neighbours, at least one.
 Call<std::vector<shop::OrderNumber>> orders_with_name(OrderReplica& replica,
                                                       std::vector<shop::OrderNumber> orders,
                                                       std::string sought, base::TimePoint deadline);

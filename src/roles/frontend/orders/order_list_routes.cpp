@@ -59,6 +59,14 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
     const base::TimePoint stop = request.deadline - (request.deadline - clock.now()) / 2;
     const bool searches = !filter.sought.empty();
     if (searches) CO_CHECK(co_await context.levels.require(11, request.deadline));
+    if (const auto isbn = filter.sought.size() >= 13 ? shop::parse_isbn(filter.sought)
+                                                     : std::nullopt) { // orders are sought by title
+        Query by_isbn = Query::of(Query::Shape::books);
+        by_isbn.isbns.push_back(*isbn);
+        CO_TRY(answer, co_await context.link.ask(method::query, by_isbn, request.deadline));
+        const auto books = record::own_json<json::FoundBooks>(answer.body).books;
+        if (!books.empty()) filter.sought = books.front().title;
+    }
     ListOrders wanted = context.levels.fitted(filter);
     OrderList found;
     do {

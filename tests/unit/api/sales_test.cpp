@@ -1,0 +1,403 @@
+/// \file
+/// Sales at the counter: prices, tenders, goods, voids, and returns by line.
+#include "unit/api/counter.hpp"
+
+namespace bookstore::api::sales_test {
+
+using namespace counter;
+using Catch::Contains;
+
+const std::string in_cash = R"({"payments": [{"method": "cash"}]})";
+
+struct Clerk : Counter {
+    using Counter::Counter;
+
+    Answer offer(const std::string& body, const std::string& with_key = "") const {
+        return (with_key.empty() ? shop.staff.new_key() : shop.staff.key(with_key))
+            .post("/v1/sales", merged(in_cash, body));
+    }
+    Answer sell(const std::string& body, std::string_view pattern = "{}", Where where = Where::current()) {
+        Answer made = offer(body).expect(201, pattern, where);
+        path = made.header("Location");
+        return made;
+    }
+    Answer price(const std::string& body) const { return shop.staff.post("/v1/sales?dry_run=true", body); }
+    std::int64_t add_card() const {
+        return shop.staff
+            .post(
+                "/v1/books",
+                R"({"title": "Card", "topic": "Goods", "cost": 0, "stock": 0, "untracked": true, "tax_class": "goods"})")
+            .expect(201, R"({"counter_only": true})")
+            .number("/id");
+    }
+    void drawer(const std::string& rows, Where where = Where::current()) const {
+        shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=method")
+            .expect(200, R"({"rows": )" + rows + "}", where);
+    }
+    std::int64_t suggested(const std::string& query) const {
+        return shop.staff.get(path + "/suggested-refund" + query).expect(200).number("/refund");
+    }
+    std::int64_t account(std::string_view name) const {
+        std::int64_t sum = 0;
+        const Json all = shop.staff.all("/v1/ledger?from=2000-01-01", "transactions");
+        for (const Json& transaction : all.as_array())
+            for (const Json& posting : transaction.at("postings").as_array())
+                if (std::string_view(posting.at("account").as_string()) == name)
+                    sum += posting.at("amount").as_int64();
+        return sum;
+    }
+    void set(const std::string& patch) {
+        shop.staff.patch("/v1/settings", patch).expect(200);
+        shop.settle();
+    }
+    std::int64_t await_novel() const {
+        return shop.staff
+            .post("/v1/books",
+                  R"({"title": "Novel", "topic": "t", "cost": 2140, "stock": 0, "orderable": 5})")
+            .expect(201)
+            .number("/id");
+    }
+};
+
+TEST_CASE_METHOD(Clerk, "a sale has discounts, own prices, goods and several tenders", "[api][sales]") {
+    REQUIRE(add_card() == 4);
+    const std::string sale = R"({
+        "lines": [{"item": 1, "quantity": 2, "discount": {"percent": "10"}}, {"item": 1, "cost": 900}, {"item": 4, "cost": 350}],
+        "discount": {"amount": 100}, "tendered": 5000, "expected_total": 3076,
+        "payments": [{"method": "voucher", "amount": 1000}, {"method": "cash"}]})";
+    CHECK_THAT(offer(sale).expect(400).text("/type"), Contains("method-off"));
+    set(R"({"staff_payments": ["cash", "card", "bank", "voucher"], "paused": true})");
+    const std::string lines =
+        R"("lines": [{"line": 1, "item": 1, "quantity": 1, "cost": 933, "list_cost": 1070}, {"line": 2, "cost": 932},
+                                  {"line": 3, "cost": 872}, {"line": 4, "item": 4, "cost": 339, "untracked": true}])";
+    price(sale).expect(
+        200, "{" + lines +
+                 R"(, "total": 3076, "tax": [{"rate": "7", "amount": 179}, {"rate": "19", "amount": 54}]})");
+    CHECK(stock(1) == 10);
+    sell(
+        sale,
+        "{" + lines +
+            R"(, "status": "completed", "payment": "paid", "balance": 0, "change": 2924, "clerk": "alice", "flags": null})");
+    CHECK(stock(1) == 7);
+    CHECK(stock(4) == 0);
+    drawer(R"([{"method": "cash", "takings": 2076}, {"method": "voucher", "takings": 1000}])");
+    CHECK(account("assets:voucher") == 1000);
+    CHECK(each(shop.staff.get("/v1/journal?order=1").json("/entries"), "type") ==
+          R"(["order.placed","order.paid","order.paid","order.shipped"])");
+    shop.restart_all();
+    shows(R"({"total": 3076, "change": 2924})");
+}
+
+TEST_CASE_METHOD(Clerk, "a refused sale takes nothing", "[api][sales]") {
+    const auto refuses = [&](const std::string& body, int status, const char* type) {
+        INFO(body);
+        CHECK_THAT(offer(merged(R"({"lines": [{"item": 1}]})", body)).expect(status).text("/type"),
+                   Contains(type));
+    };
+    refuses(R"({"lines": [{"item": 1}, {"item": 2}, {"item": 2, "cost": 1}]})", 409, "out-of-stock");
+    refuses(R"({"lines": [{"item": 1}, {"item": 99}]})", 404, "unknown-item");
+    refuses(R"({"expected_total": 1000})", 409, "total-changed");
+    refuses(R"({"discount": {"amount": 1071}})", 400, "discount-above-price");
+    refuses(R"({"lines": [{"item": 1, "discount": {"percent": "100.1"}}]})", 400, "discount-above-price");
+    refuses(R"({"payments": []})", 400, "payments-differ");
+    refuses(R"({"payments": [{"method": "card", "amount": 1000}]})", 400, "payments-differ");
+    refuses(
+        R"({"payments": [{"method": "card", "amount": 1000}, {"method": "bank", "amount": 100}, {"method": "cash"}]})",
+        400, "payments-differ");
+    refuses(R"({"tendered": 1069})", 400, "too-little-cash");
+    refuses(R"({"tendered": 2000, "payments": [{"method": "card"}]})", 400, "too-little-cash");
+    for (const char* body :
+         {R"({"discount": {}})", R"({"discount": {"percent": "10", "amount": 1}})",
+          R"({"discount": {"percent": "ten"}})", R"({"payments": [{"method": "stripe"}]})",
+          R"({"payments": [{"method": "cash"}, {"method": "card"}]})", R"({"customer": {}})"})
+        refuses(body, 400, "");
+    refuses(R"({"payments": [)" + repeated(R"({"method": "cash", "amount": 0})", 21) + "]}", 400, "");
+    const std::int64_t card = add_card();
+    refuses(R"({"lines": [)" +
+                repeated(filled(R"({"item": $, "quantity": 2, "cost": 9, "discount": {"amount": 1}})", card),
+                         51) +
+                "]}",
+            400, "too-many-lines");
+    shop.guest.post("/v1/sales", merged(in_cash, copies_of(1))).expect(401);
+    CHECK(stock(1) == 10);
+    drawer("[]");
+}
+
+TEST_CASE_METHOD(Clerk, "a sale happens once for its key, and so does a refusal", "[api][sales]") {
+    offer(copies_of(1), "sale").expect(201, R"({"order": 1})");
+    offer(copies_of(2, 2), "refused").expect(409);
+    shop.staff.patch("/v1/books/2", R"({"delta": 5})").expect(200);
+    shop.staff.patch("/v1/books/1", R"({"cost": 1})").expect(200);
+    shop.restart_all();
+    offer(copies_of(1), "sale").expect(201, R"({"order": 1, "total": 1070})");
+    offer(copies_of(1, 2), "sale").expect(422);
+    offer(copies_of(2, 2), "refused").expect(409);
+    shop.staff.key("sale").post("/v1/orders", copies_of(1)).expect(422);
+    CHECK(stock(1) == 9);
+    drawer(R"([{"takings": 1070}])");
+}
+
+TEST_CASE("a sale is whole or missing, whenever a process dies", "[api][sales]") {
+    Shop shop({.catalogs = 3,
+               .orders = 3,
+               .frontends = 2,
+               .settings = settings,
+               .books = "id,title,topic,price,stock\n1,Book,t,10.70,100\n"});
+    shop.spread_hosts(base::milliseconds(2));
+    const std::string sale =
+        R"({"lines": [{"item": 1}], "payments": [{"method": "card", "amount": 70}, {"method": "cash"}]})";
+    int sales = 0;
+    for (const std::string role : {"frontend", "catalog", "order"}) {
+        for (int ms = 0; ms < 10; ms += 2) {
+            const std::string victim = role == "frontend" ? "frontend-0" : shop.leader(role);
+            const Client clerk = shop.staff.new_key();
+            clerk.begin("POST", "/v1/sales", sale);
+            shop.run_for(base::milliseconds(ms));
+            shop.kill(victim);
+            clerk.at("frontend-1")
+                .repeating()
+                .post("/v1/sales", sale)
+                .expect(201, filled(R"({"order": $, "status": "completed", "paid": 1070})", ++sales));
+            shop.restart(victim);
+        }
+    }
+    shop.guest.get("/v1/books/1").expect(200, filled(R"({"stock": $})", 100 - sales));
+    shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=method")
+        .expect(200,
+                filled(R"({"rows": [{"method": "card", "takings": $}, {"method": "cash", "takings": $}]})",
+                       70 * sales, 1000 * sales));
+}
+
+TEST_CASE_METHOD(Clerk, "tax on top is added to the lowered price", "[api][sales]") {
+    set(R"({"prices": "without-tax", "taxes": [{"class": "books", "rate": "6.25"}]})");
+    sell(R"({"lines": [{"item": 1, "cost": 1800}], "discount": {"percent": "10"}})",
+         R"({"total": 1721, "lines": [{"cost": 1620}]})");
+}
+
+TEST_CASE_METHOD(Clerk, "each line of one item comes back at its own price", "[api][sales]") {
+    sell(R"({"lines": [{"item": 1, "cost": 500}, {"item": 1, "quantity": 2}]})",
+         R"({"total": 2640, "lines": [{"list_cost": 1070}, {"list_cost": null}]})");
+    post("invoices").expect(201);
+    CHECK(suggested("?line=1") == 500);
+    CHECK(suggested("?line=2") == 1070);
+    CHECK(suggested("?lines=1:2") == 1570);
+    shop.staff.get(path + "/suggested-refund?line=3").expect(400);
+    post("returns", R"({"lines": [{"line": 3}]})").expect(400);
+    post("returns", R"({"lines": [{"line": 1, "quantity": 2}]})").expect(409);
+
+    post("returns", R"({"lines": [{"item": 1, "quantity": 2}], "refund": 1570})")
+        .expect(201, R"({"balance": 0, "lines": [{"returned": 1}, {"returned": 1}],
+                         "invoices": [{}, {"lines": [{"line": 1, "amount": -500}, {"line": 2, "amount": -1070}]}]})");
+    CHECK(stock(1) == 9);
+    post("undo").expect(200, R"({"balance": 0, "refunded": 0, "lines": [{"returned": 0}, {"returned": 0}]})");
+    CHECK(stock(1) == 7);
+
+    post("adjustments", R"({"line": 1, "amount": -501})").expect(409);
+    post("adjustments", R"({"item": 1, "amount": -600})").expect(201, R"({"balance": -600})");
+    post("returns", R"({"lines": [], "refund": 600})").expect(201, R"({"balance": 0})");
+    CHECK(suggested("?line=1") == 0);
+    CHECK(suggested("?line=2:2") == 2040);
+}
+
+TEST_CASE_METHOD(Clerk, "a void takes back the money, the copies and the invoice", "[api][sales]") {
+    set(R"({"invoices": "always", "seller": ["A Shop", "Marktstraße 1"], "tax_number": "DE1"})");
+    const std::int64_t card = add_card();
+    const Answer made =
+        sell(filled(R"({"lines": [{"item": 1, "cost": 500}, {"item": 1}, {"item": $, "cost": 350}],
+                    "payments": [{"method": "card", "amount": 1000}, {"method": "cash"}]})",
+                    card),
+             R"({"invoices": [{"total": 1920, "due": null}]})");
+    CHECK_FALSE(made.text("/invoices/0/paid_at").empty());
+    post("undo").expect(
+        200,
+        R"({"status": "cancelled", "balance": 0, "paid": 0, "payments": null, "flags": null, "invoices": [{}, {"total": -1920}]})");
+    post("undo").expect(409);
+    CHECK(stock(1) == 10);
+    CHECK(stock(static_cast<int>(card)) == 0);
+    reports(R"({"copies": 0, "takings": 0, "refunds": 0, "tax": 0})");
+    for (const char* name : {"assets:cash", "assets:card", "assets:receivable"})
+        CHECK(account(name) == 0);
+
+    sell(copies_of(1));
+    shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "counted": 10}]})").expect(200);
+    CHECK_THAT(post("undo").expect(409).text("/type"), Contains("counted-since"));
+    CHECK(stock(1) == 10);
+}
+
+TEST_CASE_METHOD(Clerk, "customers cannot find or buy goods", "[api][sales]") {
+    shop.guest.get("/v1/books?topic=t").expect(200, R"({"books": [{}, {}, {}]})");
+    shop.staff.patch("/v1/books/2", R"({"counter_only": true})").expect(200);
+    shop.guest.get("/v1/books?topic=t").expect(200, R"({"books": [{"id": 1}, {"id": 3}]})");
+    shop.guest.get("/v1/books?q=map").expect(200, R"({"books": []})");
+    shop.staff.get("/v1/books?q=map&listed=false").expect(200, R"({"books": [{"id": 2, "listed": null}]})");
+    check_out(shop, cart(copies_of(2))).expect(404);
+    sell(copies_of(2));
+    shop.staff.patch("/v1/books/3", R"({"listed": false})").expect(200);
+    offer(copies_of(3)).expect(404);
+}
+
+TEST_CASE_METHOD(Clerk, "an untracked item never has copies", "[api][sales]") {
+    const std::string untracked = R"({"untracked": true})";
+    shop.staff.patch("/v1/books/2", untracked).expect(409);
+    place(copies_of(2));
+    shop.staff.patch("/v1/books/2", untracked).expect(409);
+    post("shipment").expect(200);
+    shop.staff.patch("/v1/books/2", untracked).expect(200, R"({"counter_only": true})");
+    post("returns").expect(201);
+    shop.staff.patch("/v1/books/2", R"({"delta": 1})").expect(409);
+    shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 2, "delta": 1}]})").expect(409);
+    sell(copies_of(2, 3));
+    post("returns", copies_of(2)).expect(201);
+    post("undo").expect(200);
+    CHECK(stock(2) == 0);
+    shop.staff.get("/v1/books?untracked=true").expect(200, R"({"books": [{"id": 2}]})");
+    shop.guest.get("/v1/books?untracked=true").expect(401);
+}
+
+TEST_CASE_METHOD(Clerk, "a count is refused for books that have changed since", "[api][sales]") {
+    place(copies_of(3));
+    const auto count = [&](int item, int copies) {
+        return filled(R"({"item": $, "counted": $, "version": $})", item, copies,
+                      shop.guest.get(filled("/v1/books/$", item)).number("/version"));
+    };
+    const std::string first = count(1, 3), second = count(2, 4), third = count(3, 10);
+    post("shipment").expect(200);
+    sell(copies_of(1));
+    shop.staff.post("/v1/stock-changes", R"({"changes": [)" + first + "," + second + "," + third + "]}")
+        .expect(409, R"({"items": [1, 3]})");
+    CHECK(stock(2) == 1);
+    shop.staff.post("/v1/stock-changes", R"({"changes": [)" + count(1, 2) + "," + second + "]}").expect(200);
+    CHECK(stock(2) == 4);
+    shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "delta": 1, "version": 1}]})")
+        .expect(400);
+}
+
+TEST_CASE_METHOD(Clerk, "a refund that is sent later is owed", "[api][sales]") {
+    GENERATE(false, true) ? void(by_card(book_and_map))
+                          : void((place(book_and_map), post("payment").expect(200)));
+    post("shipment").expect(200);
+    post("returns", R"({"lines": [], "refund": "later"})").expect(400);
+    post("returns", R"({"refund": "soon"})").expect(400);
+    post("returns", copies_of(2, 1, R"({"refund": "later"})"))
+        .expect(201, R"({"balance": -1190, "refunded": 0, "flags": ["refund_due"]})");
+    shop.staff.get("/v1/orders?needs=refund").expect(200, R"({"orders": [{"order": 1}]})");
+    CHECK(suggested("?lines=") == 1190);
+    post("returns", R"({"lines": [], "refund": 1190, "method": "cash"})")
+        .expect(201, R"({"balance": 0, "reduced_total": 1070, "flags": null})");
+    reports(R"({"copies": 1, "takings": 2260, "refunds": 1190, "tax": 70})");
+}
+
+TEST_CASE_METHOD(Clerk, "money that was kept is not suggested for other copies", "[api][sales]") {
+    sell(book_and_map);
+    post("returns", copies_of(1, 1, R"({"refund": 770})")).expect(201, R"({"balance": 0})");
+    CHECK(suggested("?lines=2") == 1190);
+    CHECK(suggested("") == 1190);
+    CHECK(suggested("?lines=") == 300);
+}
+
+TEST_CASE_METHOD(Clerk, "Stripe is not asked for money that was kept", "[api][sales]") {
+    const bool has_book = GENERATE(true, false);
+    const std::int64_t novel = await_novel();
+    by_card(filled(R"({"lines": [{"item": 2}, {"item": $, "wait": true})", novel) +
+            (has_book ? R"(, {"item": 1}]})" : "]}"));
+    post("returns", copies_of(2)).expect(201);
+    shop.staff.patch(filled("/v1/books/$", novel), R"({"arrives": "never"})").expect(200);
+    shows(has_book ? R"({"refunded": 2140, "balance": 0})"
+                   : R"({"refunded": 2140, "status": "cancelled", "flags": ["refund_due"]})");
+    if (!has_book)
+        post("adjustments", R"({"write_off": true})").expect(201, R"({"balance": 0, "flags": null})");
+}
+
+TEST_CASE_METHOD(Clerk, "the shop can keep a surplus", "[api][sales]") {
+    place(R"({"delivery": "post"})");
+    post("payment", R"({"amount": 1500})").expect(200, R"({"flags": ["overpaid"]})");
+    post("adjustments", R"({"write_off": true})")
+        .expect(
+            201,
+            R"({"balance": 0, "paid": 1500, "flags": null, "reduced_total": null, "adjustments": [{"surplus": 40}]})");
+    post("adjustments", R"({"write_off": true})").expect(409);
+    shop.staff.remove(path + "/payment").expect(409);
+    CHECK(account("income:surplus") == -40);
+    CHECK(account("assets:bank") == 1500);
+    CHECK(account("assets:receivable") == 0);
+    drawer(R"([{"method": "bank", "takings": 1500, "refunds": 0}])");
+    post("undo").expect(200, R"({"balance": -40})");
+    CHECK(account("income:surplus") == 0);
+    post("adjustments", R"({"write_off": true})").expect(201);
+    post("cancellation").expect(200, R"({"refunded": 1460, "balance": 0})");
+}
+
+TEST_CASE_METHOD(Clerk, "the staff can settle a withdrawal from a part of an order", "[api][sales]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    post("withdrawal/settlement").expect(409);
+    const std::string at = shop.guest.key(key).post(path + "/withdrawal").expect(201).text("/withdrawn_at");
+    post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201, R"({"flags": ["withdrawn"]})");
+    for (int times = 0; times < 2; ++times)
+        post("withdrawal/settlement").expect(200, filled(R"({"flags": null, "withdrawn_at": $})", at));
+    shop.staff.get("/v1/orders?flagged=true").expect(200, R"({"orders": []})");
+}
+
+TEST_CASE_METHOD(Clerk, "a corrected tax class changes the tax, the papers and the ledger", "[api][sales]") {
+    sell(R"({"lines": [{"item": 1, "cost": 1190}, {"item": 3, "cost": 107}]})",
+         R"({"tax": [{"rate": "7", "amount": 85}]})");
+    post("invoices").expect(201);
+    shop.staff.patch("/v1/books/3", R"({"tax_class": "goods"})").expect(200); // its line keeps its rate
+    post("tax-class", R"({"item": 1, "tax_class": "calendars"})").expect(400);
+    post("tax-class", R"({"item": 2, "tax_class": "goods"})").expect(400);
+    post("tax-class", R"({"line": 1, "tax_class": "goods"})")
+        .expect(
+            200,
+            R"({"total": 1297, "balance": 0, "country": "", "tax": [{"rate": "7", "amount": 7}, {"rate": "19", "amount": 190}],
+                         "invoices": [{}, {"total": -1297}, {"total": 1297, "tax": [{"amount": 7}, {"amount": 190}]}]})");
+    CHECK(account("liabilities:tax:home:19") == -190);
+    CHECK(account("liabilities:tax:home:7") == -7);
+    reports(R"({"takings": 1297, "tax": 197})");
+}
+
+TEST_CASE_METHOD(Clerk, "a corrected address keeps a corrected tax class", "[api][sales]") {
+    place(R"({"delivery": "post"})");
+    post("tax-class", R"({"item": 1, "tax_class": "goods"})")
+        .expect(200, R"({"lines": [{"tax_rate": "19"}]})");
+    shop.staff.patch(path + "/customer", R"({"address": {"country": "AT"}})").expect(200);
+    shows(R"({"country": "AT", "lines": [{"tax_rate": "19"}]})");
+}
+
+TEST_CASE_METHOD(Clerk, "a book's barcode is no tracking number", "[api][sales]") {
+    place(R"({"delivery": "post"})");
+    for (const char* code : {"9781000000016", "978100000001651299"})
+        post("shipment", filled(R"({"tracking": $})", code)).expect(400);
+    post("shipment", R"({"tracking": "0306406152"})").expect(200);
+    shop.staff.patch(path + "/shipment", R"({"tracking": "9781000000016"})").expect(400);
+}
+
+TEST_CASE_METHOD(Clerk, "an order is found by its book and by a telephone number", "[api][sales]") {
+    place(R"({"customer": {"name": "A Reader", "email": "reader@mail.example", "phone": "0221 555-0123"}})");
+    sell(copies_of(2));
+    const auto found = [&](const std::string& sought) {
+        return each(shop.staff.all("/v1/orders?q=" + sought, "orders"), "order");
+    };
+    CHECK(found("map") == "[2]");
+    for (const char* sought : {"9781000000016", "5550123", "%2B49%20221%205550123", "reader"})
+        CHECK(found(sought) == "[1]");
+    CHECK(found("5550124") == "[]");
+}
+
+TEST_CASE("below level 13 the counter is refused, and deliveries go on", "[api][sales]") {
+    Clerk old("[consensus]\nfeature-level-max = 12\n");
+    old.offer(copies_of(1)).expect(503);
+    old.shop.staff.patch("/v1/books/1", R"({"counter_only": true})").expect(503);
+    old.shop.staff.patch("/v1/settings", R"({"staff_payments": ["cash", "voucher"]})").expect(503);
+    old.place(book_and_map);
+    old.post("payment", R"({"amount": 2300})").expect(200);
+    old.post("returns", copies_of(1, 1, R"({"refund": "later"})")).expect(503);
+    old.post("adjustments", R"({"write_off": true})").expect(409);
+    const std::string delivery = R"({"delivery": true, "changes": [{"item": 1, "delta": 1}]})";
+    old.shop.staff.key("box").post("/v1/stock-changes", delivery).expect(200);
+    old.restart_with(settings);
+    old.shop.staff.key("box").post("/v1/stock-changes", delivery).expect(200);
+    old.shop.staff.repeating().new_key().post("/v1/sales", merged(in_cash, copies_of(1))).expect(201);
+    CHECK(old.stock(1) == 9);
+}
+
+} // namespace bookstore::api::sales_test
