@@ -24,7 +24,7 @@ std::string_view broken_stepwise_rule(const shop::OrderView& order, const shop::
             return "a charge is below 0 or above its price";
         fall -= change;
         rest += charges[i] + change;
-        for (const shop::Line& back : entry.returned) {
+        for (const shop::ReturnedLine& back : entry.returned) {
             if (line == nullptr || back.item != line->item) continue;
             returned_prices += std::min(back.quantity * line->cost, charges[i]);
             returned_fall -= change;

@@ -101,7 +101,7 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
     if (order.status != shop::order_status::completed && !repeats_refund &&
         !(order.is_open() && entry.booking))
         return "it is not completed";
-    const auto is_left = [&](const shop::Line& back) {
+    const auto is_left = [&](const shop::ReturnedLine& back) {
         const auto line = std::ranges::find(order.lines, back.item, &shop::SoldLine::item);
         return line != order.lines.end() && back.quantity <= line->quantity - line->returned.value_or(0);
     };

@@ -32,8 +32,9 @@ void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std:
     if (entry.checkout)
         parts.push_back("payment " + entry.checkout->method + ", " + entry.checkout->delivery);
     if (entry.expires_at) parts.push_back("until " + utc_text(*entry.expires_at));
-    for (const auto& [item, quantity] : entry.returned)
-        parts.push_back(std::to_string(quantity) + " of item " + decimal(item) + " returned");
+    for (const auto& [item, quantity, line] : entry.returned)
+        parts.push_back(std::to_string(quantity) + " of item " + decimal(item) +
+                        (line == 0 ? "" : " in line " + std::to_string(line)) + " returned");
     if (entry.refund > 0) parts.push_back("refund " + amount(entry.refund, decimals));
     if (!entry.payment_id.empty()) parts.push_back(entry.payment_id);
     if (!entry.tracking.empty()) parts.push_back("tracking \"" + entry.tracking + "\"");
