@@ -1,7 +1,7 @@
 // Makes the data directories of a shop with many orders, each with its entry in the journal: one catalog and
 // one order replica.
 // Usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB SLOTS
-//        make_orders CATALOG-DIR ORDER-DIR CHECKOUTS
+//        make_orders CATALOG-DIR ORDER-DIR CHECKOUTS [BOOKS FIRST-SECOND]
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -87,11 +87,12 @@ std::uint64_t add_customer(shop::OrderState& orders, std::uint64_t n, base::Wall
     return std::get<shop::CustomerStored>(orders.apply(shop::StoreCustomer{n + 1, customer, time})).id;
 }
 
-/// Checkouts of two of 500 books, spread over 2025. 20 are shipped unpaid, and 20 are withdrawn.
-void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> orders, std::uint64_t count) {
+/// Checkouts of two of `kinds` books, spread over the year from `new_year`. 20 are shipped unpaid, and 20 are
+/// withdrawn.
+void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> orders, std::uint64_t count,
+                    std::uint64_t kinds, std::uint64_t new_year) {
     using enum shop::ChangeOrder::Action;
-    constexpr std::uint64_t kinds = 500, year_ms = 365 * std::uint64_t{86'400'000},
-                            new_year = 1'735'689'600'000;
+    constexpr std::uint64_t year_ms = 365 * std::uint64_t{86'400'000};
     std::vector<shop::Book> books;
     for (std::uint64_t id = 1; id <= kinds; ++id)
         books.push_back({shop::ItemId{id}, "Book " + std::to_string(id), "novels", 1'070, 1'000'000'000});
@@ -137,17 +138,19 @@ void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> o
 } // namespace
 
 int main(int argc, char** argv) {
-    if (argc == 4) {
+    const auto number = [&](int i) { return std::strtoull(argv[i], nullptr, 10); };
+    if (argc == 4 || argc == 6) {
+        constexpr std::uint64_t new_year_2025 = 1'735'689'600;
         make_checkouts({std::filesystem::path(argv[1]) / "catalog", 1},
-                       {std::filesystem::path(argv[2]) / "order", 1}, std::strtoull(argv[3], nullptr, 10));
+                       {std::filesystem::path(argv[2]) / "order", 1}, number(3), argc == 6 ? number(4) : 500,
+                       1'000 * (argc == 6 ? number(5) : new_year_2025));
         return 0;
     }
     if (argc != 8) {
         std::cerr << "usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB "
-                     "SLOTS\n       make_orders CATALOG-DIR ORDER-DIR CHECKOUTS\n";
+                     "SLOTS\n       make_orders CATALOG-DIR ORDER-DIR CHECKOUTS [BOOKS FIRST-SECOND]\n";
         return 2;
     }
-    const auto number = [&](int i) { return std::strtoull(argv[i], nullptr, 10); };
     const std::uint64_t count = number(3), remembered = number(4), refusals = number(5);
     Group<shop::CatalogState> catalog(std::filesystem::path(argv[1]) / "catalog", number(7));
     Group<shop::OrderState> orders(std::filesystem::path(argv[2]) / "order", number(7));

@@ -187,7 +187,7 @@ private:
     }
 
     void take_back(bool all_money) {
-        std::vector<Line> lines;
+        std::vector<ReturnedLine> lines;
         Amounts prices(charges_.size());
         std::int64_t kept = 0;
         for (std::size_t i = 0; i < order_.lines.size() && !order_.is_cancelled(); ++i) {
@@ -378,8 +378,8 @@ TEST_CASE("an account has limits, and can be cancelled at them", "[shop][account
     CHECK(times_taken({.action = Action::note_dispute, .text = "won", .dispute = Dispute()}) ==
           Dispute::count_max);
     CHECK(times_taken({Action::invoice}) == 1);
-    CHECK(times_taken({.action = Action::take_back, .returned = {std::vector<Line>{{ItemId{2}, 1}}}}) ==
-          Invoice::count_max - 1);
+    CHECK(times_taken({.action = Action::take_back,
+                       .returned = {std::vector<ReturnedLine>{{ItemId{2}, 1}}}}) == Invoice::count_max - 1);
     CHECK(times_taken({Action::cancel}) == 1);
 }
 
@@ -387,7 +387,8 @@ TEST_CASE("a lost refund covers one refund, whichever the shop learns first", "[
     test::CheckoutShop shop;
     const OrderNumber order = shop.reserved(shop.payment_for(shop.payable("key", 3))).order;
     const auto change = [&](Action action) {
-        ChangeOrder command = shop.command(action, order, {std::vector<Line>{{ItemId{2}, 1}}, true, 200});
+        ChangeOrder command =
+            shop.command(action, order, {std::vector<ReturnedLine>{{ItemId{2}, 1}}, true, 200});
         command.opens_account = true;
         command.refund = Refund{.id = "re_1", .amount = 200, .lost = true};
         if (action == Action::cover_refund) command.text = command.known.refunds.front().id;

@@ -45,9 +45,9 @@ Sale random_sale(base::Random& random, bool on_top) {
             sale.lines.emplace_back(SoldLine{ItemId{item}, "Title", 1 + below(3), 50 + below(3'000)});
         for (std::int64_t copy = 0; copy < line.quantity; ++copy)
             if (below(2) == 0)
-                sale.steps.push_back(
-                    {.action = Action::take_back,
-                     .returned = {std::vector<Line>{{line.item, 1}}, true, below(2) * line.cost / 2}});
+                sale.steps.push_back({.action = Action::take_back,
+                                      .returned = {std::vector<ReturnedLine>{{line.item, 1}}, true,
+                                                   below(2) * line.cost / 2}});
         for (int twice = 0; twice < 2; ++twice)
             if (below(4) == 0)
                 sale.steps.push_back(
@@ -60,7 +60,7 @@ Sale random_sale(base::Random& random, bool on_top) {
     const auto refund = [&] { return 1 + below(total_of(sale.lines) / 4 - 1); };
     if (below(2) == 0)
         sale.steps.push_back(
-            {.action = Action::take_back, .returned = {std::vector<Line>(), true, refund()}});
+            {.action = Action::take_back, .returned = {std::vector<ReturnedLine>(), true, refund()}});
     if (below(2) == 0)
         sale.steps.push_back({.action = Action::note_refund, .refund = Refund{"re_dashboard", refund()}});
     return sale;
@@ -95,7 +95,7 @@ struct Sold : test::CheckoutShop {
         step.known = view();
         step.terms.author = {"alice", test::noon};
         if (step.returned.lines)
-            for (Line& line : *step.returned.lines)
+            for (ReturnedLine& line : *step.returned.lines)
                 line.item = items.at(number(line.item) - 1);
         if (step.adjustment && !step.adjustment->shipping)
             step.adjustment->item = items.at(number(step.adjustment->item) - 1);
@@ -117,7 +117,7 @@ struct Model {
         double refunded = 0;
         for (const ChangeOrder& step : sale.steps) {
             refunded += static_cast<double>(step.returned.refund + step.refund.value_or(Refund()).amount);
-            for (const Line& line : step.returned.lines.value_or(std::vector<Line>()))
+            for (const ReturnedLine& line : step.returned.lines.value_or(std::vector<ReturnedLine>()))
                 returned[number(line.item) - 1] +=
                     static_cast<double>(sale.lines[number(line.item) - 1].cost);
             if (step.adjustment)
@@ -235,8 +235,9 @@ TEST_CASE("with a lost dispute among them, no tax comes back twice", "[shop][acc
             if (const std::int64_t refund = std::exchange(sale.steps[i].returned.refund, 0); refund > 0)
                 sale.steps.push_back(
                     {.action = Action::note_refund, .refund = Refund{"re_" + std::to_string(i), refund}});
-        std::erase_if(sale.steps,
-                      [](const ChangeOrder& step) { return step.returned.lines == std::vector<Line>(); });
+        std::erase_if(sale.steps, [](const ChangeOrder& step) {
+            return step.returned.lines == std::vector<ReturnedLine>();
+        });
         Sold sold(sale);
         const std::int64_t disputed = random.below(2) == 0 ? sold.total : sold.total / 2;
         sale.steps.push_back(

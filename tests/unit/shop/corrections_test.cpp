@@ -20,7 +20,7 @@ constexpr std::int64_t day = 86'400;
 ChangeOrder paying(std::int64_t amount, const char* method = "bank") {
     return {.action = Action::pay, .payment = Payment{amount, method}};
 }
-ChangeOrder returning(std::vector<Line> lines, std::int64_t refund = 0, bool restock = true) {
+ChangeOrder returning(std::vector<ReturnedLine> lines, std::int64_t refund = 0, bool restock = true) {
     return {.action = Action::take_back, .returned = {std::move(lines), restock, refund}};
 }
 ChangeOrder lowering(ItemId item, std::int64_t amount) {
@@ -204,7 +204,7 @@ TEST_CASE("adjustments and refunds keep their purpose, also those from before th
         upgrade();
         CHECK(shop.take(owed, {returning({{book, 10}})}).balance == 19'260);
         CHECK(invoiced(shop.order(owed)) == 19'260);
-        CHECK(suggested_refund(shop.order(paid), {{book, 1}}, true) == 963);
+        CHECK(suggested_refund(shop.order(paid), {{book, 1}}, 12) == 963);
     }
     SECTION("the refund of a map does not pay for a discount") {
         const OrderNumber both = shop.place({{book, 1}, {map, 1}});

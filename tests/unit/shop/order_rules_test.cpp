@@ -8,7 +8,7 @@ namespace {
 using namespace test;
 using Copies = std::vector<std::int64_t>;
 using enum Refused::Reason;
-using OrderLines = std::vector<Line>;
+using OrderLines = std::vector<ReturnedLine>;
 
 TEST_CASE_METHOD(CheckoutShop, "an order on invoice is shipped first and paid later", "[shop][orders]") {
     const OrderNumber n = reserved(checkout("k", "later", 2)).order;

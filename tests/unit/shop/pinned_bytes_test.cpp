@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 35 && std::variant_size_v<CatalogOutcome> == 33 &&
+static_assert(std::variant_size_v<CatalogCommand> == 37 && std::variant_size_v<CatalogOutcome> == 34 &&
                   std::variant_size_v<OrderCommand> == 12 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
@@ -38,6 +38,10 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(CountInvoicesByYear{}, "21");
     pin(SwitchRules{}, "2200");
     pin(ServeQueues{{ItemId{300}}, pinned_time}, "2301ac02f6c1e285e368");
+    pin(SellAtCounter{{{ItemId{300}, 2, 900, Discount{"10"}}}, Discount{"", 5}, {{"cash", 7}}, 8, 9},
+        "2401ac020401880e01023130000100010a010463617368010e01100112000000000000");
+    pin(OrderFromSupplier{"s", {{ItemId{300}, 2}}}, "25017301ac020400");
+    check_pinned(CatalogOutcome{CountOutdated{{ItemId{300}}}}, decode_catalog_outcome, "2201ac02");
     pin(Update{ItemId{300}, -2, std::nullopt}, "03ac02010300");
     pin(Update{ItemId{300}, std::nullopt, 1250}, "03ac0202c41300");
     pin(Update{ItemId{300}, 5, 1250, {"key", pinned_time, std::vector<std::uint64_t>{41, 42}}},

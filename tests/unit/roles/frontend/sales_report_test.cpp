@@ -48,7 +48,7 @@ public:
     }
 
     void change(std::uint32_t day, shop::OrderView& order, std::string_view type, std::int64_t refund = 0,
-                std::vector<shop::Line> returned = {}) {
+                std::vector<shop::ReturnedLine> returned = {}) {
         shop::Entry entry;
         entry.number = shop::EntryNumber{++entries_};
         entry.type = type;
