@@ -10,7 +10,6 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/base/random.hpp>
 #include <bookstore/base/time.hpp>
-#include <bookstore/consensus/growing_pause.hpp>
 #include <bookstore/consensus/raft.hpp>
 
 #include "consensus/log.hpp"
@@ -18,9 +17,6 @@
 #include "consensus/progress.hpp"
 
 namespace bookstore::consensus {
-
-/// In T. A leader that is too slow for so long leaves the next election to the others for so long, too.
-constexpr int slowness_endured = 4;
 
 /// The writes that must be durable before a message leaves.
 enum class DurabilityNeeded { nothing, hard_state, log };
@@ -49,8 +45,6 @@ struct Leadership {
     base::TimePoint last_sent{};      ///< AppendRequest::sent_at of the newest request
     std::vector<PendingRead> reads{}; ///< the oldest first
     std::optional<Transfer> transfer{};
-    base::Duration late_for{}; ///< the time in which its majority was too late, less that in which it was not
-    base::TimePoint late_at = since; ///< the last time that it was
 
     Progress* find(NodeId node) {
         for (auto& peer : peers)
@@ -122,7 +116,7 @@ struct Core {
     void count_votes();
     /// The voter with the longest log, of those that answer; null when none does.
     const Progress* find_successor() const;
-    void start_transfer(NodeId to);
+    void start_transfer(NodeId to, bool resigns = false);
     /// Sends TimeoutNow once the successor has the whole log.
     void send_timeout_now();
     void abort_overdue_transfer();
@@ -145,8 +139,6 @@ struct Core {
     /// Heartbeats wait behind entries, which may take longer than T on a narrow link. This request needs no
     /// entry that is on its way, so it may overtake them.
     void send_keep_alive(Progress& peer);
-    /// Once for each heartbeat: whether the majority has usually been too late for an unbroken lease.
-    bool is_too_slow();
     /// Messages in flight to `node` are probably lost.
     void resend_to(NodeId node);
     void append_succeeded(Progress& peer, const AppendReply& reply);
@@ -206,8 +198,7 @@ struct Core {
     base::TimePoint leader_contact{};
     std::vector<NodeId> votes;              ///< granted to this (pre-)candidate by others
     std::unique_ptr<Leadership> leadership; ///< exactly as leader
-    GrowingPause slowness_pause{options.election_timeout * slowness_endured};
-    base::TimePoint next_transfer{}; ///< consider_transfer() does nothing before this time
+    base::TimePoint next_transfer{};        ///< consider_transfer() does nothing before this time
 
     Effects effects; ///< of the current event
 };

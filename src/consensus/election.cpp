@@ -11,6 +11,8 @@ namespace {
 constexpr int transfer_pause = 10;
 /// In T. A leader with a stuck disk cannot apply what it commits.
 constexpr int disk_stuck_after = 4;
+/// In T. A leader that has resigned leaves the next election to the others for so long.
+constexpr int resignation_time = 4;
 
 } // namespace
 
@@ -136,7 +138,7 @@ void Core::on(const PeerLost& lost) {
 void Core::on(const TransferRequested& request) {
     if (!leadership || leadership->transfer) return;
     const auto* successor = request.to == no_node ? find_successor() : leadership->find(request.to);
-    if (successor && successor->voter) start_transfer(successor->node);
+    if (successor && successor->voter) start_transfer(successor->node, request.resigns);
 }
 
 void Core::on(const TermsSkipped& skipped) {
@@ -152,8 +154,9 @@ const Progress* Core::find_successor() const {
     return best;
 }
 
-void Core::start_transfer(NodeId to) {
-    leadership->transfer = Transfer{.to = to, .deadline = now + options.election_timeout};
+void Core::start_transfer(NodeId to, bool resigns) {
+    const auto time = options.election_timeout * (resigns ? 2 : 1);
+    leadership->transfer = Transfer{.to = to, .deadline = now + time, .resigns = resigns};
     send_timeout_now();
 }
 
@@ -175,7 +178,7 @@ void Core::abort_overdue_transfer() {
     if (!transfer || transfer->deadline > now) return;
     if (transfer->resigns) {
         become_follower(hard_state.term, no_node);
-        election_deadline += options.election_timeout * slowness_endured;
+        election_deadline += options.election_timeout * resignation_time;
         return;
     }
     next_transfer = now + options.election_timeout * transfer_pause;

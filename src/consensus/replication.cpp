@@ -49,11 +49,6 @@ void Core::tick_leader() {
         return become_follower(hard_state.term, no_node);
     abort_overdue_transfer();
     if (!leadership || leadership->next_heartbeat > now) return;
-    if (!leadership->transfer && is_too_slow()) {
-        const auto nearest = std::ranges::max_element(
-            leadership->peers, {}, [](const Progress& peer) { return std::pair(peer.voter, peer.heard); });
-        leadership->transfer = Transfer{.to = nearest->node, .deadline = now + silence, .resigns = true};
-    }
     leadership->next_heartbeat = now + options.heartbeat_interval;
     drop_silent_learners();
     send_heartbeats();
@@ -61,21 +56,6 @@ void Core::tick_leader() {
         send_keep_alive(peer);
     consider_transfer();
     send_timeout_now();
-}
-
-// A majority is late if it leaves less than T/3 of the lease: the longest requests then need nearly all their
-// time. The pause grows because all links may be slow, and then no other node would do better.
-bool Core::is_too_slow() {
-    const auto beat = options.heartbeat_interval;
-    const bool awaits_answers = majority_heard() + beat < leadership->next_heartbeat;
-    const bool is_late =
-        awaits_answers && lease_until() < now + options.election_timeout / 3 && !MUTANT("keeps-slow-leader");
-    auto& late_for = leadership->late_for;
-    late_for = std::max(late_for + (is_late ? beat : -beat), base::Duration::zero());
-    if (MUTANT("forgives-late-majority") && lease_until() > now) late_for = {};
-    if (is_late) leadership->late_at = now;
-    if (leadership->late_at + options.election_timeout * slowness_endured <= now) slowness_pause.reset();
-    return is_late && slowness_pause.ends_after(late_for);
 }
 
 void Core::replicate_to_all() {

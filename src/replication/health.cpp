@@ -1,5 +1,6 @@
 #include "replication/health.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <tuple>
 #include <utility>
@@ -139,6 +140,7 @@ void Health::check() {
     const bool blocked = !node_.applier.blockage().empty();
     blocked_gauge_.Set(blocked ? 1 : 0);
     if (blocked) node_.notify_leader(GroupMethod::slow_disk, slow_report_interval);
+    compare_links();
     if (node_.is_leader()) return step_down_if_needed();
     const auto now = node_.env.scheduler.now();
     const auto why = needs_repair();
@@ -254,6 +256,50 @@ consensus::NodeId Health::successor(StepDownReason reason) const {
         if (best == nullptr || rank(peer) < rank(*best)) best = &peer;
     }
     return best == nullptr ? consensus::no_node : best->node;
+}
+
+/// A better voter must stay so for two election time-outs, because its measures arrive later than this one's.
+void Health::compare_links() {
+    if (node_.raft() == nullptr || !node_.raft()->may_propose()) return outdone_since_.reset();
+    const auto now = node_.env.scheduler.now();
+    if (now < next_comparison_ || MUTANT("keeps-slow-leader")) return;
+    next_comparison_ = now + node_.options.election_timeout / 10;
+    const auto next = better_connected_voter();
+    if (next == consensus::no_node) return outdone_since_.reset();
+    if (!outdone_since_) outdone_since_ = now;
+    if (now < *outdone_since_ + 2 * node_.options.election_timeout) return;
+    outdone_since_.reset();
+    base::log::warning("transferring leadership: another replica has better links",
+                       {{"group", node_.options.group},
+                        {"to", slot_in(next)},
+                        {"ms_to_majority", in_ms(majority_delay(node_.options.slot))}});
+    node_.driver.step(consensus::TransferRequested{next, true});
+}
+
+/// A leader needs none while its majority answers within half of its lease. Of the voters that would save a
+/// quarter of that delay, returns the one with the longest log.
+consensus::NodeId Health::better_connected_voter() const {
+    const auto own = majority_delay(node_.options.slot);
+    if (own <= node_.options.election_timeout / 2) return consensus::no_node;
+    consensus::Raft::Peer best;
+    for (const auto& peer : node_.raft()->peers()) {
+        const auto slot = node_.peers.slot_of(peer.node);
+        if (!peer.voter || !slot || peer.silence > 2 * node_.options.election_timeout) continue;
+        const auto& member = node_.options.members[*slot];
+        if (member.tie_breaker || !member.wanted || is_slow(peer.node) || peer.match < best.match) continue;
+        if (majority_delay(*slot) < own * 3 / 4 || MUTANT("ignores-successors-links")) best = peer;
+    }
+    return best.node;
+}
+
+base::Duration Health::majority_delay(unsigned slot) const {
+    const auto& members = node_.options.members;
+    std::vector<base::Duration> delays;
+    for (const auto voter : node_.raft()->configuration().voters)
+        if (const auto other = node_.peers.slot_of(voter); other && slot < members.size())
+            delays.push_back(node_.env.transport.delay(members[slot].endpoint, members[*other].endpoint));
+    std::ranges::sort(delays);
+    return delays.empty() ? base::Duration{} : delays[delays.size() / 2];
 }
 
 /// Writes to a removed file succeed, but the next start would lack them.

@@ -110,6 +110,11 @@ private:
     bool transfer(StepDownReason reason);
     consensus::NodeId successor(StepDownReason reason) const;
 
+    void compare_links();
+    consensus::NodeId better_connected_voter() const;
+    /// The time in which the replica in `slot` would hear from a majority.
+    base::Duration majority_delay(unsigned slot) const;
+
     void file_lost(const std::string& cause);
     boost::asio::awaitable<void> end_when_group_continues();
 
@@ -137,6 +142,8 @@ private:
     std::optional<base::TimePoint> last_transfer_at_;
     std::map<consensus::NodeId, base::TimePoint> asked_to_lead_at_;
     bool tried_to_transfer_ = false; ///< since the disk is full
+    base::TimePoint next_comparison_{};
+    std::optional<base::TimePoint> outdone_since_; ///< another voter has had better links since then
 
     base::TimePoint next_offline_request_at_{};
     base::TimePoint next_offline_at_{}; ///< as leader: nobody may go offline before

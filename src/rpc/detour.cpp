@@ -13,6 +13,8 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 
+#include "rpc/link_measure.hpp"
+
 namespace bookstore::rpc {
 
 std::string encode(const Envelope& envelope) {
@@ -49,6 +51,8 @@ constexpr int long_interval = 4;
 /// A link that fails again this soon must answer four times as many probes, up to the maximum.
 constexpr base::Duration flap_time = base::seconds(60);
 constexpr unsigned answers_to_return_max = 256;
+/// A detour begins if it saves this time. It ends if it saves less than half, which counts as noise.
+constexpr base::Duration clear_saving = base::milliseconds(100), link_noise = clear_saving / 2;
 
 class DetourTransport final : public Detour, public std::enable_shared_from_this<DetourTransport> {
 public:
@@ -59,6 +63,7 @@ public:
         : direct_(direct),
           executor_(std::move(executor)),
           scheduler_(scheduler),
+          metrics_(metrics),
           name_(std::move(name)),
           probe_time_(probe_time),
           detours_(metrics.gauge("bookstored_detours", "Peers that are reached through a third process.")) {}
@@ -66,7 +71,7 @@ public:
     void listen() {
         const auto self = shared_from_this();
         set_urgent(probe_method);
-        on_call(probe_method, [](std::string request, base::TimePoint) -> Answer { co_return request; });
+        on_call(probe_method, std::bind_front(&DetourTransport::answer_probe, this));
         direct_.on_call(relay_method, std::bind_front(&DetourTransport::relay_call, self));
         direct_.on_call(relayed_method, std::bind_front(&DetourTransport::receive_call, self));
         direct_.on_message(relay_method, std::bind_front(&DetourTransport::relay_message, self));
@@ -75,7 +80,10 @@ public:
 
     void set_peers(const std::vector<Peer>& peers) override {
         const auto former = std::exchange(routes_, {});
+        for (const auto& [address, route] : former)
+            metrics_.set_hidden({"to", route->peer.name}, true);
         for (const Peer& peer : peers) {
+            metrics_.set_hidden({"to", peer.name}, false);
             const auto known = former.find(peer.address);
             const bool stays = known != former.end() && known->second->peer.name == peer.name;
             routes_[peer.address] = stays ? known->second : std::make_shared<Route>(Route{peer});
@@ -121,6 +129,15 @@ public:
                             deadline);
     }
 
+    base::Duration delay(const net::Endpoint& from, const net::Endpoint& to) const override {
+        const auto sender = routes_.find(from), receiver = routes_.find(to);
+        if (sender != routes_.end())
+            return sender->second->delay_to(receiver == routes_.end() ? name_ : receiver->second->peer.name);
+        if (receiver == routes_.end()) return {};
+        const Route& route = *receiver->second;
+        return route.is_detour() ? route.detour_time : route.link.delay();
+    }
+
 private:
     Answer logged(std::string_view name, Answer pending) const {
         const base::TimePoint began = scheduler_.now();
@@ -135,12 +152,22 @@ private:
         Peer relay{};                 ///< without a name: the way is direct
         base::TimePoint next_check{}; ///< TimePoint::max() during a check
         base::TimePoint next_large_probe{}, next_search{};
-        unsigned direct_answers = 0; ///< to probes in a row
+        unsigned direct_answers = 0; ///< good probes in a row
         unsigned answers_to_return = probes_to_return;
         std::optional<base::TimePoint> returned_at{}; ///< from the last detour
         bool is_silent = false;                       ///< on all ways
+        LinkMeasure link{!net::is_loopback(peer.address)};
+        base::Duration late_answer = LinkMeasure::no_answer; ///< the time of a probe that was overdue
+        base::Duration detour_time{};                        ///< of the last probe through a relay
+        std::map<std::string, base::Duration>
+            peers_links{}; ///< the slow ones, by the name of their other end
+        std::unique_ptr<base::Timer> next_probe{};
 
         bool is_detour() const { return !relay.name.empty(); }
+        base::Duration delay_to(const std::string& name) const {
+            const auto found = peers_links.find(name);
+            return found == peers_links.end() ? base::Duration{} : found->second;
+        }
     };
 
     // ---- The sender ----
@@ -169,20 +196,20 @@ private:
         const base::TimePoint began = scheduler_.now();
         const bool is_large = route->direct_answers < probes_to_return || began >= route->next_large_probe;
         if (is_large) route->next_large_probe = began + long_interval * probe_time_;
-        bool works = co_await answers_directly(route->peer.address, probe_time_, is_large);
-        route->direct_answers = works ? route->direct_answers + 1 : 0;
-        bool returns = route->direct_answers >= route->answers_to_return;
-        if (works && !returns && route->is_detour()) { // a link that is still on trial beats a dead relay
-            const bool is_relayed = co_await answers_through(route->relay.address, route);
-            returns = !is_relayed;
-        }
-        if (returns && route->is_detour()) {
-            route->returned_at = scheduler_.now();
-            base::log::info("peer is reachable directly again", {{"peer", route->peer.name}});
-            route->relay = {};
-        }
+        const bool answers = co_await measure(route, is_large);
         const bool was_silent = scheduler_.now() - began >= probe_time_ / 2;
-        if (!works && route->is_detour()) works = co_await answers_through(route->relay.address, route);
+        bool works = answers;
+        if (route->is_detour()) {
+            const base::TimePoint sent = scheduler_.now();
+            const bool is_relayed = co_await answers_through(route->relay.address, route);
+            route->detour_time = scheduler_.now() - sent;
+            if (answers) consider_return(*route, is_relayed);
+            works = answers || is_relayed;
+        } else if (answers) {
+            ++route->direct_answers;
+            co_await find_quicker_way(route);
+        }
+        if (!answers) route->direct_answers = 0;
         if (!works && began >= route->next_search) {
             works = co_await find_way(route, was_silent);
             route->next_search = scheduler_.now() + long_interval * probe_time_;
@@ -193,7 +220,84 @@ private:
             route->next_search = {};
         }
         count_detours();
-        route->next_check = scheduler_.now() + probe_time_ / 2;
+        route->next_check = std::max(scheduler_.now(), began + probe_time_ / 2);
+        // A doubtful link is probed without traffic, too, so that its measure follows a change at once.
+        if (answers && (route->link.cautious_delay() > link_noise || route->link.losses() > 0))
+            route->next_probe =
+                scheduler_.at(route->next_check, [this, to = route->peer.address] { unusual_route(to); });
+    }
+
+    /// Whether the peer answers in time. The probe goes on after that, so that the measure shows a long
+    /// delay.
+    awaitable<bool> measure(std::shared_ptr<Route> route, bool is_large) {
+        const base::TimePoint began = scheduler_.now();
+        net::Promise<bool> in_time;
+        auto probe = [self = shared_from_this(), route, is_large, began, in_time]() -> awaitable<void> {
+            const base::Duration time = std::max(self->probe_time_, LinkMeasure::no_answer);
+            const bool is_answered = co_await self->answers_directly(route, time, is_large);
+            if (is_answered && in_time.given()) route->late_answer = self->scheduler_.now() - began;
+            in_time.set(is_answered);
+        };
+        net::spawn(executor_, "probe", std::move(probe));
+        const auto overdue = scheduler_.at(began + probe_time_, [in_time] { in_time.set(false); });
+        const bool answers = co_await std::move(in_time).wait();
+        const base::Duration late_answer = std::exchange(route->late_answer, LinkMeasure::no_answer);
+        route->link.add(answers ? scheduler_.now() - began : late_answer);
+        show_measure(*route);
+        co_return answers;
+    }
+
+    void show_measure(const Route& route) {
+        const base::Metrics::Labels to{{"to", route.peer.name}};
+        metrics_.gauge("bookstored_link_round_trip_seconds", "The median of the last three probes.", to)
+            .Set(std::chrono::duration<double>(route.link.round_trip()).count());
+        metrics_.gauge("bookstored_link_loss_ratio", "Probes that TCP had to repeat; 1: no answer.", to)
+            .Set(route.link.is_cut() ? 1
+                                     : route.link.losses() / static_cast<double>(LinkMeasure::probes_kept));
+    }
+
+    /// By the measures of both hops.
+    bool is_quicker_through(const net::Endpoint& relay, const Route& route) const {
+        const auto first = routes_.find(relay);
+        return first != routes_.end() && first->second->link.cautious_delay() +
+                                                 first->second->delay_to(route.peer.name) + clear_saving <
+                                             route.link.delay();
+    }
+
+    /// A link that is still on trial beats a relay that is dead or clearly slower.
+    void consider_return(Route& route, bool is_relayed) {
+        const bool saves_time = route.detour_time + link_noise < route.link.round_trip() ||
+                                is_quicker_through(route.relay.address, route);
+        route.direct_answers = saves_time ? 0 : route.direct_answers + 1;
+        const bool is_usable = is_relayed && route.detour_time < route.link.delay() + clear_saving;
+        if (is_usable && route.direct_answers < route.answers_to_return) return;
+        route.returned_at = scheduler_.now();
+        base::log::info("peer is reachable directly again", {{"peer", route.peer.name}});
+        route.relay = {};
+    }
+
+    awaitable<void> find_quicker_way(std::shared_ptr<Route> route) {
+        if (route->link.delay() <= clear_saving || MUTANT("keeps-slow-link")) co_return;
+        Peer relay = co_await find_relay(route, true);
+        const base::Duration time_to_beat = route->detour_time + clear_saving;
+        if (relay.name.empty() || time_to_beat >= route->link.delay()) co_return;
+        if (!route->link.is_lossy()) { // one of the two processes may only have been busy
+            const bool has_recovered = co_await answers_directly(route, time_to_beat, false);
+            if (has_recovered) co_return;
+        }
+        base::log::warning(
+            "link to peer is slow or loses packets; using a detour",
+            {{"peer", route->peer.name}, {"via", relay.name}, {"ms", route->link.round_trip()}});
+        begin_detour(*route, std::move(relay));
+    }
+
+    void begin_detour(Route& route, Peer relay) {
+        const bool flaps = route.returned_at && scheduler_.now() - *route.returned_at < flap_time;
+        if (!route.is_detour())
+            route.answers_to_return =
+                flaps ? std::min(4 * route.answers_to_return, answers_to_return_max) : probes_to_return;
+        route.direct_answers = 0;
+        route.relay = std::move(relay);
     }
 
     /// A leader that got only small messages through would keep its followers, and stall its clients.
@@ -204,28 +308,26 @@ private:
     }
 
     awaitable<bool> find_way(std::shared_ptr<Route> route, bool was_silent) {
-        Peer relay = co_await find_relay(route);
+        Peer relay = co_await find_relay(route, false);
         // A peer that was paused or down may have returned during the search.
-        const bool has_returned = co_await answers_directly(route->peer.address, probe_time_ / 2, true);
+        const bool has_returned = co_await answers_directly(route, probe_time_ / 2, true);
         if (relay.name.empty()) route->relay = {};
         if (relay.name.empty() || (has_returned && !route->is_detour())) co_return has_returned;
         base::log::warning("cannot reach peer directly; using a detour",
                            {{"peer", route->peer.name}, {"via", relay.name}});
-        const bool flaps = route->returned_at && scheduler_.now() - *route->returned_at < flap_time;
-        if (!route->is_detour())
-            route->answers_to_return =
-                flaps ? std::min(4 * route->answers_to_return, answers_to_return_max) : probes_to_return;
-        route->relay = std::move(relay);
+        begin_detour(*route, std::move(relay));
         // Calls that wait on the silent stream fail now, so that their callers repeat them.
         if (was_silent) direct_.disconnect(route->peer.address);
         co_return true;
     }
 
     /// The process that relays a probe first; without a name if none does.
-    awaitable<Peer> find_relay(std::shared_ptr<Route> route) {
+    awaitable<Peer> find_relay(std::shared_ptr<Route> route, bool must_be_quicker) {
         std::vector<Peer> relays;
         for (const auto& other : routes_)
-            if (other.second != route && !other.second->is_detour()) relays.push_back(other.second->peer);
+            if (other.second != route && !other.second->is_detour() &&
+                (!must_be_quicker || is_quicker_through(other.first, *route)))
+                relays.push_back(other.second->peer);
         if (relays.empty()) co_return Peer();
         if (relays.size() > relays_asked_max) {
             const auto first = static_cast<std::ptrdiff_t>(searches_++ * relays_asked_max % relays.size());
@@ -242,13 +344,18 @@ private:
             };
             net::spawn(executor_, "probe", std::move(ask));
         }
-        co_return co_await std::move(found).wait();
+        const base::TimePoint began = scheduler_.now();
+        Peer first = co_await std::move(found).wait();
+        route->detour_time = scheduler_.now() - began;
+        co_return first;
     }
 
-    awaitable<bool> answers_directly(net::Endpoint peer, base::Duration time, bool is_large) {
-        std::string probe(is_large && !MUTANT("sends-small-probes") ? large_probe_bytes : 0, ' ');
-        const auto answer =
-            co_await direct_.call(std::move(peer), probe_method, std::move(probe), scheduler_.now() + time);
+    awaitable<bool> answers_directly(std::shared_ptr<Route> route, base::Duration time, bool is_large) {
+        const std::size_t bytes = is_large && !MUTANT("sends-small-probes") ? large_probe_bytes : 0;
+        std::string probe(bytes, ' ');
+        const auto answer = co_await direct_.call(route->peer.address, probe_method, std::move(probe),
+                                                  scheduler_.now() + time);
+        if (answer) read_links(*route, *answer, bytes);
         co_return answer ||
             (answer.error() != base::Errc::unreachable && !base::outcome_is_unknown(answer.error()));
     }
@@ -258,7 +365,19 @@ private:
         std::string probe = enclose(*route, probe_method, std::string(large_probe_bytes, ' '));
         const auto answer = co_await direct_.call(std::move(relay), relay_method, std::move(probe),
                                                   scheduler_.now() + probe_time_);
+        if (answer) read_links(*route, *answer, large_probe_bytes);
         co_return answer.has_value();
+    }
+
+    void read_links(Route& route, std::string_view answer, std::size_t probe_bytes) const {
+        route.peers_links.clear();
+        base::ByteReader in(answer.substr(std::min(probe_bytes, answer.size())));
+        while (in.remaining() > 0) {
+            const std::string name(in.string());
+            const auto ms = static_cast<std::int64_t>(std::min<std::uint64_t>(in.varint(), INT32_MAX));
+            if (in.failed()) return;
+            if (name == name_ || find_peer(name) != nullptr) route.peers_links[name] = base::milliseconds(ms);
+        }
     }
 
     void count_detours() {
@@ -294,6 +413,17 @@ private:
 
     // ---- The receiver ----
 
+    Answer answer_probe(std::string request, base::TimePoint /*deadline*/) {
+        base::ByteWriter links;
+        for (const auto& route : routes_) {
+            const base::Duration time = route.second->link.cautious_delay();
+            if (time <= link_noise) continue;
+            links.string(route.second->peer.name);
+            links.varint(static_cast<std::uint64_t>(time / base::milliseconds(1)));
+        }
+        co_return request + links.take();
+    }
+
     /// The gate judges the sender, because a relay without data belongs to no shop.
     base::result<Envelope> open(std::string_view bytes) {
         auto envelope = decode_envelope(bytes);
@@ -321,6 +451,7 @@ private:
     Transport& direct_;
     boost::asio::any_io_executor executor_;
     base::Scheduler& scheduler_;
+    base::Metrics& metrics_;
     std::string name_;
     base::Duration probe_time_;
     prometheus::Gauge& detours_;

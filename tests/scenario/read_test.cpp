@@ -1,8 +1,6 @@
 // Linearizable reads and the leader's lease (6.4).
 #include <catch2/catch.hpp>
 
-#include <bookstore/consensus/growing_pause.hpp>
-
 #include "scenario/group.hpp"
 
 namespace read_test {
@@ -63,44 +61,17 @@ void beat_with_late_answers(Group& group, base::Duration delay) {
 
 } // namespace
 
-TEST_CASE("hand-overs become rare if all links are slow, and there are none if they are only distant",
-          "[read][lease]") {
-    const bool is_slow = GENERATE(true, false);
+TEST_CASE("a leader that resigns loses its office, however late its successor answers", "[read][lease]") {
+    const base::milliseconds delay(GENERATE(240, 400));
     Group group(3);
     group.elect(1);
-    const auto hand_overs_in_a_minute = [&] {
-        const auto before = number(group.raft(1).term());
-        for (const auto end = group.now + base::seconds(60); group.now < end;)
-            beat_with_late_answers(group, base::milliseconds(is_slow ? 190 : 140));
-        return number(group.raft(1).term()) - before;
-    };
-    CHECK((hand_overs_in_a_minute() > 5) == is_slow);
-    CHECK(hand_overs_in_a_minute() <= (is_slow ? 3 : 0));
-}
-
-TEST_CASE("the pause before a hand-over grows up to a limit", "[lease]") {
-    GrowingPause pause(base::seconds(1));
-    for (int doubled = 0; doubled < 20; ++doubled) {
-        const base::seconds length(std::min(1 << doubled, GrowingPause::factor_max));
-        CHECK_FALSE(pause.ends_after(length - base::milliseconds(1)));
-        CHECK(pause.ends_after(length));
-    }
-    pause.reset();
-    CHECK(pause.ends_after(base::seconds(1)));
-}
-
-TEST_CASE("a leader steps down when its majority is too slow for a lease", "[read][lease]") {
-    const bool had_lease = GENERATE(true, false);
-    const auto endured = 4 * election_timeout;
-    const base::milliseconds delay(GENERATE(240, 300));
-    Group group(3);
-    had_lease ? group.elect(1) : group.elect_without_appends(1);
-    if (had_lease) group.advance(heartbeat_interval);
+    group.advance(heartbeat_interval);
+    group.propose(1);
     const auto began = group.now;
+    group.step(1, TransferRequested{id(2), true});
     while (group.leads(1) && group.now < began + 20 * election_timeout)
         beat_with_late_answers(group, delay);
-    CHECK(group.now >= began + endured);
-    CHECK(group.now < began + endured + 2 * election_timeout);
+    CHECK(group.now <= began + 2 * election_timeout);
     REQUIRE(group.run_until([&] { return group.leader() != 0; }, 10 * election_timeout));
     CHECK(group.leader() != 1);
 }

@@ -28,6 +28,10 @@ public:
 
     VirtualScheduler& scheduler() { return scheduler_; }
     void set_delay(base::Duration delay) { delay_ = delay; }
+    /// Delays the messages between the two by a further `delay`, in either direction.
+    void slow_down(const net::Endpoint& a, const net::Endpoint& b, base::Duration delay) {
+        extra_delays_[std::minmax(a, b)] = delay;
+    }
 
     /// From now on nothing passes between the two, in either direction.
     void cut(const net::Endpoint& a, const net::Endpoint& b) { cuts_.insert(std::minmax(a, b)); }
@@ -58,6 +62,7 @@ private:
     base::Duration delay_ = base::milliseconds(1);
     std::map<net::Endpoint, VirtualTransport*> processes_;
     std::set<std::pair<net::Endpoint, net::Endpoint>> cuts_;
+    std::map<std::pair<net::Endpoint, net::Endpoint>, base::Duration> extra_delays_;
     std::map<std::uint64_t, std::unique_ptr<base::Timer>> on_the_way_;
     std::uint64_t sent_ = 0;
     net::Endpoint muted_;
@@ -119,7 +124,9 @@ inline void VirtualNetwork::carry(const net::Endpoint& from, const net::Endpoint
                                   std::function<void()> arrive) {
     const auto id = sent_++;
     if (!connected(from, to) || from == muted_) return;
-    on_the_way_[id] = scheduler_.after(delay_, [this, id, from, to, arrive = std::move(arrive)] {
+    const auto extra = extra_delays_.find(std::minmax(from, to));
+    const base::Duration delay = delay_ + (extra == extra_delays_.end() ? base::Duration{} : extra->second);
+    on_the_way_[id] = scheduler_.after(delay, [this, id, from, to, arrive = std::move(arrive)] {
         const auto timer = on_the_way_.extract(id);
         if (connected(from, to)) arrive();
     });

@@ -107,8 +107,8 @@ class DrillsTest(unittest.TestCase):
 class ThreeHostsTest(unittest.TestCase):
     """The drills with a shop of their own, which has the default timings."""
 
-    def drill(self, name, rounds):
-        done = subprocess.run([FAULT / name], capture_output=True, text=True, timeout=8 * TIMEOUT_S,
+    def drill(self, name, rounds, arguments=()):
+        done = subprocess.run([FAULT / name, *arguments], capture_output=True, text=True, timeout=8 * TIMEOUT_S,
                               env={**os.environ, 'SHOP_BIN': str(BIN), 'TMPDIR': str(odd_folder(self))})
         if done.returncode == 77:
             self.skipTest(done.stdout)
@@ -126,6 +126,12 @@ class ThreeHostsTest(unittest.TestCase):
     @long_test
     def test_slow_link(self):
         self.drill('slow-link', rounds=2)
+
+    @long_test
+    def test_one_slow_link_closes_no_host_at_any_delay(self):
+        for delay in (250, *range(100, 900, 100)):
+            with self.subTest(delay=delay):
+                self.drill('slow-link', rounds=1, arguments=['--one-link', str(delay)])
 
     def test_slow_link_refuses_a_wrong_delay(self):
         for arguments in (['0'], ['10000'], ['240ms'], ['500-100'], ['100', '200'], ['--layout=1+1+1']):

@@ -40,11 +40,12 @@ struct LeaseGrant {
 
 /// Frontends that delay writes: one that has missed an invalidation, or confirms them much later than most
 /// others. Such a frontend gets no lease until the leader has reached it. If that repeats, one run of its
-/// process must stay reachable for a time that doubles, which a process that keeps crashing never does.
+/// process must stay reachable for a while, which a process that keeps crashing never does.
 class Probation {
 public:
-    /// The longest wait, and the time after which an offence is forgotten; both in leases.
-    static constexpr int wait_leases_max = 16, memory_leases = 60;
+    /// The longest wait, and the time after which an offence is forgotten; both in leases. The wait begins
+    /// when the fault has ended, so it must be well below the 5 s of promise 12.
+    static constexpr int wait_leases_max = 2, memory_leases = 60;
 
     explicit Probation(base::Duration lease) : lease_(lease) {}
 

@@ -67,6 +67,7 @@ struct CommitUpdateRequested {
 /// new term.
 struct TransferRequested {
     NodeId to = no_node;
+    bool resigns = false; ///< for a leader with slow links: it tries for 2T, and then steps down
 };
 
 /// The leader starts an election `terms` later, which the voters grant at once.

@@ -26,6 +26,7 @@ enum class GroupMethod : std::uint16_t {
     request_offline = 11, ///< call to the leader: may the sender leave service to repair its disk?
     commit_update = 12,   ///< message to the leader: readers at the sender wait for commits
     keep_alive = 13,      ///< message: an urgent consensus::Message
+    connected = 14, ///< message of the order group's leader: the name of an outside server that it reaches
 };
 inline constexpr std::uint16_t group_methods = 16; ///< reserved for each group
 

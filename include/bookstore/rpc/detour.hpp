@@ -1,14 +1,14 @@
 #pragma once
 /// \file
-/// A transport that goes around a cut link. If process A cannot reach B, and C reaches both, A sends its
-/// calls and messages for B to C, the *relay*, which passes them on. A detour has one hop. The layers above
-/// do not know of it.
+/// A transport that goes around a cut or slow link. If process A cannot reach B, and C reaches both, A sends
+/// its calls and messages for B to C, the *relay*, which passes them on. A detour has one hop. The layers
+/// above do not know of it.
 ///
-/// A process probes each peer while it sends something there. After a failed probe it asks other processes
-/// to relay one, and takes the first that succeeds. It returns to the direct way when that has answered
-/// several probes in a row. A peer that is silent on all ways counts as unreachable until it answers a probe
-/// again, even if it would answer small messages. Messages may be lost or overtake each other when the way
-/// changes.
+/// A process probes each peer while it sends something there, and so measures the link. After a failed probe,
+/// or if the measures show a clearly quicker way, it asks other processes to relay one, and takes the first
+/// that succeeds. It returns to the direct way when that has been as good for several probes in a row. A peer
+/// that is silent on all ways counts as unreachable until it answers a probe again, even if it would answer
+/// small messages. Messages may be lost or overtake each other when the way changes.
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -23,7 +23,8 @@
 
 namespace bookstore::rpc {
 
-/// A call whose answer is its request. Any answer or refusal shows that the peer can be reached.
+/// A call whose answer is its request. Any answer or refusal shows that the peer can be reached. A peer with
+/// slow links appends a name and milliseconds for each; releases before 0.5.0 neither write nor read these.
 inline constexpr Method probe_method{0x3040};
 /// A call or message with an Envelope, from its sender to the relay.
 inline constexpr Method relay_method{0x3041};
@@ -46,7 +47,7 @@ class Detour : public Transport {
 public:
     /// Of the processes that one search asks to relay. The next search asks others.
     static constexpr std::size_t relays_asked_max = 8;
-    /// Answered probes in a row that end a detour, so that a link which comes and goes is avoided.
+    /// Good probes in a row that end a detour, so that a link which comes and goes is avoided.
     static constexpr unsigned probes_to_return = 4;
 
     struct Peer {
@@ -54,7 +55,7 @@ public:
         net::Endpoint address;
     };
 
-    /// A probe may take `probe_time`, and the next one follows half of that later. `name` is this process's.
+    /// A probe may take `probe_time`, and the next one begins half of that later. `name` is this process's.
     /// The handlers of `direct` keep the result alive; the other references outlive `direct`.
     static Detour& over(Transport& direct, const boost::asio::any_io_executor& executor,
                         base::Scheduler& scheduler, base::Metrics& metrics, std::string name,

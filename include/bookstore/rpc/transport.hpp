@@ -65,6 +65,12 @@ public:
     /// Any other: the handler's. Both sides refuse a message over limits::frame_bytes_max (too_large).
     virtual boost::asio::awaitable<base::result<std::string>>
     call(net::Endpoint to, Method method, std::string request, base::TimePoint deadline) = 0;
+
+    /// The measured time of a call between two processes, with a surcharge for lost packets. Either may be
+    /// this process. Zero if the time is unknown.
+    virtual base::Duration delay(const net::Endpoint& /*from*/, const net::Endpoint& /*to*/) const {
+        return {};
+    }
 };
 
 } // namespace bookstore::rpc

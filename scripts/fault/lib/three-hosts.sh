@@ -108,12 +108,15 @@ start_delay_lines() {
     done
 }
 
-# delay_host HOST: delays its links to the other hosts in both directions, but not that to its customers.
+# delay_between HOST HOST: in both directions.
+delay_between() {
+    at "$1" ip route replace "10.99.0.1$2" dev slow0 src "10.99.0.1$1"
+    at "$2" ip route replace "10.99.0.1$1" dev slow0 src "10.99.0.1$2"
+}
+
+# delay_host HOST: delays its links to the other hosts, but not that to its customers.
 delay_host() {
-    for _other in $(hosts_but "$1"); do
-        at "$1" ip route replace "10.99.0.1$_other" dev slow0 src "10.99.0.1$1"
-        at "$_other" ip route replace "10.99.0.1$1" dev slow0 src "10.99.0.1$_other"
-    done
+    for _other in $(hosts_but "$1"); do delay_between "$1" "$_other"; done
 }
 
 end_delays() {

@@ -45,6 +45,9 @@ public:
     call(net::Endpoint to, rpc::Method method, std::string request, base::TimePoint deadline) override {
         return transport_.call(std::move(to), method, std::move(request), deadline);
     }
+    base::Duration delay(const net::Endpoint& from, const net::Endpoint& to) const override {
+        return transport_.delay(from, to);
+    }
 
 private:
     rpc::Transport& transport_;

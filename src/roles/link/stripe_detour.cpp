@@ -4,6 +4,7 @@
 
 #include <prometheus/gauge.h>
 
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 
@@ -166,6 +167,7 @@ Call<StripeAnswer> StripeDetour::call_for_other(StripeCall wanted, base::TimePoi
 
 std::vector<net::Endpoint> StripeDetour::other_frontends() const {
     std::vector<net::Endpoint> others;
+    if (MUTANT("keeps-stripe-calls")) return others;
     for (unsigned id = 0; const net::Endpoint& address : node_.directory->of(cluster::Role::frontend))
         if (id++ != node_.config.id && !cluster::is_retired(address)) others.push_back(address);
     return others;

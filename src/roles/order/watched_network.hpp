@@ -2,14 +2,16 @@
 /// \file
 /// Only the order group's leader sends mail, webhooks and refunds. If its host cannot connect to one of
 /// their servers, it hands over.
+#include <algorithm>
 #include <map>
 
 #include <prometheus/gauge.h>
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
-#include <bookstore/consensus/growing_pause.hpp>
 #include <bookstore/outside/notifications.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/replication/protocol.hpp>
 #include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 
@@ -20,7 +22,16 @@ class WatchedNetwork final : public outside::Network {
 public:
     /// Takes the place of `node.outside`, and passes all calls on to it. `replica` outlives this.
     WatchedNetwork(NodeContext& node, replication::RaftNode& replica) : node_(node), replica_(replica) {
-        if (node.outside != nullptr) node.outside = this;
+        if (node.outside == nullptr) return;
+        node.outside = this;
+        // A pause grows because no other replica could connect. Each of these events ends that reason.
+        node.transport.on_message(connected_method,
+                                  [this](const std::string& name) { outages_.erase(name); });
+        node.transport.on_state([this](const net::Endpoint& peer, bool has_returned) {
+            if (!has_returned || std::ranges::count(replicas(), peer) == 0) return;
+            for (auto& entry : outages_)
+                entry.second.pause = first_pause;
+        });
     }
 
     boost::asio::awaitable<outside::Reply> call(outside::HttpCall request,
@@ -35,11 +46,15 @@ public:
     }
 
 private:
-    /// A follower makes no calls, so it does not see the end of an outage.
+    static constexpr rpc::Method connected_method =
+        replication::method_of(order_group_methods, replication::GroupMethod::connected);
+    /// A follower makes no calls, and may miss the leader's message about the end of an outage.
     static constexpr base::Duration outage_memory = std::chrono::hours(24);
 
+    static constexpr base::Duration first_pause = base::seconds(10), longest_pause = 1'024 * first_pause;
+
     struct Outage {
-        consensus::GrowingPause pause{base::seconds(10)};
+        base::Duration pause = first_pause; ///< it doubles, because the server may be down for all hosts
         std::uint64_t term = 0;
         base::TimePoint since{}; ///< the first failure in `term`, or the last attempt to hand over
     };
@@ -48,10 +63,20 @@ private:
                                                  boost::asio::awaitable<outside::Reply> pending) {
         outside::Reply reply = co_await std::move(pending);
         if (!reply.cannot_connect)
-            outages_.erase(server);
+            note_success(server);
         else if (replica_.leading() && !MUTANT("keeps-unconnected-leader"))
             note_failure(server);
         co_return reply;
+    }
+
+    const std::vector<net::Endpoint>& replicas() const { return node_.directory->of(cluster::Role::order); }
+
+    void note_success(const std::string& server) {
+        const bool had_failed = outages_.erase(server) > 0;
+        if (std::exchange(told_in_term_[server], replica_.term()) == replica_.term() && !had_failed) return;
+        for (unsigned id = 0; const net::Endpoint& other : replicas())
+            if (id++ != node_.config.id && !cluster::is_retired(other))
+                node_.transport.notify(other, connected_method, server);
     }
 
     void note_failure(const std::string& server) {
@@ -59,11 +84,13 @@ private:
         Outage& outage = outages_[server];
         if (now - outage.since > outage_memory) outage = {};
         if (std::exchange(outage.term, replica_.term()) != replica_.term()) outage.since = now;
-        if (!outage.pause.ends_after(now - outage.since)) return;
+        if (now - outage.since < outage.pause) return;
+        outage.pause = std::min(2 * outage.pause, longest_pause);
         outage.since = now;
         if (!replica_.hand_over()) return;
         for (auto& [name, other] : outages_) // this hand-over counts for the other failing servers, too
-            if (name != server && other.term == outage.term) other.pause.ends_after(base::Duration::max());
+            if (name != server && other.term == outage.term)
+                other.pause = std::min(2 * other.pause, longest_pause);
         base::log::warning("transferring leadership: this host cannot connect", {{"server", server}});
         node_.metrics
             .gauge("bookstored_cannot_connect_timestamp_seconds",
@@ -74,6 +101,7 @@ private:
     NodeContext node_;
     replication::RaftNode& replica_;
     std::map<std::string, Outage> outages_; ///< by configured server
+    std::map<std::string, std::uint64_t> told_in_term_;
 };
 
 } // namespace bookstore::roles::order

@@ -295,7 +295,8 @@ void Simulation::lose_connection() {
 
 void Simulation::transfer() {
     for (auto& node : nodes_)
-        if (node->leads()) node->handle(TransferRequested{one_in(random_, 2) ? no_node : any().id()});
+        if (node->leads())
+            node->handle(TransferRequested{one_in(random_, 2) ? no_node : any().id(), one_in(random_, 4)});
 }
 
 void Simulation::compact() {

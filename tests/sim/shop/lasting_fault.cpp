@@ -38,16 +38,23 @@ std::optional<base::Duration> median_checkout(const std::deque<Visit>& visits, s
     return times[times.size() / 2];
 }
 
-/// Of the requests at `frontends` that began at `from` or later, and have ended.
-bool over_a_fifth_failed(const std::deque<Visit>& visits, const std::set<HostId>& frontends,
-                         base::TimePoint from) {
-    std::size_t ended = 0, failed = 0;
-    for (const Visit& visit : visits) {
-        if (!visit.took || visit.began < from || !frontends.contains(visit.frontend)) continue;
-        ++ended;
-        failed += visit.failed;
-    }
-    return failed > ended / 5;
+std::string describe_lag(const Lag& lag) {
+    return "round trips of " + in_ms(2 * lag.min) + " to " + in_ms(2 * lag.max) + ", " +
+           std::to_string(lag.lost_percent) + " % of the packets lost";
+}
+
+bool loses_packets(LastingFault fault) {
+    return fault == LastingFault::lost_packets || fault == LastingFault::lossy_link;
+}
+
+/// Half of the round trips are between `low_ms` and `high_ms`, where the shop's rules change.
+Lag draw_delay(base::Random& random, std::uint64_t low_ms, std::uint64_t high_ms) {
+    const std::uint64_t mean_ms =
+        sim::one_in(random, 2) ? low_ms + random.below(high_ms - low_ms + 1) : random.below(1'001);
+    const base::Duration mean = milliseconds(mean_ms);
+    const base::Duration spread =
+        milliseconds(sim::one_in(random, 2) ? 0 : random.below(std::min(mean_ms, 1'000 - mean_ms) + 1));
+    return {.min = (mean - spread) / 2, .max = (mean + spread) / 2};
 }
 
 } // namespace
@@ -95,7 +102,8 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
     for (const unsigned machine : draw_faulty_machines())
         if (begin_lasting_fault(fault, machine)) broken.insert(machine);
     if (fault == LastingFault::distant_hosts) return require_service_under_distant_leaders();
-    const base::TimePoint began = fault == LastingFault::older_disk ? schedule_.now() : healthy_until;
+    const bool takes_time = fault == LastingFault::older_disk || fault == LastingFault::two_troubles;
+    const base::TimePoint began = takes_time ? schedule_.now() : healthy_until;
     run_for(began + first_wait_max - schedule_.now());
     if (fault == LastingFault::no_order_majority) // the regular customers wait for their checkouts
         spawn_client([this]() -> boost::asio::awaitable<void> {
@@ -106,13 +114,13 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
     const bool is_slower = tolerated_delay() > base::Duration::zero();
     if (is_slower) run_for(2 * observed_time);
 
-    for (const unsigned machine : broken)
+    for (const unsigned machine : broken) {
         require_retreat(fault, machine);
-    std::set<HostId> healthy;
+        if (fault == LastingFault::no_outside) await_card_checkouts(machine, began + first_wait_max);
+    }
     for (const HostId id : client_context_->frontends) {
         const Host& frontend = *hosts_[id];
-        if (broken.contains(machine_of(frontend))) continue;
-        healthy.insert(id);
+        if (broken.contains(machine_of(frontend)) && fault != LastingFault::no_outside) continue;
         require_service(fault, frontend, began + first_wait_max);
         // A narrow link makes checkouts wait behind an import.
         if (fault == LastingFault::narrow_link || is_slower) continue;
@@ -125,10 +133,6 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
             fail("a checkout at " + frontend.name() + " takes " + in_ms(*now) + " instead of " +
                  in_ms(*usual));
     }
-    // TCP can stall one frontend's connection for half of the observed time, so the frontends count together.
-    if (fault == LastingFault::lost_packets &&
-        over_a_fifth_failed(seen_.visits, healthy, began + first_wait_max))
-        fail("the healthy hosts have failed more than a fifth of their requests");
     if (fault == LastingFault::narrow_link) // slower, and nothing else
         for (unsigned machine = 0; machine < 3; ++machine)
             require_service(fault, process_of(Role::frontend, machine), began);
@@ -147,31 +151,41 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
     wait_until_settled(); // mails and refunds leave although the fault stays
 }
 
+/// Customers choose a frontend and a payment at random, so this may take a while.
+void Simulation::await_card_checkouts(unsigned machine, base::TimePoint from) {
+    const auto is_card_checkout = [&](const Visit& visit) {
+        return visit.request == "POST /v1/checkouts" && visit.may_wait && visit.took && visit.began >= from &&
+               machine_of(*hosts_[visit.frontend]) == machine;
+    };
+    run_until([&] { return std::ranges::any_of(seen_.visits, is_card_checkout); }, takeover_time,
+              "a checkout by card at host " + std::to_string(machine));
+}
+
 base::Duration Simulation::tolerated_delay() const {
     constexpr base::Duration usual_jitter = milliseconds(5);
+    constexpr base::Duration link_delay_max = milliseconds(110); // a detour saves 100 ms beyond that
     const cluster::Timings& timings = scenario_.config.timings;
     base::Duration longest{};
     for (const auto& [machine, lag] : lags_)
-        if (2 * lag.min <= timings.slow() + usual_jitter)
+        if (2 * lag.min <= (machine < scenario_.machines ? timings.slow() : link_delay_max) + usual_jitter)
             longest = std::max(longest, lag.lost_percent > 0 ? timings.lease : 2 * lag.max);
     return longest;
 }
 
-/// The pauses between hand-overs grow. In the first long one, the shop must work.
+/// No replica would do better, so the leaders stay, and the shop must work.
 void Simulation::require_service_under_distant_leaders() {
-    const base::TimePoint end = schedule_.now() + seconds(300);
-    base::TimePoint since = schedule_.now();
-    for (auto leaders = leaders_; schedule_.now() < since + 3 * first_wait_max; run_for(milliseconds(100))) {
-        if (schedule_.now() > end) return fail("the hand-overs do not become rare");
-        if (std::exchange(leaders, leaders_) != leaders_) since = schedule_.now();
-    }
+    const base::TimePoint since = schedule_.now();
+    unsigned hand_overs = 0;
+    for (auto leaders = leaders_; schedule_.now() < since + 3 * first_wait_max; run_for(milliseconds(100)))
+        if (std::exchange(leaders, leaders_) != leaders_) ++hand_overs;
+    if (hand_overs > 2) return fail("leaders hand over again and again, although all hosts are distant");
     std::size_t checkouts = 0;
     for (const Visit& visit : seen_.visits) {
         if (visit.began < since + first_wait_max || visit.began > since + 2 * first_wait_max) continue;
-        if (visit.failed || !visit.took) return fail(visit.request + " has failed between two hand-overs");
+        if (visit.failed || !visit.took) return fail(visit.request + " has failed among distant hosts");
         checkouts += visit.is_plain_checkout;
     }
-    if (checkouts == 0) fail("nobody has checked out between two hand-overs");
+    if (checkouts == 0) fail("nobody has checked out among distant hosts");
 }
 
 void Simulation::require_retreat(LastingFault fault, unsigned machine) {
@@ -190,7 +204,7 @@ void Simulation::require_retreat(LastingFault fault, unsigned machine) {
 
 void Simulation::require_service(LastingFault fault, const Host& frontend, base::TimePoint from) {
     // Lost packets can interrupt a lease at any moment, and TCP doubles its pause after each further loss.
-    if (fault == LastingFault::lost_packets)
+    if (loses_packets(fault))
         run_until([&] { return frontend.process()->shows_pages(); }, first_wait_max,
                   "the lease of " + frontend.name());
     if (!frontend.process()->shows_pages()) fail(frontend.name() + " would close its public listener");
@@ -198,14 +212,17 @@ void Simulation::require_service(LastingFault fault, const Host& frontend, base:
     const base::Duration wait_max = fault == LastingFault::narrow_link ? first_wait_max
                                     : fault == LastingFault::slow_disk ? scenario_.config.timings.lease
                                                                        : scenario_.config.timings.slow();
-    std::size_t served = 0;
+    std::size_t served = 0, unlucky = 0;
     for (const Visit& visit : seen_.visits) {
         if (visit.frontend != frontend.id() || visit.began < from) continue;
         if (fault == LastingFault::no_order_majority && !visit.needs_only_catalog) continue;
         const std::string what = visit.request + " at " + frontend.name() + ", " + in_ms(visit.began - from) +
                                  " after the shop should be as usual, ";
         // Any request may lose its packets again and again, so promise 12 does not cover that fault.
-        if (visit.failed && fault == LastingFault::lost_packets) continue;
+        if (visit.failed && loses_packets(fault)) {
+            ++unlucky;
+            continue;
+        }
         if (visit.failed) return fail(what + "has failed");
         const base::Duration took = visit.took.value_or(schedule_.now() - visit.began);
         if (took > wait_max + round_trips_max * tolerated_delay() && !visit.may_wait)
@@ -213,6 +230,7 @@ void Simulation::require_service(LastingFault fault, const Host& frontend, base:
         if (visit.took) ++served;
     }
     if (served == 0) fail(frontend.name() + " has served nobody");
+    if (unlucky > served / 4) fail(frontend.name() + " has failed more than a fifth of its requests");
 }
 
 /// A minority, mostly with a leader, and never the host of the only frontend.
@@ -235,9 +253,20 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault, unsi
     case LastingFault::paused_machine:
         pause_machine(machine);
         return machine;
-    case LastingFault::cut_link:
-        cut_between_leaders();
+    case LastingFault::cut_link: {
+        const auto [one, other] = draw_link();
+        for_each_link(one, other, [this](HostId from, HostId to) { network_.cut(from, to); });
         return std::nullopt;
+    }
+    case LastingFault::slow_link:
+        add_lag_to_link(draw_delay(random_, 250, 500));
+        return std::nullopt;
+    case LastingFault::lossy_link:
+        add_lag_to_link({.lost_percent = 1 + random_.below(20)});
+        return std::nullopt;
+    case LastingFault::two_troubles:
+        pass_second_trouble(machine);
+        return machine;
     case LastingFault::small_mtu: {
         const auto other = one_in(2) ? std::optional((machine + 1) % 3) : std::nullopt;
         for_each_link(machine, other, [this](HostId from, HostId to) { network_.shrink_mtu(from, to); });
@@ -296,12 +325,7 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault, unsi
 }
 
 void Simulation::delay_machine(unsigned machine) {
-    // The shop's rules change between 100 and 300 ms, so half of the round trips are there.
-    const std::uint64_t mean_ms = one_in(2) ? 100 + random_.below(201) : random_.below(1'001);
-    const base::Duration mean = milliseconds(mean_ms);
-    const base::Duration spread =
-        milliseconds(one_in(2) ? 0 : random_.below(std::min(mean_ms, 1'000 - mean_ms) + 1));
-    add_lag(machine, {.min = (mean - spread) / 2, .max = (mean + spread) / 2});
+    add_lag(machine, draw_delay(random_, 100, 300));
     if (Host& leader = process_of(Role::catalog, machine_of_leader(Role::catalog)); one_in(3)) {
         trace("restart " + leader.name());
         leader.crash(false); // the slow host may win the election
@@ -310,17 +334,52 @@ void Simulation::delay_machine(unsigned machine) {
 }
 
 void Simulation::add_lag(unsigned machine, const Lag& lag) {
-    trace("lag: round trips of " + in_ms(2 * lag.min) + " to " + in_ms(2 * lag.max) + ", " +
-          std::to_string(lag.lost_percent) + " % of the packets lost");
+    trace("lag: " + describe_lag(lag));
     lags_[machine] = lag;
     for_each_link(machine, {}, [&](HostId from, HostId to) { network_.add_lag(from, to, lag); });
 }
 
-void Simulation::cut_between_leaders() {
+void Simulation::add_lag_to_link(const Lag& lag) {
+    const auto [one, other] = draw_link();
+    trace("lag between hosts " + std::to_string(one) + " and " + std::to_string(other) + ": " +
+          describe_lag(lag));
+    lags_[scenario_.machines] = lag;
+    for_each_link(one, other, [&](HostId from, HostId to) { network_.add_lag(from, to, lag); });
+}
+
+std::pair<unsigned, unsigned> Simulation::draw_link() {
     const unsigned one = machine_of_leader(Role::catalog);
     unsigned other = machine_of_leader(Role::order);
     if (other == one || one_in(4)) other = (one + 1 + static_cast<unsigned>(random_.below(2))) % 3;
-    for_each_link(one, other, [this](HostId from, HostId to) { network_.cut(from, to); });
+    return {one, other};
+}
+
+/// While both troubles last, no leader has a quick majority, and the customers stay away. Returns at the end
+/// of the second one.
+void Simulation::pass_second_trouble(unsigned slow_machine) {
+    const base::Duration one_way = milliseconds(one_in(2) ? 150 : 140 + random_.below(100));
+    const Lag lag{.min = one_way, .max = one_way};
+    const unsigned other = (slow_machine + 1 + static_cast<unsigned>(random_.below(2))) % 3;
+    const std::string kind = sim::pick(random_, {"is down", "is down", "is cut off", "is slow"});
+    const base::Duration drawn = seconds(sim::pick(random_, {10, 30, 154}));
+    const base::Duration time = options_.fault_time > Options().fault_time ? options_.fault_time : drawn;
+    add_lag(slow_machine, lag);
+    trace("host " + std::to_string(other) + " " + kind + " for " + in_ms(time));
+    seen_.quiet_until = schedule_.now() + time;
+    if (kind == "is down")
+        for (const bool power_cut = one_in(2); Host * host : processes_of(other))
+            host->crash(power_cut);
+    if (kind == "is cut off")
+        for_each_link(other, {}, [this](HostId from, HostId to) { network_.cut(from, to); });
+    if (kind == "is slow")
+        for_each_link(other, 3 - other - slow_machine,
+                      [&](HostId from, HostId to) { network_.add_lag(from, to, lag); });
+    run_for(time);
+    trace("host " + std::to_string(other) + " returns");
+    network_.mend_all();
+    add_lag(slow_machine, lag);
+    for (Host* host : processes_of(other))
+        if (!host->running()) start(*host);
 }
 
 /// A firewall may spare the calls from the same host, through which a detour then leads.

@@ -268,7 +268,8 @@ Scenario Scenario::with(LastingFault fault, base::Random& random) {
     s.dead_time = base::seconds(3);
     s.think_time = {milliseconds(20), milliseconds(300)};
     s.pause_factor = 5;
-    s.client_timeout = base::seconds(fault == slow_machine || fault == lost_packets ? 7 : 5);
+    s.client_timeout = base::seconds(
+        std::set{slow_machine, lost_packets, slow_link, lossy_link, two_troubles}.contains(fault) ? 7 : 5);
     s.corrections_percent = 8;
     set_checkout(s.config, random);
     s.config.settings.open_per_client_max = s.config.settings.unpaid_per_client_max = 0;

@@ -51,12 +51,15 @@ enum class LastingFault : std::uint8_t {
     no_calls_out,      ///< a host cannot call the others, which still call it
     no_outside,        ///< a host cannot connect to Stripe and the mail server
     distant_hosts,     ///< all links are slow, so a hand-over cures nothing
+    slow_link,         ///< between two hosts
+    lossy_link,        ///< between two hosts
+    two_troubles,      ///< a host is slow for good, and a second fault ends after a while
 };
 /// By LastingFault.
-inline constexpr std::array<std::string_view, 14> lasting_faults{
-    "paused-machine", "cut-link",     "closed-port", "crash-loop",        "slow-machine",
-    "slow-disk",      "narrow-link",  "older-disk",  "no-order-majority", "small-mtu",
-    "lost-packets",   "no-calls-out", "no-outside",  "distant-hosts"};
+inline constexpr std::array<std::string_view, 17> lasting_faults{
+    "paused-machine", "cut-link",      "closed-port",       "crash-loop", "slow-machine", "slow-disk",
+    "narrow-link",    "older-disk",    "no-order-majority", "small-mtu",  "lost-packets", "no-calls-out",
+    "no-outside",     "distant-hosts", "slow-link",         "lossy-link", "two-troubles"};
 
 /// Hosts begin at an earlier feature level, and are upgraded one by one.
 struct Upgrade {

@@ -27,7 +27,8 @@ struct Options {
     bool resizing = false; ///< its sizes change, and faults last twice as long; otherwise every tenth seed
     bool wrong_clock =
         false; ///< it has a checkout and three hosts, one with a wrong clock; otherwise every 20th seed
-    /// It has one fault that stays instead of many that pass.
+    /// It has one fault that stays instead of many that pass. A longer `fault_time` than the default is the
+    /// time of the second of two troubles.
     std::optional<LastingFault> lasting_fault{};
     bool preorders = false; ///< its clients order books that have not arrived
     /// Called for every fault, request and response, with the virtual time; may be empty.
@@ -133,6 +134,9 @@ private:
     std::set<unsigned> draw_faulty_machines();
     void delay_machine(unsigned machine);
     void add_lag(unsigned machine, const Lag& lag);
+    void add_lag_to_link(const Lag& lag);
+    void pass_second_trouble(unsigned slow_machine);
+    void await_card_checkouts(unsigned machine, base::TimePoint from);
     /// The longest round trip to a host that is not always slow, so that writes may wait for it.
     base::Duration tolerated_delay() const;
     void require_service_under_distant_leaders();
@@ -141,7 +145,8 @@ private:
     unsigned machine_of(const Host& host) const {
         return scenario_.machine_of(host.config().role, host.config().id);
     }
-    void cut_between_leaders();
+    /// The host of the catalog's leader and another one, mostly that of the order group's leader.
+    std::pair<unsigned, unsigned> draw_link();
     void close_ports(const std::vector<Host*>& closed);
     void crash_again(Host& host, base::Duration life);
     void pause_machine(unsigned machine);
@@ -263,7 +268,7 @@ private:
     std::vector<std::unique_ptr<WindowClient>> window_clients_;
     std::unique_ptr<Client> clerk_; ///< of a shop with a lasting fault, like the next
     std::unique_ptr<Owner> employer_;
-    std::map<unsigned, Lag> lags_; ///< by machine
+    std::map<unsigned, Lag> lags_; ///< by machine; the lag of a single link has a number after theirs
     std::uint64_t events_ = 0;
 };
 

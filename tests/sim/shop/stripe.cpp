@@ -15,6 +15,7 @@ constexpr sim::DurationRange stripe_failure_time{milliseconds(1), milliseconds(1
 constexpr sim::DurationRange stripe_lateness{milliseconds(100), milliseconds(3'000)};
 constexpr sim::DurationRange refund_failure_time{milliseconds(200), milliseconds(3'000)};
 constexpr sim::DurationRange event_retry_pause{milliseconds(200), milliseconds(1'500)};
+constexpr base::Duration mail_connect_time = base::seconds(10);
 
 Reply stripe_error(int status) {
     return {status, R"({"error": {"type": "api_error", "message": "Something went wrong."}})"};
@@ -203,7 +204,8 @@ void SimStripe::trace(const std::string& line) const {
 
 // ---- Processes ----
 
-boost::asio::awaitable<Reply> SimOutside::exchange(Start start, base::TimePoint deadline) {
+boost::asio::awaitable<Reply> SimOutside::exchange(Start start, base::Duration connect_time,
+                                                   base::TimePoint deadline) {
     INVARIANT(stripe_ != nullptr);
     const auto self = self_; // the process may end first
     if (self->loop->now() >= deadline) co_return no_reply();
@@ -211,7 +213,8 @@ boost::asio::awaitable<Reply> SimOutside::exchange(Start start, base::TimePoint 
     Reply silence = no_reply();
     if (const auto firewall = stripe_->cut_off.find(self->host); firewall != stripe_->cut_off.end()) {
         silence.cannot_connect = true;
-        deadline = std::min(deadline, self->loop->now() + base::milliseconds(firewall->second ? 1 : 10'000));
+        deadline =
+            std::min(deadline, self->loop->now() + (firewall->second ? milliseconds(1) : connect_time));
     } else {
         start([weak = std::weak_ptr(self), answer](const Reply& reply) {
             // The end of a process gives the answer.
@@ -228,12 +231,15 @@ boost::asio::awaitable<Reply> SimOutside::exchange(Start start, base::TimePoint 
 }
 
 boost::asio::awaitable<Reply> SimOutside::call(outside::HttpCall request, base::TimePoint deadline) {
-    return exchange(std::bind_front(&SimStripe::request, stripe_, std::move(request)), deadline);
+    const base::Duration connect_time = request.connect_time;
+    return exchange(std::bind_front(&SimStripe::request, stripe_, std::move(request)), connect_time,
+                    deadline);
 }
 
 boost::asio::awaitable<Reply> SimOutside::send(cluster::MailSettings /*server*/, outside::Mail mail,
                                                base::TimePoint deadline) {
-    return exchange(std::bind_front(&SimMailServer::send, &stripe_->mail_server, std::move(mail)), deadline);
+    return exchange(std::bind_front(&SimMailServer::send, &stripe_->mail_server, std::move(mail)),
+                    mail_connect_time, deadline);
 }
 
 } // namespace bookstore::shopsim

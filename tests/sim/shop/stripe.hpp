@@ -98,7 +98,8 @@ public:
 
 private:
     using Start = std::function<void(const std::function<void(outside::Reply)>& answer)>;
-    boost::asio::awaitable<outside::Reply> exchange(Start start, base::TimePoint deadline);
+    boost::asio::awaitable<outside::Reply> exchange(Start start, base::Duration connect_time,
+                                                    base::TimePoint deadline);
 
     SimStripe* stripe_;
     std::shared_ptr<NetworkPeer> self_;

@@ -185,6 +185,38 @@ TEST_CASE("in an outage for all hosts, sales go on and hand-overs become rare", 
     CHECK(hourly[2] <= 3);
 }
 
+TEST_CASE("a long outage does not delay the next hand-over once its reason has ended",
+          "[api][hand-over][heavy]") {
+    const bool replica_returns = GENERATE(true, false);
+    CAPTURE(replica_returns);
+    Shop shop({.orders = 3, .settings = calling_out + slow_timers, .books = one_book});
+    const auto hands_over_within = [&](base::seconds time) {
+        const std::int64_t before = term(shop);
+        for (; time > base::seconds(0) && term(shop) == before; time -= base::seconds(10))
+            shop.run_for(base::seconds(10));
+        return term(shop) != before;
+    };
+    shop.set_timer_slack(base::seconds(5));
+    shop.outside.unconnected = {"order-0", "order-1", "order-2"};
+    if (replica_returns) shop.kill("order-2");
+    shop.run_for(minutes(1));
+    buy_on_invoice(shop, 0);
+    shop.run_for(minutes(20));
+    REQUIRE(hands_over_within(minutes(20)));
+    REQUIRE_FALSE(hands_over_within(minutes(2)));
+
+    if (replica_returns) {
+        shop.start("order-2");
+    } else { // only the leader makes calls between two outages
+        const auto all = std::exchange(shop.outside.unconnected, {});
+        shop.run_for(minutes(2));
+        shop.outside.unconnected = all;
+        buy_on_invoice(shop, 1);
+        REQUIRE(hands_over_within(minutes(10)));
+    }
+    CHECK(hands_over_within(base::seconds(90)));
+}
+
 TEST_CASE("the pause between hand-overs has a limit", "[.][week]") {
     const auto daily = hand_overs_in_outage(2, std::chrono::hours(24));
     CAPTURE(daily);

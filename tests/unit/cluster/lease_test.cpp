@@ -334,7 +334,7 @@ TEST_CASE_METHOD(ThreeFrontends,
 
 TEST_CASE_METHOD(ThreeFrontends, "probation doubles up to a limit, and starts anew after a quiet time",
                  "[cluster][lease]") {
-    for (const int leases : {0, 1, 2, 4, 8, Probation::wait_leases_max, Probation::wait_leases_max}) {
+    for (const int leases : {0, 1, 2, 2, 2}) {
         write({std::nullopt, 1, 1});
         CHECK(probation_ms(f0) == leases * 1'000);
     }

@@ -4,6 +4,7 @@
 
 #include <bookstore/rpc/detour.hpp>
 
+#include "rpc/link_measure.hpp"
 #include "support/virtual_network.hpp"
 
 namespace detour_test {
@@ -63,6 +64,9 @@ struct Members {
     }
 
     void cut(std::size_t one, std::size_t other) { network.cut(address_of(one), address_of(other)); }
+    void delay(std::size_t one, std::size_t other, int round_trip_ms) {
+        network.slow_down(address_of(one), address_of(other), base::milliseconds(round_trip_ms / 2));
+    }
     Answer call(rpc::Method method = echo_method) {
         const auto deadline = scheduler.now() + base::milliseconds(100);
         const auto answer =
@@ -101,6 +105,70 @@ TEST_CASE("calls and messages go around a cut link, and return to it when it wor
     CHECK(members.all[0].has_detour()); // the link may fail again
     CHECK(members.call_for(seconds(2)).has_value());
     CHECK_FALSE(members.all[0].has_detour());
+}
+
+TEST_CASE("calls go around a slow link at any delay, until it is quick again", "[rpc][detour]") {
+    const int round_trip_ms = GENERATE(120, 250, 300, 420, 498, 600, 1'500, 5'000);
+    CAPTURE(round_trip_ms);
+    Members members(3);
+    REQUIRE(members.call_for(seconds(2)).has_value());
+    members.delay(0, 1, round_trip_ms);
+    static_cast<void>(members.call_for(seconds(2)));
+    for (int calls = 0; calls < 100; ++calls)
+        REQUIRE(members.call().has_value());
+    members.delay(0, 1, 0);
+    CHECK(members.call_for(seconds(3)).has_value());
+    CHECK_FALSE(members.all[0].has_detour());
+}
+
+TEST_CASE("a detour that saves little is not taken", "[rpc][detour]") {
+    Members members(3);
+    members.delay(0, 1, 300);
+    members.delay(2, 1, GENERATE(220, 300));
+    for (int calls = 0; calls < 100; ++calls) {
+        static_cast<void>(members.call());
+        REQUIRE_FALSE(members.all[0].has_detour());
+    }
+}
+
+TEST_CASE("a process knows the delays of its own links, and those of its peers", "[rpc][detour]") {
+    using base::milliseconds;
+    Members members(3);
+    members.delay(1, 2, 600);
+    members.delay(0, 2, 600);
+    members.all[1].detour.notify(address_of(2), echo_method, "news");
+    members.scheduler.run_for(seconds(1));
+    for (int round = 0; round < 50; ++round) {
+        members.all[1].detour.notify(address_of(2), echo_method, "news");
+        static_cast<void>(members.call());
+    }
+    CHECK(members.all[0].detour.delay(address_of(0), address_of(1)) == milliseconds(2));
+    CHECK(members.all[1].detour.delay(address_of(1), address_of(2)) == milliseconds(602));
+    CHECK(members.all[0].detour.delay(address_of(1), address_of(2)) >= milliseconds(602));
+    CHECK_THAT(members.all[1].metrics.expose(), Catch::Contains("round_trip_seconds{to=\"2\"} 0.60"));
+    members.all[1].detour.set_peers({});
+    CHECK_THAT(members.all[1].metrics.expose(), !Catch::Contains("to=\"2\""));
+}
+
+TEST_CASE("a measure tells losses from distance, and forgets an outage at once", "[rpc][detour]") {
+    using base::milliseconds;
+    rpc::LinkMeasure link(true);
+    const auto add = [&](std::initializer_list<int> times_ms) {
+        for (const int ms : times_ms)
+            link.add(milliseconds(ms));
+    };
+    add({300, 300, 300, 300});
+    CHECK(link.delay() == milliseconds(300));
+    add({2'000, 2'000, 2'000});
+    CHECK(link.is_cut());
+    add({1});
+    CHECK(link.cautious_delay() == milliseconds(1));
+    add({205, 1, 1, 610, 1, 1, 205, 1, 1});
+    CHECK(link.round_trip() == milliseconds(1));
+    CHECK(link.delay() == milliseconds(201));
+    for (std::size_t probe = 0; probe < rpc::LinkMeasure::probes_kept; ++probe)
+        add({1});
+    CHECK(link.losses() == 0);
 }
 
 TEST_CASE("a link that keeps failing is avoided for longer each time, up to a limit", "[rpc][detour]") {
