@@ -116,8 +116,16 @@ std::vector<SalesPart> moved_refunds(const std::vector<SalesPart>& refunds, cons
     for (const SalesPart& part : refunds) {
         const std::int64_t amount = part.figures.refunds;
         if (part.rate.empty()) {
-            const auto line = std::ranges::find(after.lines, part.item, &shop::SoldLine::item);
-            unrefunded.charges[static_cast<std::size_t>(line - after.lines.begin())] += amount;
+            std::size_t i = after.index_of(part.item);
+            std::int64_t rest = amount;
+            for (; after.next_of_item(i) < after.lines.size();
+                 i = after.next_of_item(i)) { // an item in several lines
+                const std::int64_t room =
+                    std::min(rest, shop::ordered_prices(after)[i] - unrefunded.charges[i]);
+                unrefunded.charges[i] += room;
+                rest -= room;
+            }
+            unrefunded.charges[i] += rest;
             continue;
         }
         add(part.country, part.rate, -amount);

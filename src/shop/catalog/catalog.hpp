@@ -276,6 +276,9 @@ CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
 CatalogOutcome preview(const Catalog& catalog, const SellAtCounter& sale);
 CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry);
 
+/// For a repetition of the sale that has placed `number`. A recovery may have lost its later entries.
+void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number);
+
 // ---- supply_rules.cpp ----
 
 CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry entry);
@@ -283,6 +286,9 @@ CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry 
 /// Enters delivered copies into Entry::supply if the book was ever on order. `note`: see
 /// SupplyChange::delivery.
 void note_delivery(const Catalog& catalog, Entry& entry, StockDelta copies, EntryNumber note = {});
+
+/// The copies of the book that count as delivered by `note`.
+std::int64_t delivered_by(const Catalog& catalog, ItemId item, EntryNumber note);
 
 /// Adds `copies` to the change `entry` in the book's SupplyHistory, and sets Book::on_order.
 void note_supply(Catalog& catalog, EntryNumber entry, StockDelta copies);

@@ -375,7 +375,9 @@ CatalogOutcome decide(Catalog& catalog, const SellAtCounter& sale) {
     if (!decides_checkouts(catalog) || catalog.rules_level() < 13) return NotReady{};
     if (!is_idempotency_key(sale.terms.key)) return InvalidCommand{};
     const OrderNumber order = catalog.order_of_reservation(sale.terms.key);
-    return order != OrderNumber{} ? AlreadySold{order} : decide<SellAtCounter>(catalog, sale);
+    if (order == OrderNumber{}) return decide<SellAtCounter>(catalog, sale);
+    finish_sale(catalog, sale, order);
+    return AlreadySold{order};
 }
 
 /// A frontend of a release without the journal sends no author, and cannot decode the details of a book.

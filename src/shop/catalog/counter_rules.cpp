@@ -135,6 +135,25 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     return Sold{entry.order, std::move(entry.lines), quote.total, entry.at, catalog.journal.head().number};
 }
 
+void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number) {
+    OrderView order = catalog.holdings.order(number).value_or(HeldOrder()).state;
+    // The staff may have dealt with the order since.
+    if (!order.at_counter || !order.is_open() || order.version != order.payments.size() + 1 ||
+        record::check(sale))
+        return;
+    auto payments = payments_for(sale, order.total).value_or(std::vector<Payment>());
+    const auto is_same = [](const Payment& a, const Payment& b) {
+        return a.amount == b.amount && a.method == b.method;
+    };
+    const auto [paid, missing] = std::ranges::mismatch(order.payments, payments, is_same);
+    if (paid != order.payments.end() || (payments.empty() && order.total > 0)) return;
+    payments.erase(payments.begin(), missing);
+    Entry further;
+    further.at = sale.terms.author.at;
+    further.by = sale.terms.author.name;
+    OrderDecision(catalog, std::move(order), std::move(further), false).complete_sale(payments, sale.invoice);
+}
+
 void OrderDecision::complete_sale(const std::vector<Payment>& payments, const std::optional<Issuer>& issuer) {
     for (const Payment& payment : payments)
         pay(payment);

@@ -519,6 +519,28 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
     publish_edit(catalog, *old, std::move(decision.edit), moves, std::move(entry));
 }
 
+/// A later count, or copies that have left, limit a correction of the stock, but not that of the copies on
+/// order.
+void correct_supply(Catalog& catalog, const ImportBooks& import, const std::vector<RowDecision>& plan,
+                    const Entry& terms) {
+    for (const ChosenMatch& match : import.matches) {
+        if (match.booked == 0 || plan[match.row].result.result == import_result::refused) continue;
+        std::int64_t copies =
+            import.books[match.row].values.stock - delivered_by(catalog, match.item, import.replaces);
+        for (std::size_t i = 0; i < plan.size(); ++i)
+            copies += i != match.row && plan[i].result.item == match.item ? import.books[i].values.stock : 0;
+        Entry entry;
+        note_delivery(catalog, entry, {match.item, copies}, import.replaces);
+        if (!entry.supply) continue;
+        entry.at = terms.at;
+        entry.by = terms.by;
+        entry.reason = terms.reason;
+        entry.type = entry_type::stock_changed;
+        entry.stock = {{match.item, 0}};
+        publish(catalog, entry);
+    }
+}
+
 std::optional<CatalogOutcome> refuse_batch(const Catalog& catalog, const ImportBooks& import) {
     if (record::check(import)) return InvalidCommand{};
     if ((import.take_from_orders || is_correction(import)) && catalog.rules_level() < 12) return NotReady{};
@@ -603,6 +625,7 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
             publish_row(catalog, decision, entry);
             forget_key();
         }
+    correct_supply(catalog, import, plan, entry);
     imported.results.reserve(plan.size());
     for (RowDecision& decision : plan) {
         if (std::ranges::count(decision.result.surprises, surprise::gone) > 0)

@@ -141,9 +141,12 @@ bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
     if (check_edited(edit.book)) return true;
     if (wanted < 0 && catalog.rules_level() >= 12)
         note_lacking(catalog, made.mark.id, -edit.book.stock, {book->id, edit.book.stock - wanted});
-    if (parse_purpose(made.mark.purpose) == Purpose::delivery)
+    if (made.mark.replaces != EntryNumber{})
         note_delivery(catalog, entry, {book->id, -std::clamp(made.stock.delta, -amount_max, amount_max)},
-                      made.mark.replaces != EntryNumber{} ? made.mark.replaces : made.mark.id);
+                      made.mark.replaces);
+    else if (parse_purpose(made.mark.purpose) == Purpose::delivery)
+        note_delivery(catalog, entry, {book->id, -delivered_by(catalog, book->id, made.mark.id)},
+                      made.mark.id);
     if (edit.changed.empty() && !was_count && !entry.supply) return keeps;
     mark.added = made.mark.added && edit.changes("listed");
     if (is_counted) mark.former_count = standing;

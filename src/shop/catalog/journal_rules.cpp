@@ -45,8 +45,12 @@ bool needs_opening(const ShopRow& shop, const StoredBook& book) {
 
 /// Copies that were put aside leave the shelf, so a count from before is outdated: see StockChange::version.
 void note_handover(Catalog& catalog, const Entry& entry) {
-    if (entry.type != entry_type::order_shipped || catalog.rules_level() < 13) return;
+    using namespace entry_type;
+    const bool may_take =
+        entry.type == order_shipped || entry.type == order_cancelled || entry.type == order_returned;
+    if (!may_take || !entry.stock.empty() || catalog.rules_level() < 13) return;
     const OrderView order = catalog.holdings.order(entry.order).value_or(HeldOrder()).state;
+    if (entry.type == order_returned && (entry.returned.empty() || !order.is_open())) return;
     for (const OrderLine& line : order.lines)
         if (const StoredBook* book = catalog.inventory.find(line.item);
             book != nullptr && !order.at_counter && !needs_opening(catalog.shop, *book))

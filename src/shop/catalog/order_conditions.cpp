@@ -22,6 +22,12 @@ std::int64_t keepable_surplus(const OrderView& order) {
     return has_room && order.by_totals && order.unsent == 0 && order.unexplained == 0 ? shop_debt(order) : 0;
 }
 
+bool has_refunded_surplus(const OrderView& order) {
+    const StaffStep* step = last_step(order);
+    return step != nullptr && step->kind == step_kind::write_off && !order.adjustments.empty() &&
+           order.adjustments.back().surplus > 0 && order.refunded > order.received();
+}
+
 std::int64_t shop_debt(const OrderView& order) {
     return std::max<std::int64_t>(order.unexplained - balance_of(order), 0);
 }

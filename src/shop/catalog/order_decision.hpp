@@ -24,6 +24,9 @@ bool takes_method(const Catalog& catalog, std::string_view method);
 /// The debt that a write-off can end, or 0. The shop still has to send a refund that failed.
 std::int64_t keepable_surplus(const OrderView& order);
 
+/// Whether the last step has kept a surplus, and a refund at Stripe has then sent back more than the rest.
+bool has_refunded_surplus(const OrderView& order);
+
 /// The money that the shop owes, apart from lost refunds.
 std::int64_t shop_debt(const OrderView& order);
 /// The money that the customer owes, apart from lost refunds.

@@ -56,7 +56,12 @@ CatalogOutcome OrderDecision::adjust(Adjustment adjustment) {
         const std::size_t i = order_.index_of(adjustment.item, adjustment.line);
         if (i == order_.lines.size()) return Refused{Reason::not_in_order};
         adjustment.item = order_.lines[i].item;
-        if (adjustment.line != 0) adjustment.line = order_.line_at(i);
+        // An item alone passes over its lines that have come back, while another has copies.
+        std::size_t kept = i;
+        while (adjustment.line == 0 && kept < order_.lines.size() && order_.lines[kept].left() == 0)
+            kept = order_.next_of_item(kept);
+        if (adjustment.line != 0 || (kept != i && kept < order_.lines.size()))
+            adjustment.line = order_.line_at(kept);
     }
     adjustment.lowers = lowered_by(adjustment, order_);
     const Charges charges = plus(order_.charges, adjustment.lowers, -1);

@@ -306,7 +306,7 @@ CatalogOutcome OrderDecision::undo() {
     for (const Refund& refund : refunds_of(order_, step))
         remove_refund(refund, "undo");
     Booking booking;
-    if (step.kind != step_kind::shipment) {
+    if (step.kind != step_kind::shipment && !has_refunded_surplus(order_)) {
         booking.charges = change_to(step.charges);
         booking.unsent = step.unsent - order_.unsent;
         book_purposes(booking, step.purposes);

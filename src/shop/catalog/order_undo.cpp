@@ -1,6 +1,7 @@
 // The staff's steps that an order remembers, and their undoing (docs/design/checkout.md).
 
 #include "shop/catalog/book_edits.hpp"
+#include "shop/catalog/order_decision.hpp"
 #include "shop/money/arithmetic.hpp"
 
 namespace bookstore::shop {
@@ -128,7 +129,7 @@ std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order) {
     const StaffStep* step = last_step(order);
     if (step == nullptr) return no_step;
     if (has_asked_stripe(*step)) return step_at_stripe;
-    if (is_superseded(order, *step)) return step_superseded;
+    if (is_superseded(order, *step) && !has_refunded_surplus(order)) return step_superseded;
     if (order.issued().size() >= Invoice::count_max) return too_many_records;
     return std::nullopt;
 }

@@ -38,6 +38,13 @@ void note_delivery(const Catalog& catalog, Entry& entry, StockDelta copies, Entr
     supply.delivery = note;
 }
 
+std::int64_t delivered_by(const Catalog& catalog, ItemId item, EntryNumber note) {
+    const SupplyHistory* history = catalog.supply_histories.find(item);
+    if (history == nullptr) return 0;
+    const auto found = std::ranges::find(history->changes, note, &SupplyHistory::Change::entry);
+    return found == history->changes.end() ? 0 : -found->copies;
+}
+
 void note_supply(Catalog& catalog, EntryNumber entry, StockDelta copies) {
     if (catalog.inventory.find(copies.item) == nullptr || copies.delta == 0) return;
     const SupplyHistory* known = catalog.supply_histories.find(copies.item);

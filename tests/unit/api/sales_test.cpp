@@ -68,8 +68,8 @@ TEST_CASE_METHOD(Clerk, "a sale has discounts, own prices, goods and several ten
     CHECK_THAT(offer(sale).expect(400).text("/type"), Contains("method-off"));
     set(R"({"staff_payments": ["cash", "card", "bank", "voucher"], "paused": true})");
     const std::string lines =
-        R"("lines": [{"line": 1, "item": 1, "quantity": 1, "cost": 933, "list_cost": 1070}, {"line": 2, "cost": 932},
-                                  {"line": 3, "cost": 872}, {"line": 4, "item": 4, "cost": 339, "untracked": true}])";
+        R"("lines": [{"line": 1, "item": 1, "quantity": 2, "cost": 933, "list_cost": 1070},
+                                  {"line": 2, "cost": 871}, {"line": 3, "item": 4, "cost": 339, "untracked": true}])";
     price(sale).expect(
         200, "{" + lines +
                  R"(, "total": 3076, "tax": [{"rate": "7", "amount": 179}, {"rate": "19", "amount": 54}]})");
@@ -86,6 +86,31 @@ TEST_CASE_METHOD(Clerk, "a sale has discounts, own prices, goods and several ten
           R"(["order.placed","order.paid","order.paid","order.shipped"])");
     shop.restart_all();
     shows(R"({"total": 3076, "change": 2924})");
+}
+
+TEST_CASE_METHOD(Clerk, "copies whose discounts differ by a cent are two lines", "[api][sales]") {
+    price(R"({"lines": [{"item": 1, "quantity": 3, "cost": 1000}], "discount": {"amount": 100}})")
+        .expect(200,
+                R"({"total": 2900, "lines": [{"quantity": 2, "cost": 967}, {"quantity": 1, "cost": 966}]})");
+    price(R"({"lines": [{"item": 1, "cost": 1005, "discount": {"percent": "10"}}]})")
+        .expect(200, R"({"total": 904})");
+}
+
+TEST_CASE_METHOD(Clerk, "an adjustment of an item passes over a line that has come back", "[api][sales]") {
+    sell(R"({"lines": [{"item": 1, "cost": 500}, {"item": 1}]})");
+    post("returns", copies_of(1, 1, R"({"refund": 500})")).expect(201);
+    post("adjustments", R"({"item": 1, "amount": -200})").expect(201, R"({"balance": -200})");
+}
+
+TEST_CASE_METHOD(Clerk, "a surplus that Stripe has refunded after all can be given up", "[api][sales]") {
+    by_card(book_and_map);
+    post("returns", copies_of(2, 1, R"({"refund": "later"})")).expect(201);
+    post("adjustments", R"({"write_off": true})").expect(201);
+    REQUIRE(stripe.refund(session, 2260, shop.now()));
+    shows(R"({"refunded": 2260, "undoes": "write_off"})");
+    post("undo").expect(200, R"({"balance": 0, "reduced_total": 0})");
+    for (const char* name : {"income:surplus", "assets:receivable", "assets:stripe"})
+        CHECK(account(name) == 0);
 }
 
 TEST_CASE_METHOD(Clerk, "a refused sale takes nothing", "[api][sales]") {
@@ -261,7 +286,7 @@ TEST_CASE_METHOD(Clerk, "a count is refused for books that have changed since", 
                       shop.guest.get(filled("/v1/books/$", item)).number("/version"));
     };
     const std::string first = count(1, 3), second = count(2, 4), third = count(3, 10);
-    post("shipment").expect(200);
+    (GENERATE(true, false) ? post("shipment") : post("cancellation", R"({"restock": false})")).expect(200);
     sell(copies_of(1));
     shop.staff.post("/v1/stock-changes", R"({"changes": [)" + first + "," + second + "," + third + "]}")
         .expect(409, R"({"items": [1, 3]})");

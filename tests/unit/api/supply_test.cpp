@@ -87,10 +87,20 @@ TEST_CASE_METHOD(Buyer, "the list to reorder follows sales, orders and deliverie
     lists(R"([{"item": 3, "suggested": 1}])");
 }
 
-TEST_CASE_METHOD(Buyer, "an undone note restores the copies on order, also after a count", "[api][supply]") {
+TEST_CASE_METHOD(Buyer, "a corrected or undone note restores the copies on order, also after a count",
+                 "[api][supply]") {
     order(1, 5).expect(201);
     const std::int64_t note = book_note(1, 3);
     shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "counted": 10}]})").expect(200);
+    for (const int copies : {1, 1, 3, 2}) {
+        shop.staff.new_key()
+            .post("/v1/book-batches",
+                  filled(R"({"purpose": "delivery", "books": [{"id": 1, "stock": $}], "replaces": $,
+            "replaced_entries": 1, "matches": [{"row": 0, "item": 1, "booked": 3}]})",
+                         copies, note))
+            .expect(200);
+        CHECK(on_order(1) == 5 - copies);
+    }
     undo(note);
     CHECK(on_order(1) == 5);
     CHECK(stock(1) == 10);

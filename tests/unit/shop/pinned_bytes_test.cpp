@@ -39,7 +39,7 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(SwitchRules{}, "2200");
     pin(ServeQueues{{ItemId{300}}, pinned_time}, "2301ac02f6c1e285e368");
     pin(SellAtCounter{{{ItemId{300}, 2, 900, Discount{"10"}}}, Discount{"", 5}, {{"cash", 7}}, 8, 9},
-        "2401ac020401880e01023130000100010a010463617368010e01100112000000000000");
+        "2401ac020401880e01023130000100010a010463617368010e0110011200000000000000");
     pin(OrderFromSupplier{"s", {{ItemId{300}, 2}}}, "25017301ac020400");
     check_pinned(CatalogOutcome{CountOutdated{{ItemId{300}}}}, decode_catalog_outcome, "2201ac02");
     pin(Update{ItemId{300}, -2, std::nullopt}, "03ac02010300");
@@ -207,7 +207,7 @@ TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
     pin(ChangeOrder{ChangeOrder::Action::note_dispute,
                     OrderNumber{2},
                     "t",
-                    {std::vector<Line>{{ItemId{3}, 4}}, false, 5},
+                    {std::vector<ReturnedLine>{{ItemId{3}, 4}}, false, 5},
                     Refund{"r", 6},
                     order,
                     EntryNumber{7},

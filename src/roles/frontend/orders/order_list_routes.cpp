@@ -59,12 +59,13 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
     const base::TimePoint stop = request.deadline - (request.deadline - clock.now()) / 2;
     const bool searches = !filter.sought.empty();
     if (searches) CO_CHECK(co_await context.levels.require(11, request.deadline));
+    std::vector<shop::Book> books; // with the sought ISBN
     if (const auto isbn = filter.sought.size() >= 13 ? shop::parse_isbn(filter.sought)
                                                      : std::nullopt) { // orders are sought by title
         Query by_isbn = Query::of(Query::Shape::books);
         by_isbn.isbns.push_back(*isbn);
         CO_TRY(answer, co_await context.link.ask(method::query, by_isbn, request.deadline));
-        const auto books = record::own_json<json::FoundBooks>(answer.body).books;
+        books = record::own_json<json::FoundBooks>(answer.body).books;
         if (!books.empty()) filter.sought = books.front().title;
     }
     ListOrders wanted = context.levels.fitted(filter);
@@ -72,6 +73,11 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
     do {
         wanted.after = found.next.value_or(wanted.after);
         CO_TRY(page, co_await context.link.ask(method::list_orders, wanted, request.deadline));
+        std::erase_if(page.orders, [&](const ShownOrder& order) {
+            return !books.empty() && std::ranges::all_of(books, [&](const shop::Book& book) {
+                return order.index_of(book.id) == order.lines.size();
+            });
+        });
         found = std::move(page);
     } while (searches && found.orders.empty() && found.next && clock.now() < stop);
     std::erase_if(found.orders, [&, now = context.node.scheduler.wall_now()](const ShownOrder& order) {

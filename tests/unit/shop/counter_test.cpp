@@ -1,0 +1,40 @@
+#include <catch2/catch.hpp>
+
+#include "unit/shop/checkout_fixture.hpp"
+
+namespace bookstore::shop::counter_test {
+namespace {
+
+TEST_CASE("a repetition completes a sale of which a recovery has kept a part", "[shop][counter]") {
+    const SwitchRules rules{.level_12 = true, .is_last_page = true, .level_13 = true};
+    SellAtCounter sale{.lines = {{ItemId{2}}}, .payments = {{"card", 50}, {"cash"}}, .currency = "EUR"};
+    sale.terms = {.key = "sale", .at = test::noon, .author = {"alice", test::noon}};
+    test::CheckoutShop lost;
+    lost.state.apply(rules);
+    const std::size_t before = lost.entries().size();
+    REQUIRE(std::holds_alternative<Sold>(lost.state.apply(sale)));
+    REQUIRE(lost.entries().size() == before + 4);
+
+    const std::size_t kept = GENERATE(1u, 2u, 3u, 4u);
+    test::CheckoutShop recovered;
+    recovered.state.apply(rules);
+    recovered.state.apply(RenumberChanges{recovered.state.last_change(), 1'000});
+    lost.journal.resize(before + kept);
+    REQUIRE(recovered.state.apply(TakeOver{{}, lost.journal}) == CatalogOutcome(Done{}));
+    const Cursor end = lost.journal.back().cursor();
+    REQUIRE(recovered.state.apply(ResumeJournal{
+                end, {}, EntryNumber{1'000}, OrderNumber{100'000}, test::noon}) == CatalogOutcome(Done{}));
+    recovered.journal = lost.journal;
+    recovered.read = end;
+
+    for (int times = 0; times < 2; ++times)
+        CHECK(recovered.state.apply(sale) == CatalogOutcome(AlreadySold{OrderNumber{1}}));
+    const OrderView order = recovered.order(OrderNumber{1});
+    CHECK(order.status == order_status::completed);
+    CHECK(order.payments.size() == 2);
+    CHECK(order.received() == 200);
+    CHECK(recovered.state.find(ItemId{2})->stock == 4);
+}
+
+} // namespace
+} // namespace bookstore::shop::counter_test
