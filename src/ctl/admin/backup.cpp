@@ -82,7 +82,7 @@ awaitable<BackupPart> copy(Context& context, ReplicaSnapshot& from, BackupTarget
     co_return part;
 }
 
-/// What a user without the cluster's credential must do, if a replica of `role` wants it. Otherwise empty.
+/// Returns advice if a replica of `role` wants the cluster's credential and the user lacks it; else nothing.
 awaitable<std::string> credential_advice(Context& context, const std::vector<ReplicaAddress>& replicas,
                                          std::string role) {
     const std::string file = context.options.shop.secret_file.string();
