@@ -190,7 +190,12 @@ void Printer::add_slip(const Shop& settings, const roles::ShownOrder& order) {
 }
 
 void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) {
-    add(settings, "receipt", order_values(settings, order));
+    Values values = order_values(settings, order);
+    boost::json::array& tenders = values["tenders"].emplace_array();
+    for (const shop::Payment& payment : order.payments)
+        tenders.push_back(
+            Values{{"amount", payment.amount.value_or(0)}, {"by", Values{{payment.method, true}}}});
+    add(settings, order.at_counter ? "roll" : "receipt", std::move(values));
 }
 
 void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, const shop::Invoice& invoice,

@@ -86,6 +86,8 @@ class DollarShop(unittest.TestCase):
         owner.type('#scan', 'Walden\n')
         owner.click('.matches button', 'Walden')
         owner.find('.summary .figure', '$19.13')
+        owner.enter('discount', '10%')
+        owner.find('.summary .figure', '$17.21')
 
     def take_the_last_copy(self) -> None:
         browser = self.browser

@@ -164,16 +164,17 @@ class Day(unittest.TestCase):
         office.click(SELL, 'Cash')
         office.find('.notice', 'Sold for €12.50 (Cash).')
 
-        # The order's answer is lost, and the page is reloaded during the payment.
+        # The answer is lost, and the page is reloaded during the repetition.
         office.scan(isbn(1), isbn(1))
         office.find('.summary', '€25.00')
-        office.enter(f'cost-{item}', '10')
+        office.enter('price', '10')
         office.find('.summary', '€20.00')
         office.refresh()
         office.find('.summary', '€20.00')
+        office.find(SELL)
         held = Held()
         self.addCleanup(held.release)
-        self.proxy.faults['POST'].extend([lost, lambda forward: forward(), held])
+        self.proxy.faults['POST'].extend([lost, held])
         office.double_click(SELL, 'Card')
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
         office.refresh()

@@ -371,6 +371,17 @@ class Work(unittest.TestCase):
         office.click('.question button', 'standard')
         office.find('.summary .figure', '$25.50')
 
+    def test_a_refund_for_a_book_brings_its_tax_and_names_its_tender(self) -> None:
+        office, payments = self.office, [{'method': 'cash', 'amount': 1000}, {'method': 'card'}]
+        lines = [{'item': self.add('Torn', 1)}]
+        number = self.ask('POST', '/v1/sales', {'lines': lines, 'payments': payments})['order']
+        office.open(f'/office?order={number}')
+        office.click('button', 'Refund money')
+        office.click('.action .option', 'Torn')
+        office.fill(refund='8\n')
+        office.find('.notice', 'The refund is recorded.')
+        self.assertEqual([('cash', 850)], [(one['method'], one['amount']) for one in self.order(number)['refunds']])
+
     def test_the_money_of_a_pre_order_is_a_prepayment(self) -> None:
         self.office.open(f'/office?order={self.parcel(self.add("Sequel", 0, orderable=1))}')
         self.office.find('.history', 'Bank transfer · prepayment')

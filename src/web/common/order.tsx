@@ -20,7 +20,7 @@ export function added_tax({lines, total, reduced_total, shipping = 0, tax = [], 
 }
 
 /** `payment` is 'paid' also when the shop has forgiven the debt. */
-export const is_written_off = ({written_off, adjustments = []}: Pick<Order, 'written_off' | 'adjustments'>) => written_off !== 0 && adjustments.some(one => one.write_off);
+export const is_written_off = ({written_off, adjustments = []}: Pick<Order, 'written_off' | 'adjustments'>) => written_off !== 0 && adjustments.some(one => one.write_off && !one.surplus);
 
 /** The name of a paper's text. A correction raises the amount of its invoice. */
 export const invoice_kind = ({corrects, total}: {corrects?: string; total: number}) => !corrects ? 'invoice' : total > 0 ? 'correction' : 'credit_note';
@@ -50,5 +50,5 @@ export function Sheets({page}: {page: string}) {
         root.adoptedStyleSheets = [style];
         root.replaceChildren(...new DOMParser().parseFromString(body, 'text/html').querySelectorAll('.sheet'));
     }, [page]);
-    return <div ref={host} class="sheets" />;
+    return <div ref={host} class={page.includes('<article class="sheet roll">') ? 'sheets roll' : 'sheets'} />;
 }

@@ -5,8 +5,16 @@ import {Options} from '../common/request';
 import {byte_count, sku_bytes_max} from './fields';
 import {staff_request, unless_upgrading} from './session';
 
+/** Scanners report a UPC with its 12 digits, or as an EAN with a leading zero. */
+export const spellings_of = (code: string) => /^\d{12}$/.test(code) ? [code, `0${code}`] : /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
+
 /** None or one. */
 export async function books_with_sku(sku: string, options?: Options) {
+    const [first, second] = await Promise.all(spellings_of(sku).map(spelling => books_with_spelling(spelling, options)));
+    return first!.length > 0 ? first! : second ?? [];
+}
+
+async function books_with_spelling(sku: string, options?: Options) {
     if (byte_count(sku) > sku_bytes_max) return [];
     const found = await unless_upgrading(staff_request<{books: Book[]}>(`v1/books?${new URLSearchParams({sku})}`, options));
     return found ? [...found.books] : [];

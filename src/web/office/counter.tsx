@@ -1,140 +1,142 @@
-/** A sale at the counter: an order for collection without a customer, which is paid and handed over at once. */
+/** The counter: the lines of a sale, and the questions about them. */
 import {useEffect, useState} from 'preact/hooks';
-import type {Book, CheckoutChoices, Problem} from '../common/api';
-import {added_tax} from '../common/order';
+import {useAnswer} from '../common/answer';
+import type {Book, CheckoutChoices, Order, Settings} from '../common/api';
+import {is_collected} from '../common/order';
 import {Notice} from '../common/parts';
-import {link} from '../common/route';
-import {price, rate_text} from '../common/settings';
-import {signal, stored} from '../common/signal';
-import {ended} from './actions';
-import {OrderProblem, Trouble, sum} from './order_parts';
+import {go, link} from '../common/route';
+import {price} from '../common/settings';
+import {CounterField, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form} from './counter_paying';
+import {is_embargoed} from './fields';
+import {GoodsButtons, NewGoods, useButtons} from './goods';
+import {count_text, parse_price, price_text} from './numbers';
+import {Trouble, sum, useFresh} from './order_parts';
 import {PageHead, focus_scanner} from './parts';
-import {LinePrice, sale_of, useQuote} from './sale';
 import {ClearButton, ScannedBooks} from './scanning';
-import {Line, scan_lists} from './scans';
-import {Key, make, new_key} from './session';
-import {Shop} from './shop';
-import {Shortage, Unlisted, is_refused} from './shortage';
+import {Line, book_of, is_mistyped} from './scans';
+import {staff_request} from './session';
+import {Shop, day_text} from './shop';
+import {Shortage, Unlisted, holders_max, is_refused} from './shortage';
 import {t} from './texts';
+import {held_copies, read_open_orders} from './waiting';
 
-const words = t.counter, list = scan_lists.counter;
-type Method = 'cash' | 'card' | 'bank';
+const words = t.counter;
 
-/** Each of the three requests has its key from the start, so a reload can repeat them all. */
-interface Sale { checkout: object; total: number; method: Method; keys: [Key, Key, Key] }
-/** With both `order` and `problem`, the order is placed but not completed. */
-interface Result { order?: number; problem?: Problem; open_key?: Key }
-
-const pending = stored<Sale | null>('office-sale', null, (value): value is Sale => value instanceof Object && 'keys' in value);
-let is_sending = false;
-const latest = signal<Sale & Result | null>(null);
-
-async function send({checkout, total, method, keys}: Sale, sent_before: boolean): Promise<Result> {
-    const post = (path: string, body: object, key: Key) => make<{order: number}>({method: 'POST', path, body}, key, 'order', sent_before);
-    const placed = await post('v1/checkouts', {...checkout, payment: 'later', expected_total: total}, keys[0]);
-    if (placed.problem) return placed;
-    const {order} = placed.answer;
-    const unpaid = total > 0 ? (await post(`v1/orders/${order}/payment`, {amount: total, method}, keys[1])).problem : undefined;
-    return {order, problem: unpaid ?? (await post(`v1/orders/${order}/shipment`, {}, keys[2])).problem};
-}
-
-async function finish(sale: Sale, sent_before: boolean) {
-    pending.value = sale;
-    latest.value = null;
-    is_sending = true;
-    const result = await send(sale, sent_before);
-    is_sending = false;
-    if (pending.value?.keys[1].key === sale.keys[1].key) pending.value = null;
-    const {sent, key} = list.state.value;
-    if (sent && key?.key === sale.keys[1].key) { // else the sale is another tab's
-        if (!result.order) list.lines = [...list.lines, ...sent.lines];
-        list.change({sent: undefined, key: undefined});
-    }
-    latest.value = {...sale, ...result};
-    ++ended.value;
-}
-
-/** Continues a sale that had no answer before a reload, or in another tab, which may be closed by now. */
-export function resume_sale() {
-    if (pending.value && !is_sending) void finish(pending.value, true);
-}
-document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_sale(); });
-
-/** `has_next`: the list has the next customer's books. `is_quoted`: the stock has them. */
-function LatestSale({has_next, is_quoted}: {has_next: boolean; is_quoted: boolean}) {
-    const sale = latest.use(), is_sent = pending.use() !== null;
-    useEffect(() => () => { if (latest.value?.order) latest.value = null; }, []);
-    if (is_sent) return <Notice kind="info">{t.saving} {has_next && words.not_sold}</Notice>;
-    if (!sale?.order) return is_quoted && sale?.problem?.short ? null : <OrderProblem problem={sale?.problem} />;
-    const {order, problem, total, method} = sale, to_order = <a href={link({order})}>{t.orders.order(order)}</a>;
-    if (problem) return <><Notice kind="bad"><p>{words.unfinished} {to_order}</p></Notice><OrderProblem problem={problem} /></>;
-    return (
-        <Notice kind="info">
-            <p>{words.sold(price(total), t.money_methods[method])} {to_order} · <a href={link({order, print: 'receipt'})}>{t.papers.receipt}</a></p>
-            {has_next && <p><strong>{words.not_sold}</strong></p>}
-        </Notice>
-    );
-}
-
-function Counter({offered: {staff_payments, prices}, delivery}: {offered: CheckoutChoices; delivery: string}) {
-    // A quote knows only the shop's prices, so it cannot say how much tax comes on top of a lower one.
-    const can_lower = staff_payments !== undefined && prices !== 'without-tax', scanned = list.state.use().lines;
-    const {lines, known, is_valid, has_question} = sale_of(scanned, can_lower), is_empty = lines.length === 0;
-    const answer = useQuote(list, is_empty ? null : {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery});
-    const is_short = !answer.current && known.some(({book, quantity}) => is_refused(book, quantity));
-    const quote = is_empty ? undefined : answer.value;
-    const total = quote ? quote.total - sum(quote.lines.map(({item, cost, quantity}) => (cost - (lines.find(line => line.item === item)?.cost ?? cost)) * quantity)) : 0;
-    const can_sell = pending.use() === null && is_valid && answer.current;
-    const methods = (['cash', 'card'] as Method[]).filter(method => staff_payments?.includes(method) ?? true);
-    const {bill} = t.orders, added = quote && added_tax(quote, bill.added_tax), included = !added && quote?.total === total ? quote.tax : [];
-    const [was_early, setEarly] = useState(false);
-    useEffect(() => setEarly(false), [scanned.length === 0]);
-    const sell = (method: Method) => {
-        focus_scanner(); // commits a number of copies that is still being typed
-        if (!can_sell || pending.value || list.lines !== scanned) return setEarly(true);
-        const open_key = latest.value?.open_key, keys: Sale['keys'] = [open_key ?? new_key(), new_key(), new_key()];
-        list.change({lines: [], sent: {lines: scanned, note: ''}, key: keys[1]}); // further scans belong to the next customer
-        void finish({checkout: {lines, delivery}, total, method, keys}, open_key !== undefined);
+/** An untracked item without a price, such as the button "Card", needs a typed one. */
+function sale_line(line: Line, book: Book) {
+    const typed = line.price?.trim(), cost = typed ? parse_price(typed) : book.untracked && book.cost === 0 ? undefined : book.cost;
+    const {discount, problem} = parse_discount(line.discount, (cost ?? Infinity) * line.copies);
+    return {
+        sent: {item: book.id, quantity: line.copies, cost: typed ? cost : undefined, discount},
+        price_problem: cost !== undefined ? undefined : typed ? t.bad_price(typed, price_text(1250)) : words.type_price, discount_problem: problem,
     };
-    const details = (line: Line, book: Book) => (
-        <>
-            <LinePrice list={list} line={line} book={book} can_lower={can_lower} />
-            {is_short && is_refused(book, line.copies) && (book.listed === false ? <Unlisted list={list} book={book} /> : <Shortage list={list} book={book} copies={line.copies} />)}
-        </>
-    );
+}
+
+function LinePrices({line, book}: {line: Line; book: Book}) {
+    const {sent, price_problem, discount_problem} = sale_line(line, book);
     return (
-        <div class="columns counter">
-            <div class="stack">
-                <ScannedBooks list={list} details={details} />
-                {!is_empty && !is_short && <Trouble {...answer} />}
-                <LatestSale has_next={!is_empty} is_quoted={answer.current} />
-                <ClearButton list={list} />
-            </div>
-            <section class="card padded summary">
-                <div role="status">
-                    <p class="soft">{bill.total}</p>
-                    <p class="figure number">{is_empty || quote ? price(total) : '–'}</p>
-                    {added && <p class="soft small">{price(total - added.amount)} + {added.label} {price(added.amount)}</p>}
-                    {included.map(({rate, amount}) => amount > 0 && <p key={rate} class="soft small">{bill.tax(rate_text(rate))}: {price(amount)}</p>)}
-                    {(has_question || is_short) && <p class="small invalid">{words.open_lines}</p>}
-                    {was_early && can_sell && <p class="small invalid">{words.too_early}</p>}
-                    {quote && quote.shipping > 0 && <p class="soft small">{t.orders.collection}: {price(quote.shipping)}</p>}
-                </div>
-                {(methods.length > 0 ? methods : ['bank' as const]).map(method => (
-                    <button key={method} type="button" class="button main" aria-disabled={!can_sell} onClick={() => sell(method)}>{t.money_methods[method]}</button>
-                ))}
-            </section>
+        <div class="line-price">
+            <p><strong>{price(sent.cost ?? book.cost)}</strong> {!book.untracked && <span class="soft small">· {t.fields.stock}: {count_text(book.stock)}</span>}</p>
+            <CounterField name="price" label={words.own_price} value={line.price ?? ''} inputMode="decimal" problem={price_problem} change={text => list.edit(line.id, {price: text})} />
+            <CounterField name="line-discount" label={words.discount} value={line.discount ?? ''} problem={discount_problem} change={text => list.edit(line.id, {discount: text})} />
         </div>
     );
 }
 
-export function CounterPage({shop: {checkout}}: {shop: Shop}) {
-    const collection = checkout?.deliveries.filter(({countries}) => countries.length === 0).sort((a, b) => a.price - b.price)[0];
+/** The answer holds for all copies of the book in this sale. */
+const answer_button = (name: string, label: string) =>
+    <button type="button" class="button" data-question onClick={() => { set_form(name, 'yes'); focus_scanner(); }}>{label}</button>;
+
+function PutAsideQuestion({line, book, orders}: {line: Line; book: Book; orders: Order[]}) {
+    return (
+        <Notice kind="warn">
+            <p><strong>{words.is_it_theirs}</strong></p>
+            <div class="buttons">
+                {answer_button(`other-${book.id}`, words.other_customer)}
+                {orders.slice(0, holders_max).map(({order, customer, balance = 0}) => (
+                    <a key={order} class="button" href={link({order})} onClick={() => list.remove(line.id)}>
+                        {[t.orders.order(order), customer?.name, balance > 0 ? t.orders.pills.unpaid : t.orders.pills.paid].filter(Boolean).join(' · ')}
+                    </a>
+                ))}
+            </div>
+            {orders.length > holders_max && <p><a href={link({orders: '', q: book.isbn ?? book.title})}>{words.more_holders}</a></p>}
+        </Notice>
+    );
+}
+
+function ReturnField() {
+    const [typed, setTyped] = useState(''), [is_checked, setChecked] = useState(false), order = /^#?(\d{1,7})$/.exec(typed.trim())?.[1];
+    const open = () => order ? go(link({order, action: 'return'})) : setChecked(true);
+    return (
+        <section class="card padded counter-return">
+            <CounterField name="receipt" label={words.receipt_number} value={typed} inputMode="numeric" change={setTyped} done={open} problem={is_checked && !order ? words.bad_receipt : undefined} />
+            <button type="button" class="button" onClick={open}>{t.orders.actions.return}</button>
+        </section>
+    );
+}
+
+/** Enter in the scanner's empty field leads to whatever the sale needs next. */
+function follow_key(event: KeyboardEvent) {
+    const {key, target} = event, is_idle = key === 'Enter' && target instanceof HTMLInputElement && target.matches('[data-scanner]') && target.value === '';
+    const selectors = is_idle ? ['.new-goods input', '.scanned [data-question], .counter [aria-invalid=true]', '[name=received]']
+        : key === 'F2' ? ['.scanned [name=price]'] : key === 'F4' ? ['[name=discount]'] : [];
+    if (!selectors.some(focus_field)) return;
+    event.preventDefault();
+    event.stopPropagation();
+}
+
+type Terms = Pick<CheckoutChoices, 'staff_payments' | 'tax_classes'>;
+
+function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {shop: Shop; terms: Terms; buttons: Book[]}) {
+    const {lines: scanned, form = {}} = list.state.use(), is_empty = scanned.length === 0;
+    const known = scanned.filter(book_of).reverse().map(line => ({line, book: book_of(line)!, ...sale_line(line, book_of(line)!)}));
+    const copies_of = ({id}: Book) => sum(known.map(({line, book}) => book.id === id ? line.copies : 0));
+    const {discount, problem: bad_discount} = parse_discount(form['discount']);
+    const is_typed = !bad_discount && known.every(one => !one.price_problem && !one.discount_problem), sale = {lines: known.map(one => one.sent), discount};
+    const priced = useFresh(is_typed && known.length > 0 ? JSON.stringify([sale, known.map(({book}) => book.version)]) : null,
+        options => staff_request<PricedSale>('v1/sales?dry_run=true', {...options, method: 'POST', body: sale}));
+    useEffect(() => { // the answer contradicts the list
+        if (priced.refused || priced.value?.lines.some(line => known.some(({book}) => book.id === line.item && book.cost !== (line.list_cost ?? line.cost)))) void list.renew();
+    }, [priced.refused, priced.value]);
+    const open = useFresh(is_empty ? null : `open orders ${scanned.at(-1)!.id}`, read_open_orders);
+    useEffect(() => {
+        addEventListener('keydown', follow_key, true);
+        return () => removeEventListener('keydown', follow_key, true);
+    }, []);
+
+    const is_short = (book: Book) => !priced.current && is_refused(book, copies_of(book));
+    const holders = (book: Book) => form[`other-${book.id}`] || !open.current ? [] : open.value!.orders.filter(order => is_collected(order, shop) && held_copies([order], book) > 0);
+    const is_early = (book: Book) => is_embargoed(book) && !form[`early-${book.id}`];
+    const has_question = scanned.some(line => line.books && !book_of(line)) || known.some(({book}) => is_short(book) || holders(book).length > 0 || is_early(book));
+    const is_ready = priced.current && !has_question && known.length === scanned.length && !scanned.some(is_mistyped) && (open.current || open.trouble || Boolean(open.refused));
+    const question = (line: Line, book: Book) => {
+        if (is_short(book)) return book.listed === false ? <Unlisted list={list} book={book} /> : <Shortage list={list} book={book} copies={copies_of(book)} />;
+        if (holders(book).length > 0) return <PutAsideQuestion line={line} book={book} orders={holders(book)} />;
+        return is_early(book) && <Notice kind="warn"><p><strong>{words.embargo(book.title, day_text(book.published!))}</strong></p>{answer_button(`early-${book.id}`, words.sell_early)}</Notice>;
+    };
+    const details = (line: Line, book: Book) => <><LinePrices line={line} book={book} />{line === scanned.find(one => book_of(one)?.id === book.id) && question(line, book)}</>;
+    return (
+        <div class="columns counter">
+            <div class="stack">
+                <ScannedBooks list={list} details={details} adding={line => <NewGoods line={line} classes={tax_classes} />} />
+                {known.length > 0 && is_typed && !known.some(({book}) => is_short(book)) && <Trouble {...priced} />}
+                <Receipt has_next={!is_empty} is_priced={priced.current} />
+                <ClearButton list={list} />
+                <GoodsButtons buttons={buttons} classes={tax_classes} />
+                <ReturnField />
+            </div>
+            <Paying sale={sale} scanned={scanned} priced={known.length > 0 && is_typed ? priced.value : undefined} is_ready={is_ready} has_question={has_question} offered={staff_payments} />
+        </div>
+    );
+}
+
+export function CounterPage({shop}: {shop: Shop}) {
+    const buttons = useButtons(), settings = useAnswer<Settings>(shop.checkout ? null : 'v1/settings', staff_request).value; // of a shop that takes no orders
+    const terms = shop.checkout ?? {staff_payments: settings?.staff_payments, tax_classes: [...new Set(settings?.taxes.map(tax => tax.class))]};
     return (
         <>
-            <PageHead title={words.title} hint={words.hint}>{checkout?.accounts && <a class="button" href="?order=new">{t.orders.entering.title}</a>}</PageHead>
-            {!collection ? <Notice kind="info"><p>{words.needs_collection} <a href="?settings=delivery">{t.settings.title}</a></p></Notice>
-                : checkout?.accounts ? <Counter offered={checkout} delivery={collection.name} /> : <Notice kind="warn">{t.not_ready}</Notice>}
+            <PageHead title={words.title} hint={words.hint}>{shop.checkout?.accounts && <a class="button" href="?order=new">{t.orders.entering.title}</a>}</PageHead>
+            {buttons === null ? <Notice kind="warn">{words.needs_upgrade}</Notice> : <Counter shop={shop} terms={terms} buttons={buttons ?? []} />}
         </>
     );
 }

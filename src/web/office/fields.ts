@@ -40,6 +40,9 @@ export function is_late(arrives = '', ordered_at = '') {
     return /^\d/.test(arrives) && Date.now() - Date.parse(ordered_at) > Number(arrives.split('-').at(-1)) * 86_400_000;
 }
 
+/** The book must not leave the shop yet. */
+export const is_embargoed = ({published = ''}: Book) => is_day(published) && published > today();
+
 /** A day, or days such as 2-4. "never" cancels orders, so it has a button of its own. */
 function parse_arrival(text: string) {
     if (is_day(text)) return text >= '2000' && new Date(text).toJSON()?.startsWith(text) ? text : undefined;

@@ -10,7 +10,7 @@ import {Notice} from '../common/parts';
 import {route} from '../common/route';
 import {name} from '../common/settings';
 import {resume_actions} from './actions';
-import {resume_sale} from './counter';
+import {resume_sale} from './counter_paying';
 import {resume_drafts} from './drafts';
 import {page_of, pages} from './pages';
 import {scan_lists} from './scans';

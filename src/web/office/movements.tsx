@@ -37,8 +37,9 @@ async function read_on(item: number, {movements, next}: History, options: Option
     }
 }
 
-function reason_of(item: number, {type, reason, order, changed = [], import: mark, queue, shortfall}: JournalEntry) {
+function reason_of(item: number, {type, reason, order, changed = [], import: mark, queue, shortfall, checkout}: JournalEntry) {
     if (mark) return [mark.undoes ? t.imports.undo_entry : reason || t.imports.entry, changed.map(label_of).join(', ')].filter(Boolean).join(' · ');
+    if (order && checkout?.sale?.counter) return <a href={link({order})}>{t.counter.movement(order)}</a>;
     const of_order = type === 'order.placed' && queue?.lines?.some(line => line.item === item) ? t.waiting.placed : t.order_entries[type];
     if (order && of_order) return <a href={link({order})}>{of_order(order)}</a>;
     if (reason === 'shortfall' && shortfall) return t.waiting.shortfall;
@@ -64,7 +65,7 @@ export function Movements({book}: {book: Book}) {
                     {movements.slice(-shown).reverse().map(({entry, delta, stock}) => (
                         <tr key={entry.number}>
                             <td>{reason_of(book.id, entry)}<p class="soft small">{time_text(entry.at)}</p></td>
-                            <td>{entry.by ?? (['order.placed', 'reservation.created'].includes(entry.type) ? t.customer : '–')}</td>
+                            <td>{entry.by ?? (entry.checkout?.sale?.counter ? t.counter.menu : ['order.placed', 'reservation.created'].includes(entry.type) ? t.customer : '–')}</td>
                             <td class={delta > 0 ? 'amount gain' : 'amount'}>{delta === 0 ? '' : `${delta > 0 ? '+' : '−'}${count_text(Math.abs(delta))}`}</td>
                             <td class="amount soft">{count_text(stock)}</td>
                         </tr>

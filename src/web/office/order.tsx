@@ -4,13 +4,13 @@ import type {Invoice, JournalEntry, Order} from '../common/api';
 import {billing_lines} from '../common/customer';
 import {full_title, invoice_kind, is_collected} from '../common/order';
 import {Notice} from '../common/parts';
-import {go, link} from '../common/route';
+import {go, link, route} from '../common/route';
 import {prices_in} from '../common/settings';
 import {act, forget_result, useAction} from './actions';
 import {arrival_text} from './fields';
 import {count_text} from './numbers';
 import {FormProps, customer_actions, order_actions, undoing_of} from './order_forms';
-import {Bill, OrderProblem, Pills, TaggedOrder, Trouble, delivery_text, is_plain, is_waiting, read_order, sum, useFresh} from './order_parts';
+import {Bill, OrderProblem, Pills, TaggedOrder, Trouble, delivery_text, is_plain, is_waiting, method_label, read_order, sum, useFresh} from './order_parts';
 import {latest_list} from './orders';
 import {Card, PageHead} from './parts';
 import {deselect, has_changed, selected} from './selection';
@@ -29,17 +29,17 @@ function allows(order: Order, name: OrderAction, shop: Shop) {
 }
 
 /** Their buttons stand above the books. */
-const first_actions: OrderAction[] = ['pay', 'ready', 'ship', 'undo'];
+const first_actions: OrderAction[] = ['pay', 'ready', 'ship', 'undo', 'settle_withdrawal'];
 /** Their buttons are in a row of their own. */
-const rare_actions: OrderAction[] = ['correct_tracking', 'pay_more', 'undo_payment', 'adjust', 'write_off', 'undo_refund', 'replace_invoice'];
+const rare_actions: OrderAction[] = ['correct_tracking', 'pay_more', 'undo_payment', 'adjust', 'write_off', 'undo_refund', 'replace_invoice', 'correct_tax_class'];
 
 const entries_max = 1000;
 
 const invoice_name = (paper: Invoice) => t.papers[invoice_kind(paper)](paper.number);
 
-function adjustment_text({item, write_off, amount = 0, reason}: NonNullable<JournalEntry['adjustment']>, order: Order) {
+function adjustment_text({item, write_off, amount = 0, surplus, reason}: NonNullable<JournalEntry['adjustment']>, order: Order) {
     const {history, bill} = t.orders, line = order.lines.find(one => one.item === item), lowered = prices_in(order)(-amount);
-    return [write_off ? history.written_off(lowered) : history.adjusted(line ? full_title(line) : bill.shipping, lowered), reason];
+    return [surplus ? history.surplus_kept(prices_in(order)(surplus)) : write_off ? history.written_off(lowered) : history.adjusted(line ? full_title(line) : bill.shipping, lowered), reason];
 }
 
 /** Copies that had not arrived can neither go back into stock nor stay out of it. */
@@ -60,11 +60,11 @@ function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_o
     const method = (t.money_methods as Record<string, string>)[entry.booking?.method ?? ''];
     const refund = entry.refund ? history.refund(price(entry.refund)) : undefined, day = entry.booking?.payment?.date;
     switch (entry.type) {
-        case 'order.placed': return [entry.payment_id ? history.placed_paid : history.placed, entry.payment_id && prepays && history.prepayment];
+        case 'order.placed': return [order.at_counter ? history.sold : entry.payment_id ? history.placed_paid : history.placed, entry.payment_id && prepays && history.prepayment];
         case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method, day && history.paid_on(day_text(day)), prepays && history.prepayment];
         case 'order.allocated': return [...entry.stock.map(({item, delta}) => history.arrived(count_text(-delta), title_in(order, item))), entry.queue?.complete && history.complete];
         case 'order.deallocated': return (entry.queue?.lines ?? []).map(({item, waiting = 0}) => history.waits_again(count_text(waiting), title_in(order, item)));
-        case 'order.undone': return [undoing_of(entry.undone?.step, collected)?.entry ?? t.orders.done.undo];
+        case 'order.undone': return [undoing_of(entry.undone?.step, collected, order)?.entry ?? t.orders.done.undo];
         case 'customer.changed': return [history.corrected((entry.changed ?? []).map(part => (t.orders.forms.parts as Record<string, string>)[part] ?? part).join(', '))];
         case 'order.rescheduled': return (entry.queue?.lines ?? []).map(({item, arrives}) => history.rescheduled(title_in(order, item), arrival_text(arrives)));
         case 'order.adjusted': return adjustment_text(entry.adjustment!, order);
@@ -72,9 +72,10 @@ function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_o
         case 'order.unpaid': return [history.unpaid(price(entry.total ?? 0)), method];
         case 'invoice.issued': return [invoice_name(entry.invoice!)];
         case 'order.shipped': return [collected ? t.orders.pills.handed_over : t.orders.pills.shipped, entry.tracking];
-        case 'order.cancelled': return entry.reason === 'unpaid' && !entry.by ? [history.timed_out] : [t.orders.pills.cancelled, entry.reason === 'unavailable' ? history.unavailable : entry.reason === 'refunded' && !entry.by ? history.money_gone : entry.reason, refund];
+        case 'order.cancelled': return order.at_counter && entry.reason === 'void' ? [t.orders.pills.cancelled, stock_text(entry)] : entry.reason === 'unpaid' && !entry.by ? [history.timed_out] : [t.orders.pills.cancelled, entry.reason === 'unavailable' ? history.unavailable : entry.reason === 'refunded' && !entry.by ? history.money_gone : entry.reason, refund];
         case 'order.returned': return copies === 0 ? [refund]
-            : [(was_open ? t.orders.bill.removed : history.returned)(t.copies(copies, count_text(copies))), stock_text(entry), refund];
+            : [(was_open ? t.orders.bill.removed : history.returned)(t.copies(copies, count_text(copies))), stock_text(entry), entry.reason === 'owed' ? history.owed : refund];
+        case 'tax.changed': return [String(entry.tax_change?.from.classes) === String(entry.tax_change?.to.classes) ? history.entries[entry.type] : history.tax_class];
         case 'order.refunded': return [history.refunded_at_stripe(price(entry.refund ?? 0))];
         case 'refund.failed': return [history.refund_failed(price(entry.refund ?? 0))];
         case 'order.disputed': return [t.orders.disputes[entry.dispute ?? ''] ?? t.orders.flags['disputed']!.label];
@@ -138,12 +139,19 @@ function UnsentMails({order}: {order: Order}) {
     );
 }
 
+function done_text(name: OrderAction, {adjustments, at_counter, status}: Order) {
+    if (name === 'undo' && at_counter && status === 'cancelled') return t.orders.voided;
+    return name === 'write_off' && adjustments?.at(-1)?.surplus ? t.orders.surplus_kept : t.orders.done[name];
+}
+
 /** The one form that is open on the page, and the action that it has sent. `current`: the order was read after the last action. */
 function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     const subject = `order ${order.order}`, {sent, result} = useAction(subject);
-    const [opened, setOpened] = useState<{name: OrderAction; version?: number}>();
+    const asked = (['return', 'undo'] as const).find(name => name === route.value.get('action')); // by the counter
+    const [opened, setOpened] = useState<{name: OrderAction; version?: number} | undefined>(asked && {name: asked, version: order.version});
+    useEffect(() => { if (asked) go(link({order: order.order}), {replace: true}); }, []);
     // In an order that has changed, the same button would undo another step.
-    const is_settled = result && (!result.problem || (result.name === 'undo' && order.version !== opened?.version));
+    const is_settled = result && (!result.problem || result.lacks_refund || (result.name === 'undo' && order.version !== opened?.version));
     const is_over = opened && current && !sent && (is_settled || !allows(order, opened.name, shop));
     useEffect(() => { if (is_over) setOpened(undefined); }, [is_over]);
     useEffect(() => () => forget_result(subject), []);
@@ -156,20 +164,27 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     };
     // An action applies to the order as it was when its form opened. After a refusal the staff has seen the present one.
     const version = result?.problem ? order.version : opened?.version;
-    const send: FormProps['send'] = (body, expected = 'order', ending = '') => {
+    const send: FormProps['send'] = (body, expected = 'order', ending = '', other = {}) => {
         const {name} = opened!, {method, path} = all_actions[name];
-        act(subject, {name, method, path: `v1/orders/${order.order}/${path}${ending}`, body, version, expected});
+        act(subject, {name, method, path: `v1/orders/${order.order}/${path}${ending}`, body, version, expected, ...other});
     };
     const Form = opened && !is_over && all_actions[opened.name].Form;
+    const card = useRef<string>(undefined);
+    useEffect(() => { // the card takes the focus from its closed form; a button would take a second Enter, too
+        if (!Form && card.current && document.activeElement === document.body) document.querySelector<HTMLElement>(card.current)?.focus({preventScroll: true});
+        card.current = Form ? (opened.name in customer_actions ? '.customer' : '.next-step') : undefined;
+    }, [Boolean(Form)]);
     const is_among = (names: OrderAction[], name?: string) => names.some(other => other === name);
     return {
+        done: result?.answer && result.name,
         button: (name: OrderAction, label: string, is_main = false) => allows(order, name, shop) &&
             <button key={name} type="button" class={is_main ? 'button main' : 'button'} aria-disabled={locked} onClick={() => open(name)}>{label}</button>,
         form: (names: OrderAction[]) => Form && is_among(names, opened.name) &&
             <Form order={order} shop={shop} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked} send={send} close={() => open()} />,
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
             : current && result && is_among(names, result.name) &&
-                (result.problem ? <OrderProblem problem={result.problem} /> : <><Notice kind="info">{t.orders.done[result.name as OrderAction]}</Notice><MovedCopies {...result.answer} /></>),
+                (result.lacks_refund ? <Notice kind="bad">{t.orders.lacks_refund}</Notice> : result.problem ? <OrderProblem problem={result.problem} />
+                    : <><Notice kind="info">{done_text(result.name as OrderAction, order)}</Notice><MovedCopies {...result.answer} /></>),
     };
 }
 
@@ -194,21 +209,22 @@ function NextOrder({order, is_main}: {order: number; is_main: boolean}) {
         <button type="button" class={is_main ? 'button main next-order' : 'button next-order'} onClick={() => { go(link({order: next}), {replace: true}); scrollTo(0, 0); }}>{t.orders.next}</button>;
 }
 
-function StepsAndBooks({order, shop, forms: {button, form, report}}: CardProps) {
+function StepsAndBooks({order, shop, forms: {button, form, report, done}}: CardProps) {
     const collected = is_collected(order, shop), {actions} = t.orders, {balance = 0} = order;
     const names = (Object.keys(order_actions) as OrderAction[]).filter(name => name !== (collected ? 'correct_tracking' : 'ready'));
-    const labels = {...actions, undo: undoing_of(order.undoes, collected)?.button ?? actions.undo, ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
+    const labels = {...actions, undo: undoing_of(order.undoes, collected, order)?.button ?? actions.undo, ...balance < 0 && {write_off: actions.keep},
+        ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
     const main = balance < 0 ? 'refund' : order.flags?.length || order.test || is_waiting(order) ? undefined
         : collected && !order.ready_at && allows(order, 'ready', shop) ? 'ready' : balance > 0 ? 'pay' : 'ship';
     const allowed = names.filter(name => allows(order, name, shop)), further = allowed.filter(name => name !== main && !first_actions.includes(name));
     const buttons = (some: OrderAction[]) => some.map(name => button(name, labels[name], name === main)), opened = form(names);
     return (
         <>
-            <section class="card padded next-step">
+            <section class="card padded next-step" tabIndex={-1}>
                 {report(names)}
                 {opened || (
                     <>
-                        <p>{situation(order, collected)}</p>
+                        {(done !== 'ship' || balance > 0) && <p>{situation(order, collected)}</p>}
                         <div class="buttons">{buttons(allowed.filter(name => !further.includes(name)))}<NextOrder order={order.order} is_main={!main || !allowed.includes(main)} /></div>
                     </>
                 )}
@@ -228,7 +244,7 @@ function StepsAndBooks({order, shop, forms: {button, form, report}}: CardProps) 
 function CustomerCard({order: {customer, address_lines}, forms: {button, form, report}}: CardProps) {
     const names: OrderAction[] = ['correct', 'erase'];
     return (
-        <section class="card padded customer">
+        <section class="card padded customer" tabIndex={-1}>
             <h2>{t.customer}</h2>
             {report(names)}
             {form(names) || (customer ? (
@@ -253,7 +269,18 @@ function CustomerCard({order: {customer, address_lines}, forms: {button, form, r
 }
 
 function Facts({order, shop}: {order: Order; shop: Shop}) {
-    const {facts} = t.orders;
+    const {facts} = t.orders, price = prices_in(order);
+    if (order.at_counter) {
+        return (
+            <Card title={t.orders.history.sold}>
+                <dl class="facts">
+                    {order.clerk && <><dt>{facts.clerk}</dt><dd><bdi>{order.clerk}</bdi></dd></>}
+                    <dt>{facts.payment}</dt>
+                    <dd>{order.payments?.map(({method = '', amount = 0}, at) => <p key={at}>{method_label(method)} · {price(amount)}</p>) ?? '–'}</dd>
+                </dl>
+            </Card>
+        );
+    }
     return (
         <Card>
             <dl class="facts">
@@ -312,7 +339,7 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
     return (
         <>
             <PageHead title={t.orders.order(order.order)} hint={time_text(order.at)}>
-                {order.status !== 'cancelled' && <a class="button" href={print('slip')}>{t.papers.slip}</a>}
+                {order.status !== 'cancelled' && !order.at_counter && <a class="button" href={print('slip')}>{t.papers.slip}</a>}
                 <a class="button" href={print('receipt')}>{t.papers.receipt}</a>
                 {order.invoices?.map(invoice => <a key={invoice.number} class="button" href={print(invoice.number)}>{invoice_name(invoice)}</a>)}
             </PageHead>
@@ -326,8 +353,8 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
                         <StepsAndBooks {...cards} />
                     </div>
                     <div class="stack">
-                        {!is_plain(order) && <><CustomerCard {...cards} /><Facts order={order} shop={shop} /></>}
-                        <CustomerLink order={order} shop={shop} />
+                        {!is_plain(order) && <>{(!order.at_counter || Boolean(order.invoices?.length)) && <CustomerCard {...cards} />}<Facts order={order} shop={shop} /></>}
+                        {!order.at_counter && <CustomerLink order={order} shop={shop} />}
                     </div>
                     <History order={order} shop={shop} />
                 </div>

@@ -1,19 +1,22 @@
 /** The forms with which the staff confirms an action on an order. The order says which are possible, and with how much money. */
 import type {FunctionComponent} from 'preact';
-import {useState} from 'preact/hooks';
-import {useAnswer} from '../common/answer';
+import {useEffect, useState} from 'preact/hooks';
+import {is_loading, useAnswer} from '../common/answer';
 import type {Order} from '../common/api';
 import {is_too_long, tidy} from '../common/customer';
-import {full_title} from '../common/order';
+import {full_title, is_written_off} from '../common/order';
 import {Notice} from '../common/parts';
-import {prices_in} from '../common/settings';
-import {count_text, parse_price, price_text} from './numbers';
+import {prices_in, rate_text} from '../common/settings';
+import type {Action} from './actions';
+import {is_embargoed} from './fields';
+import {count_text, parse_isbn, parse_price, price_text} from './numbers';
 import order_routes from './order_actions.json';
-import {Choice, Confirm, CopiesLine, copies_within, is_plain, sum, useChecked} from './order_parts';
+import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, sum, useChecked} from './order_parts';
 import {Field} from './parts';
 import {address_parts, usePerson} from './person';
+import {books_by_id} from './scans';
 import {Change, staff_request} from './session';
-import {Shop, has_adjustments, today} from './shop';
+import {Shop, day_text, has_adjustments, today, useHasCounter} from './shop';
 import {t} from './texts';
 
 export interface FormProps {
@@ -22,8 +25,8 @@ export interface FormProps {
     collected: boolean;
     accounts: boolean; ///< the shop has the feature level for part payments and the like
     locked: boolean;
-    /** Makes the request of the form's action. `expected` is as in an Action, and `ending` follows the action's path. */
-    send: (body?: object, expected?: string | null, ending?: string) => void;
+    /** Makes the request of the form's action. `expected` is as in an Action, `ending` follows the action's path, and `other` replaces members. */
+    send: (body?: object, expected?: string | null, ending?: string, other?: Partial<Action>) => void;
     close: () => void;
 }
 
@@ -31,9 +34,29 @@ const texts = t.orders.forms;
 
 const length_problem = (member: string, text: string) => is_too_long(member, tidy(text)) ? t.too_long : undefined;
 const way_back = (order: Order) => order.payment_id ? texts.back_to_card : texts.back_by_hand;
-const method_label = (method: string) => t.money_methods[method as 'cash'];
 /** The labels of the ways in which the staff may take and send money. */
 const staff_methods = ({checkout}: Shop) => Object.fromEntries((checkout?.staff_payments ?? ['bank', 'cash', 'card']).map(method => [method, method_label(method)]));
+
+/** The lines of an order. Requests name them by `line` only if an item has several, because a shop that is not upgraded knows only `item`. */
+function named_lines(order: Order) {
+    const by_line = new Set(order.lines.map(({item}) => item)).size < order.lines.length;
+    return order.lines.map((line, at) => ({
+        ...line, id: by_line ? at + 1 : line.item, name: by_line ? {line: at + 1} : {item: line.item},
+        label: by_line ? `${full_title(line)} · ${prices_in(order)(line.cost)}` : full_title(line),
+    }));
+}
+
+/** The lines and the shipping, each with the amount by which its price can still be lowered. */
+function lowerable_parts(order: Order) {
+    const lowered = (item?: number, line?: number) => sum((order.adjustments ?? []).filter(one => !one.write_off && one.item === item && one.line === line).map(one => one.amount ?? 0));
+    const is_shared = (item: number) => order.lines.filter(line => line.item === item).length > 1;
+    return [
+        ...named_lines(order).map(({name, label, item, id, cost, quantity}) => ({name, label, most: cost * quantity + lowered(item, is_shared(item) ? id : undefined)})),
+        ...order.shipping ? [{name: {shipping: true}, label: t.orders.bill.shipping, most: order.shipping + lowered()}] : [],
+    ];
+}
+
+const by_index = (parts: {label: string}[]) => Object.fromEntries(parts.map(({label}, index) => [index, label]));
 
 /** An amount in the order's currency, which follows `suggested` until the staff types another. An empty field is 0. */
 function useAmount({decimals}: Order, suggested: number) {
@@ -103,19 +126,36 @@ function Ready({order: {customer}, send, ...rest}: FormProps) {
 
 function useTracking(order: Order, locked: boolean, send: (tracking: string) => void) {
     const [tracking, setTracking] = useState(order.tracking ?? '');
-    const problem = length_problem('tracking', tracking);
+    const is_book = /^\d{13,18}$/.test(tidy(tracking)) && parse_isbn(tracking) !== undefined;
+    const problem = is_book ? texts.tracking_is_isbn : length_problem('tracking', tracking), {submit} = useChecked(!problem, () => send(tidy(tracking)));
     return {
-        submit: useChecked(!problem, () => send(tidy(tracking))).submit,
+        submit: () => {
+            if (is_book) document.querySelector<HTMLInputElement>('[name=tracking]')!.select(); // the next scan replaces it
+            submit();
+        },
         field: <Field name="tracking" label={t.orders.facts.tracking} hint={texts.tracking_hint} value={tracking} change={setTracking} problem={problem} locked={locked} />,
     };
 }
 
 function Ship({order, collected, send, ...rest}: FormProps) {
     const {balance = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send(tracking ? {tracking} : {}));
+    const books = useAnswer('books', () => books_by_id(order.lines.flatMap(line => line.returned === line.quantity ? [] : line.item))), early = books.value?.filter(is_embargoed) ?? [];
+    const [is_allowed, setAllowed] = useState(false), [is_asked, setAsked] = useState(false), blocked = early.length > 0 && !is_allowed;
+    useEffect(() => { // a scanner's Enter may come before the books
+        if (!is_asked || is_loading(books)) return;
+        setAsked(false);
+        if (!blocked) submit();
+    }, [is_asked, is_loading(books)]);
     return (
-        <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} submit={submit}>
+        <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} blocked={blocked} submit={() => setAsked(true)}>
             {balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}
             {!collected && field}
+            {early.length > 0 && (
+                <Notice kind="warn">
+                    {early.map(book => <p key={book.id}><strong>{t.counter.embargo(book.title, day_text(book.published!))}</strong></p>)}
+                    <div><Tick name="early" label={texts.ship_early} value={is_allowed} change={setAllowed} locked={rest.locked} /></div>
+                </Notice>
+            )}
         </Confirm>
     );
 }
@@ -141,89 +181,131 @@ function Cancel({order, shop, accounts, send, ...rest}: FormProps) {
     );
 }
 
-/** The refund of a return of `lines`. The shop suggests an amount, and the staff decides. Without `lines` there is no suggestion. */
-function useRefund({order, shop, accounts}: Pick<FormProps, 'order' | 'shop' | 'accounts'>, lines?: {item: number; quantity: number}[]) {
-    const [method, setMethod] = useState(''), {refundable: most = 0} = order, price = prices_in(order);
-    const path = lines && most > 0 ? `v1/orders/${order.order}/suggested-refund?lines=${lines.map(({item, quantity}) => `${item}:${quantity}`).join()}` : null;
-    const suggested = useAnswer(path && `${path} ${most}`, (_, options) => staff_request<{refund: number}>(path!, options));
-    const {amount, is_typed, field, unreadable} = useAmount(order, suggested.current ? suggested.value!.refund : 0);
-    const refund = most > 0 ? amount : 0, problem = refund === undefined ? unreadable : refund > most ? texts.too_much(price(most)) : undefined;
-    const hint = [texts.refund_hint(price(most)), order.shipping && texts.with_shipping(price(order.shipping + (order.added_tax?.at(-1) ?? 0))), method ? texts.back_by_hand : way_back(order)].filter(Boolean).join(' ');
+/** The way in which money goes back. The shop cannot know it for a sale with several tenders. */
+function useRefundMethod({order, shop, accounts}: Pick<FormProps, 'order' | 'shop' | 'accounts'>) {
+    const offered = staff_methods(shop), paid = [...new Set(order.payments?.map(one => one.method ?? ''))], is_mixed = order.at_counter && paid.length > 1;
+    const [method, setMethod] = useState(is_mixed ? ['cash', ...paid.reverse(), ...Object.keys(offered)].find(one => one in offered && (one !== 'cash' || paid.includes(one))) ?? 'cash' : '');
     return {
-        refund, method: refund && method ? method : undefined, problem, shown: refund && !problem ? price(refund) : '',
+        method: method || undefined, hint: method ? texts.back_by_hand : way_back(order),
+        field: (locked: boolean) => (accounts || order.at_counter) && !is_plain(order) &&
+            <Choice name="method" label={texts.refund} options={{...!is_mixed && {'': texts.as_paid}, ...offered}} value={method} change={setMethod} locked={locked} />,
+    };
+}
+
+/** The refund of a return of `copies`, a query such as lines=3:2. The shop suggests an amount, and the staff decides. Without `copies`, the suggestion is `usual`. */
+function useRefund(order: Order, way_hint: string, copies?: string, usual = 0) {
+    const {refundable: most = 0} = order, price = prices_in(order);
+    const path = copies && most > 0 ? `v1/orders/${order.order}/suggested-refund?${copies}` : null;
+    const suggested = useAnswer(path && `${path} ${most}`, (_, options) => staff_request<{refund: number}>(path!, options));
+    const {amount, is_typed, field, unreadable} = useAmount(order, suggested.current ? suggested.value!.refund : usual);
+    const refund = most > 0 ? amount : 0, problem = refund === undefined ? unreadable : refund > most ? texts.too_much(price(most)) : undefined;
+    const hint = [texts.refund_hint(price(most)), order.shipping && texts.with_shipping(price(order.shipping + (order.added_tax?.at(-1) ?? 0))), way_hint].filter(Boolean).join(' ');
+    return {
+        refund, problem, shown: refund && !problem ? price(refund) : '',
         blocked: path !== null && !suggested.current && !is_typed,
-        field: (checked: boolean, locked: boolean) => most > 0 && (
+        field: (checked: boolean, locked: boolean, other_problem?: string) => most > 0 && (
             <>
-                <Field name="refund" label={texts.refund} {...field} hint={hint} problem={checked ? problem : undefined} locked={locked} />
+                <Field name="refund" label={texts.refund} {...field} hint={hint} problem={checked ? problem ?? other_problem : undefined} locked={locked} />
                 {!is_typed && (suggested.trouble || suggested.refused) && <Notice kind="warn">{texts.no_suggestion}</Notice>}
-                {accounts && !is_plain(order) &&
-                    <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...staff_methods(shop)}} value={method} change={setMethod} locked={locked} />}
             </>
         ),
     };
 }
 
-/** Takes copies back, or out of an order that is still open. */
+/** Takes copies back, or out of an order that is still open. Their price is refunded now, owed, or kept. */
 function Return({order, send, ...rest}: FormProps) {
     const [typed, setTyped] = useState<Record<number, string>>({});
-    const [restock, setRestock] = useState(true);
-    const offered = order.lines.map(line => ({...line, most: line.quantity - (line.returned ?? 0)})).filter(line => line.most > 0);
-    const counts = offered.map(line => copies_within(line.most, typed[line.item]));
-    const lines = offered.map(({item}, index) => ({item, quantity: counts[index] ?? 0})).filter(line => line.quantity > 0);
+    const [restock, setRestock] = useState(true), [money, setMoney] = useState('now'), can_owe = useHasCounter() && !is_plain(order);
+    const offered = named_lines(order).map(line => ({...line, most: line.quantity - (line.returned ?? 0)})).filter(line => line.most > 0);
+    const counts = offered.map(line => copies_within(line.most, typed[line.id]));
+    const chosen = offered.map((line, index) => ({...line, quantity: counts[index] ?? 0})).filter(line => line.quantity > 0), lines = chosen.map(({name, quantity}) => ({...name, quantity}));
     const count = sum(lines.map(line => line.quantity)), copies = t.copies(count, count_text(count));
-    const is_unpaid = order.payment === 'unpaid', words = order.status === 'open' ? texts.remove : texts.take_back;
-    const {refund, method, problem, shown, blocked, field} = useRefund({order, ...rest}, count > 0 ? lines : undefined);
-    const {checked, submit} = useChecked(!problem && count > 0 && !counts.includes(undefined), () => send({lines, restock, refund, method}));
+    const is_unpaid = order.payment === 'unpaid', words = order.status === 'open' ? texts.remove : texts.take_back, has_money = Boolean(order.refundable), is_now = money === 'now';
+    const way = useRefundMethod({order, ...rest}), query = `${chosen[0]?.name.line ? 'line' : 'lines'}=${chosen.map(({id, quantity}) => `${id}:${quantity}`).join()}`;
+    const {refund, problem, shown, blocked, field} = useRefund(order, way.hint, count > 0 ? query : undefined);
+    const body = {lines, restock, ...is_now ? {refund, method: refund ? way.method : undefined} : {refund: money === 'owed' ? 'later' : 0}};
+    const {checked, submit} = useChecked(!(is_now && problem) && count > 0 && !counts.includes(undefined), () => send(body));
+    const {now, owed, kept} = texts.return_money;
     return (
-        <Confirm {...rest} title={words.title} button={shown ? words.with_refund(copies, shown) : words.button(copies)} blocked={blocked} submit={submit}>
+        <Confirm {...rest} title={words.title} button={is_now && shown ? words.with_refund(copies, shown) : words.button(copies)} blocked={is_now && blocked} submit={submit}>
             <ul class="returned">
-                {offered.map(line => <CopiesLine key={line.item} item={line.item} title={full_title(line)} most={line.most} typed={typed[line.item]} locked={rest.locked}
-                    hint={`${texts.at_most(t.copies(line.most, count_text(line.most)))} · ${prices_in(order)(line.cost)}`} change={text => setTyped({...typed, [line.item]: text})} />)}
+                {offered.map(line => <CopiesLine key={line.id} id={line.id} title={full_title(line)} most={line.most} typed={typed[line.id]} locked={rest.locked}
+                    hint={`${texts.at_most(t.copies(line.most, count_text(line.most)))} · ${prices_in(order)(line.cost)}`} change={text => setTyped({...typed, [line.id]: text})} />)}
             </ul>
             <Restock value={restock} change={setRestock} locked={rest.locked} />
-            {field(checked, rest.locked)}
+            {has_money && !is_unpaid && <Choice name="money" label={texts.refund} options={{now, ...can_owe && {owed}, kept}} value={money} change={setMoney} locked={rest.locked} />}
+            {is_now ? <>{field(checked, rest.locked)}{has_money && way.field(rest.locked)}</> : <p class="soft">{money === 'owed' ? texts.owed_hint : texts.kept_hint}</p>}
             {is_unpaid && rest.accounts && <p class="soft">{texts.lowers_debt}</p>}
             {checked && count === 0 && <Notice kind="warn">{texts.empty_return}</Notice>}
         </Confirm>
     );
 }
 
+/** Money for a book or the shipping lowers that charge first, so that the tax and the papers follow. */
 function Refund({order, send, ...rest}: FormProps) {
-    const {refund, method, problem, shown, blocked, field} = useRefund({order, ...rest}, []), title = t.orders.actions.refund;
-    const {checked, submit} = useChecked(!problem && refund !== 0, () => send({lines: [], refund, method}));
+    const way = useRefundMethod({order, ...rest}), title = t.orders.actions.refund, price = prices_in(order), {balance = 0, refundable = 0} = order;
+    // In other orders, a lower price would not become a debt of the shop, or the refund repeats an earlier one.
+    const asks = Boolean(order.actions?.includes('adjust')) && balance <= 0 && !is_written_off(order) && !order.flags?.some(flag => flag === 'refund_unexplained' || flag === 'refund_failed');
+    const parts = asks ? lowerable_parts(order) : [], owed = -balance, [picked, pick] = useState<string>();
+    const debt = useRefund(order, way.hint, asks ? undefined : 'lines=', asks ? owed : 0);
+    const purpose = picked ?? (!asks || owed > 0 ? 'debt' : ''), part = purpose === '' ? undefined : parts[Number(purpose)];
+    const {amount, field, unreadable} = useAmount(order, 0), most = Math.min(part?.most ?? 0, refundable), is_net = order.added_tax !== undefined;
+    const wrong = amount === undefined ? unreadable : amount === 0 ? t.required : amount > most ? texts.refund_hint(price(most)) : undefined;
+    const beyond_debt = asks && (debt.refund ?? 0) > owed ? texts.beyond_debt(price(owed)) : undefined, path = `v1/orders/${order.order}`;
+    const {checked, submit} = useChecked(part ? !wrong : purpose === 'debt' && !debt.problem && !beyond_debt && debt.refund !== 0, () => part
+        ? send({...part.name, amount: -amount!}, 'order', '', {path: `${path}/adjustments`, then_refund: {path: `${path}/returns`, method: way.method, amount: is_net ? undefined : amount, balance}})
+        : send({lines: [], refund: debt.refund, method: way.method}));
+    const button = part ? !wrong && (is_net ? texts.refund_net_button : texts.refund_button)(price(amount!)) : purpose === 'debt' && debt.shown && texts.refund_button(debt.shown);
     return (
-        <Confirm {...rest} title={title} button={shown ? texts.refund_button(shown) : title} blocked={blocked} submit={submit}>
-            {field(checked, rest.locked)}
-            {checked && refund === 0 && <Notice kind="warn">{texts.empty_refund}</Notice>}
+        <Confirm {...rest} title={asks ? texts.refund_for : title} button={button || title} blocked={!part && debt.blocked} submit={submit}>
+            {asks && <Choice name="purpose" label={texts.refund_for} options={{...by_index(parts), ...owed > 0 && {debt: texts.for_debt(price(owed))}}} value={purpose} change={pick} locked={rest.locked} />}
+            {purpose === 'debt' && debt.field(checked, rest.locked, beyond_debt)}
+            {part && <Field name="refund" label={texts.refund} {...field} hint={`${is_net ? texts.lowers_net : texts.lowers_price} ${way.hint}`} problem={checked ? wrong : undefined} locked={rest.locked} />}
+            {purpose !== '' && way.field(rest.locked)}
+            {checked && !part && (purpose === '' || debt.refund === 0) && <Notice kind="warn">{purpose === '' ? texts.choose_purpose : texts.empty_refund}</Notice>}
         </Confirm>
     );
 }
 
 function Adjust({order, send, ...rest}: FormProps) {
     const price = prices_in(order), {amount, field, unreadable} = useAmount(order, 0), {reason, problem, field: why} = useReason(rest.locked);
-    const parts = [
-        ...order.lines.map(line => ({item: line.item, label: full_title(line), whole: line.cost * line.quantity})),
-        ...order.shipping ? [{item: undefined, label: t.orders.bill.shipping, whole: order.shipping}] : [],
-    ];
-    const [chosen, choose] = useState('0'), {item, whole} = parts[Number(chosen)]!;
-    const most = whole + sum((order.adjustments ?? []).filter(one => !one.write_off && one.item === item).map(one => one.amount ?? 0));
+    const parts = lowerable_parts(order), [chosen, choose] = useState('0'), {name, most} = parts[Number(chosen)]!;
     const wrong = amount === undefined ? unreadable : amount === 0 ? t.required : amount > most ? texts.refund_hint(price(most)) : undefined;
-    const {checked, submit} = useChecked(!problem && !wrong, () => send({...item ? {item} : {shipping: true}, amount: -amount!, reason}));
+    const {checked, submit} = useChecked(!problem && !wrong, () => send({...name, amount: -amount!, reason}));
     return (
         <Confirm {...rest} title={t.orders.actions.adjust} button={wrong ? t.orders.actions.adjust : texts.adjust_button(price(amount!))} submit={submit}>
-            <Choice name="part" label={t.orders.actions.adjust} options={Object.fromEntries(parts.map(({label}, index) => [index, label]))} value={chosen} change={choose} locked={rest.locked} />
+            <Choice name="part" label={t.orders.actions.adjust} options={by_index(parts)} value={chosen} change={choose} locked={rest.locked} />
             <Field name="amount" label={texts.lower_by} {...field} hint={order.added_tax ? texts.adjust_net_hint : texts.adjust_hint} problem={checked ? wrong : undefined} locked={rest.locked} />
             {why}
         </Confirm>
     );
 }
 
+/** Ends the customer's debt, or keeps a surplus. */
 function WriteOff({order, send, ...rest}: FormProps) {
     const {reason, problem, field} = useReason(rest.locked), {submit} = useChecked(!problem, () => send({write_off: true, reason}));
+    const {balance = 0} = order, keeps = balance < 0;
     return (
-        <Confirm {...rest} dangerous title={texts.write_off(prices_in(order)(order.balance ?? 0))} button={texts.write_off_button} submit={submit}>
-            <p>{texts.write_off_hint}</p>
+        <Confirm {...rest} dangerous title={(keeps ? texts.keep : texts.write_off)(prices_in(order)(Math.abs(balance)))} button={keeps ? texts.keep_button : texts.write_off_button} submit={submit}>
+            <p>{keeps ? texts.keep_hint : texts.write_off_hint}</p>
             {field}
+        </Confirm>
+    );
+}
+
+const SettleWithdrawal = ({send, ...rest}: FormProps) =>
+    <Confirm {...rest} title={t.orders.actions.settle_withdrawal} button={texts.settle_button} submit={() => send({})}><p>{texts.settle_hint}</p></Confirm>;
+
+function CorrectTaxClass({order, shop, send, ...rest}: FormProps) {
+    const lines = named_lines(order).map(line => ({...line, label: `${line.label} · ${rate_text(line.tax_rate ?? '0')}`})), title = t.orders.actions.correct_tax_class;
+    const [chosen, choose] = useState('0'), [tax_class, setClass] = useState(''), classes = shop.checkout?.tax_classes ?? [];
+    return (
+        <Confirm {...rest} title={title} button={title} blocked={tax_class === ''} submit={() => send({...lines[Number(chosen)]!.name, tax_class})}>
+            <Choice name="part" label={t.book} options={by_index(lines)} value={chosen} change={choose} locked={rest.locked} />
+            <p><strong>{t.fields.tax_class}</strong></p>
+            {classes.length > 0 ? <Choice name="tax_class" label={t.fields.tax_class} options={Object.fromEntries(classes.map(name => [name, name]))} value={tax_class} change={setClass} locked={rest.locked} />
+                : <Field name="tax_class" label={t.fields.tax_class} value={tax_class} change={setClass} locked={rest.locked} />}
+            <p class="soft">{order.added_tax ? texts.tax_class_net_hint : texts.tax_class_hint}</p>
         </Confirm>
     );
 }
@@ -241,13 +323,13 @@ function UndoRefund({order, send, ...rest}: FormProps) {
 }
 
 /** The texts for the undoing of a step, as the shop names it. */
-export const undoing_of = (step: string | undefined, collected: boolean) =>
-    (t.orders.undoing as Record<string, typeof t.orders.undoing.shipment | undefined>)[step === 'shipment' && collected ? 'hand_over' : step ?? ''];
+export const undoing_of = (step: string | undefined, collected: boolean, {at_counter}: Order) =>
+    (t.orders.undoing as Record<string, typeof t.orders.undoing.shipment | undefined>)[step !== 'shipment' ? step ?? '' : at_counter ? 'sale' : collected ? 'hand_over' : step];
 
 function Undo({order, collected, send, ...rest}: FormProps) {
     return (
-        <Confirm {...rest} dangerous title={undoing_of(order.undoes, collected)?.button ?? t.orders.actions.undo} button={texts.undo_button} submit={() => send({})}>
-            <p>{texts.undo_hint} {texts.undo_step}</p>
+        <Confirm {...rest} dangerous title={undoing_of(order.undoes, collected, order)?.button ?? t.orders.actions.undo} button={texts.undo_button} submit={() => send({})}>
+            <p>{order.at_counter && order.undoes === 'shipment' ? texts.void_hint : `${texts.undo_hint} ${texts.undo_step}`}</p>
             {(order.undoes === 'return' || order.undoes === 'cancellation') && <p>{texts.undo_copies}</p>}
         </Confirm>
     );
@@ -313,6 +395,7 @@ type Form = FunctionComponent<FormProps>;
 const forms: Record<WithMembers, Form> & Partial<Record<RouteName, Form>> = {
     pay: Pay, ready: Ready, ship: Ship, return: Return, refund: Refund, cancel: Cancel, invoice: Invoice, correct_tracking: CorrectTracking,
     pay_more: Pay, undo_payment: UndoPayment, adjust: Adjust, write_off: WriteOff, replace_invoice: ReplaceInvoice, undo: Undo,
+    settle_withdrawal: SettleWithdrawal, correct_tax_class: CorrectTaxClass,
 };
 
 const confirmation = (label: string): Form => ({send, ...rest}) => <Confirm {...rest} title={label} button={label} submit={() => send()}>{null}</Confirm>;

@@ -18,6 +18,8 @@ import {t} from './texts';
 
 export const sum = (numbers: number[]) => numbers.reduce((total, number) => total + number, 0);
 
+export const method_label = (method: string) => t.money_methods[method as 'cash'];
+
 /** One sum for each currency. */
 export function sums_text<T extends Currency>(all: T[], amount: (one: T) => number) {
     const currencies = new Map(all.map(one => [one.currency, prices_in(one)]));
@@ -67,7 +69,7 @@ export const OrderLinks = ({orders}: {orders: number[]}) =>
 
 export function Pills({order, shop}: {order: Order; shop: Shop}) {
     const {pills} = t.orders, {status, refunded = 0, paid = order.total, balance = 0} = order;
-    const completed = is_plain(order) ? pills.sold : is_collected(order, shop) ? pills.handed_over : pills.shipped;
+    const completed = is_plain(order) || order.at_counter ? pills.sold : is_collected(order, shop) ? pills.handed_over : pills.shipped;
     return (
         <span class="pills">
             {order.flags?.map(flag => <span key={flag} class="pill alarm">{t.orders.flags[flag]?.label ?? flag}</span>)}
@@ -92,22 +94,23 @@ export function delivery_label(name: string, collected: boolean) {
     return name === 'pickup' || name === 'post' ? kind : `${kind} (${name})`;
 }
 
-export const delivery_text = (order: Order, shop: Shop) => order.delivery_label ?? delivery_label(order.delivery ?? '', is_collected(order, shop));
+export const delivery_text = (order: Order, shop: Shop) => order.at_counter ? t.counter.menu : order.delivery_label ?? delivery_label(order.delivery ?? '', is_collected(order, shop));
 
 /** The lines and the money of an order or a quote. */
 export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
     const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = order.reduced_total;
-    const added = added_tax(order, bill.added_tax);
+    const added = added_tax(order, bill.added_tax), surplus = sum(order.adjustments?.map(one => one.surplus ?? 0) ?? []);
     const row = (label: string, amount: number, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd>{price(amount)}</dd></div>;
     return (
         <div class="bill">
             <table>
                 <thead><tr><th>{t.book}</th><th class="amount">{bill.quantity}</th><th class="amount wide">{t.fields.cost}</th><th class="amount">{bill.amount}</th></tr></thead>
                 <tbody>
-                    {order.lines.map(({item, title, variant, quantity, cost, returned = 0, waiting = 0, arrives}) => (
-                        <tr key={item}>
+                    {order.lines.map(({item, title, variant, quantity, cost, list_cost, returned = 0, waiting = 0, arrives}, at) => (
+                        <tr key={at}>
                             <td>
                                 <bdi>{order.order ? <a href={link({book: item})}>{full_title({title, variant})}</a> : full_title({title, variant})}</bdi>
+                                {Boolean(list_cost) && <p class="soft small">{bill.list_price(price(list_cost!))}</p>}
                                 {waiting > 0 && <p class="small awaits">{t.waiting.awaited(count_text(waiting))} · {arrival_text(arrives)}</p>}
                                 {returned > 0 && <p class="soft small">{(order.status === 'completed' ? bill.returned : bill.removed)(count_text(returned))}</p>}
                             </td>
@@ -126,6 +129,7 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
                 {reduced !== undefined && [row(reduced > order.total ? bill.further_tax : bill.reductions, reduced - order.total), row(bill.reduced, reduced, 'total')]}
                 {paid > 0 && order.payment && row(t.orders.pills.paid, paid)}
                 {refunded > 0 && row(bill.refunded, -refunded)}
+                {surplus > 0 && row(bill.surplus, surplus)}
                 {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}
             </dl>
         </div>
@@ -158,14 +162,14 @@ export function copies_within(most: number, typed = '0') {
     return count !== undefined && count <= most ? count : undefined;
 }
 
-export function CopiesLine({item, title, hint, most, typed = '0', change, locked}: Input & {item: number; title: string; hint: string; most: number; typed?: string}) {
+export function CopiesLine({id, title, hint, most, typed = '0', change, locked}: Input & {id: number; title: string; hint: string; most: number; typed?: string}) {
     const count = copies_within(most, typed);
     return (
         <li>
             <div><p><bdi>{title}</bdi></p><p class={count === undefined ? 'small invalid' : 'small soft'}>{hint}</p></div>
             <div class="copies" role="group" aria-label={`${t.how_many}: ${title}`}>
                 <button type="button" aria-label={t.fewer} disabled={locked || count === 0} onClick={() => change(String((count ?? 1) - 1))}>−</button>
-                <input class="number" name={`copies-${item}`} inputMode="numeric" autocomplete="off" aria-label={t.how_many} aria-invalid={count === undefined}
+                <input class="number" name={`copies-${id}`} inputMode="numeric" autocomplete="off" aria-label={t.how_many} aria-invalid={count === undefined}
                     readOnly={locked} value={typed} onFocus={event => event.currentTarget.select()} onInput={event => change(event.currentTarget.value)} />
                 <button type="button" aria-label={t.another} disabled={locked || count === most} onClick={() => change(String((count ?? 0) + 1))}>+</button>
             </div>

@@ -63,16 +63,20 @@ async function read_orders(query: Filter, steps: number, options: Options): Prom
 
 export const read_tab = (tab: Tab, steps: number, options: Options) => read_orders(tabs[tab], steps, options);
 
+function unless_missing(failure: unknown) {
+    if (failure instanceof Refusal && failure.status === 404) return undefined;
+    throw failure;
+}
+
+/** Four digits or more may also be a title, an ISBN or a telephone number. */
 async function search(words: string, steps: number, options: Options): Promise<Found> {
     if (words.includes('@')) return read_orders({email: words, sort: 'newest'}, steps, options);
     const number = Number(/^#?(\d{1,15})$/.exec(words)?.[1]);
-    try {
-        if (!number) return await read_orders({q: words, sort: 'newest'}, steps, options);
-        return {orders: [await staff_request<Order>(`v1/orders/${number}`, options)], has_more: false};
-    } catch (failure) {
-        if (failure instanceof Refusal && failure.status === 404) return {orders: [], has_more: false};
-        throw failure;
-    }
+    const [numbered, found] = await Promise.all([
+        number ? staff_request<Order>(`v1/orders/${number}`, options).catch(unless_missing) : undefined,
+        !number || /^\d{4}/.test(words) ? read_orders({q: words, sort: 'newest'}, steps, options).catch(unless_missing) : undefined,
+    ]);
+    return {orders: [...numbered ? [numbered] : [], ...found?.orders.filter(({order}) => order !== numbered?.order) ?? []], has_more: found?.has_more ?? false};
 }
 
 async function read_payments(options: Options) {
@@ -121,8 +125,8 @@ function SelectionBar({found: {orders, has_more}}: {found: Found}) {
 }
 
 function Row({order, shop, amount, selects}: {order: Order; shop: Shop; amount: number; selects?: boolean}) {
-    const titles = order.lines.map((line, at) => <span key={line.item}>{at > 0 && ', '}{line.quantity > 1 && `${line.quantity} × `}<bdi>{full_title(line)}</bdi></span>);
-    const name = order.customer?.name ?? (is_plain(order) ? '' : t.orders.erased);
+    const titles = order.lines.map((line, at) => <span key={at}>{at > 0 && ', '}{line.quantity > 1 && `${line.quantity} × `}<bdi>{full_title(line)}</bdi></span>);
+    const name = order.customer?.name ?? (is_plain(order) || order.at_counter ? '' : t.orders.erased);
     return (
         <li>
             <div><a href={link({order: order.order})}>{t.orders.order(order.order)}</a><p class="soft small">{time_text(order.at)}</p></div>

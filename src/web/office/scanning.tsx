@@ -12,6 +12,7 @@ import {is_special_copy} from './codes';
 import {parse_copies, parse_isbn, split_scan} from './numbers';
 import {BookName, Explained, focus_scanner} from './parts';
 import {Line, ScanList, StockList, book_of, is_mistyped, scan_lists} from './scans';
+import {staff_request} from './session';
 import {t} from './texts';
 
 /** A scanner types faster. */
@@ -19,16 +20,21 @@ const typing_pause_ms = 300;
 /** Shorter numbers are titles, such as 1984. */
 const is_barcode = (text: string) => /^[\d -]{8,}x?$/i.test(text);
 
-/** For books without a barcode. */
-function Matches({words, choose}: {words: string; choose: (book: Book) => void}) {
-    const {value, refused, trouble} = useAnswer<{books: Book[]}>(`v1/books?${new URLSearchParams({q: words, sort: 'relevance', limit: '6'})}`);
+/** The shop lacks this barcode, which is no misread ISBN. */
+const is_addable = ({code, books}: Line) => books?.length === 0 && (parse_isbn(code) !== undefined || /^(?!\d{10}$|97[89]\d{10})\d{8,18}$/.test(code));
+
+/** For books without a barcode. The staff's list of hidden books has the goods. */
+function Matches({words, kind, choose}: {words: string; kind: string; choose: (book: Book) => void}) {
+    const path = `v1/books?${new URLSearchParams({q: words, sort: 'relevance', limit: '6'})}`, {value: shown, refused, trouble} = useAnswer<{books: Book[]}>(path);
+    const hidden = useAnswer<{books: Book[]}>(kind === 'order' || kind === 'picks' ? null : `${path}&listed=false`, staff_request).value?.books ?? [];
+    const value = shown && {books: [...shown.books, ...hidden.filter(book => book.listed !== false && (kind === 'counter' || !book.untracked))]};
     if (trouble) return <Notice kind="warn">{t.trouble}</Notice>;
     if (value?.books.length === 0) return <p role="alert">{t.nothing_found_for(words)}</p>;
     return (
         <div class="matches">
             <Explained problem={refused} />
             {value?.books.map(book => (
-                <button key={book.id} type="button" class="button" onClick={() => choose(book)}>
+                <button key={book.id} type="button" class="button" data-question onClick={() => choose(book)}>
                     {[full_title(book), book.authors?.[0], book.sku, price(book.cost)].filter(Boolean).join(' · ')}
                 </button>
             ))}
@@ -94,7 +100,8 @@ function Copies({list, line}: {list: ScanList; line: Line}) {
 }
 
 /** A line whose book is not known yet. */
-function Question({list, line: {id, code, books}}: {list: ScanList; line: Line}) {
+function Question({list, line, adding}: ListProps & {line: Line}) {
+    const {id, code, books} = line;
     if (!books) return <div><p class="number">{code}</p><p class="soft small">{t.looking_up}</p></div>;
     const add_book = <a class="button" href={link({new: '', ...parse_isbn(code) && {isbn: code}, from: list.kind})}>{parse_isbn(code) ? t.add_this : t.add_book}</a>;
     if (books.length > 0) {
@@ -103,7 +110,7 @@ function Question({list, line: {id, code, books}}: {list: ScanList; line: Line})
                 <p><strong>{books[0]!.title}</strong><br />{books.length > 1 ? t.which_variant : t.only_special}</p>
                 <div class="buttons">
                     {books.map(book => (
-                        <button key={book.id} type="button" class="button" onClick={() => list.choose(id, book)}>
+                        <button key={book.id} type="button" class="button" data-question onClick={() => list.choose(id, book)}>
                             {[edition_label(book) || t.plain_variant, book.sku, price(book.cost)].filter(Boolean).join(' · ')}
                         </button>
                     ))}
@@ -112,7 +119,8 @@ function Question({list, line: {id, code, books}}: {list: ScanList; line: Line})
             </div>
         );
     }
-    if (!is_barcode(code)) return <div class="question"><strong class="number">{code}</strong><Matches words={code} choose={book => list.choose(id, book)} />{add_book}</div>;
+    if (!is_barcode(code)) return <div class="question"><strong class="number">{code}</strong><Matches words={code} kind={list.kind} choose={book => list.choose(id, book)} />{add_book}</div>;
+    if (adding && is_addable(line)) return <div class="question"><p><strong class="number">{code}</strong><br />{t.counter.unknown_code}</p></div>;
     return (
         <div class="question">
             <p><strong class="number">{code}</strong><br />{parse_isbn(code) ? t.unknown_isbn : t.bad_scan}</p>
@@ -121,25 +129,26 @@ function Question({list, line: {id, code, books}}: {list: ScanList; line: Line})
     );
 }
 
-/** `details` draws what a page adds to a line whose book is known. */
-interface ListProps { list: ScanList; details?: (line: Line, book: Book) => ComponentChildren }
+/** `details` draws what a page adds to a line whose book is known, and `adding` a form for an unknown barcode. */
+interface ListProps { list: ScanList; details?: (line: Line, book: Book) => ComponentChildren; adding?: (line: Line) => ComponentChildren }
 
-function ScannedLine({list, line, details}: ListProps & {line: Line}) {
+function ScannedLine({list, line, details, adding}: ListProps & {line: Line}) {
     const book = book_of(line);
     return (
         <li class={line.books && !book ? 'open' : ''}>
-            {book ? <BookName book={book} /> : <Question list={list} line={line} />}
+            {book ? <BookName book={book} /> : <Question list={list} line={line} adding={adding} />}
             {list !== scan_lists.picks && <Copies list={list} line={line} />}
             <button type="button" class="remove" aria-label={`${t.remove}: ${book?.title ?? line.code}`} title={t.remove} onClick={() => list.remove(line.id)}>×</button>
             {book && details && <div class="stack line-details">{details(line, book)}</div>}
+            {adding && is_addable(line) && <div class="line-details">{adding(line)}</div>}
         </li>
     );
 }
 
-function Lines({list, details}: ListProps) {
+function Lines({list, ...drawn}: ListProps) {
     const {lines} = list.state.use();
     useLayoutEffect(() => list.resume(), []);
-    return lines.length > 0 && <ul class="card scanned">{lines.map(line => <ScannedLine key={line.id} list={list} line={line} details={details} />)}</ul>;
+    return lines.length > 0 && <ul class="card scanned">{lines.map(line => <ScannedLine key={line.id} list={list} line={line} {...drawn} />)}</ul>;
 }
 
 /** Takes a scanned ISBN out of any other field of the page, such as a note or a price. */
@@ -154,14 +163,14 @@ function take_scan(list: ScanList, {key, target: field}: KeyboardEvent) {
 }
 
 /** `children` stand between the field and the list. */
-export function ScannedBooks({list, details, children}: ListProps & {children?: ComponentChildren}) {
+export function ScannedBooks({list, children, ...drawn}: ListProps & {children?: ComponentChildren}) {
     useLayoutEffect(() => {
         const listener = (event: KeyboardEvent) => take_scan(list, event);
         focus_scanner();
         addEventListener('keydown', listener);
         return () => removeEventListener('keydown', listener);
     }, []);
-    return <><div class="card padded"><Scanner list={list} /></div><Explained problem={list.report.use().problem} />{children}<Lines list={list} details={details} /></>;
+    return <><div class="card padded"><Scanner list={list} /></div><Explained problem={list.report.use().problem} />{children}<Lines list={list} {...drawn} /></>;
 }
 
 export function ClearButton({list, label = t.clear, question = t.really_clear}: {list: ScanList; label?: string; question?: string}) {

@@ -6,7 +6,7 @@ import {signal, stored} from '../common/signal';
 import {after_success} from './actions';
 import {books_with_sku, is_special_copy} from './codes';
 import {parse_isbn} from './numbers';
-import {Key, make, new_key, persist, staff_request} from './session';
+import {Change, Key, lacks_level, make, new_key, persist, staff_request} from './session';
 import {t} from './texts';
 import {Served, orders_could_help, remember_put_aside, stock_change} from './waiting';
 
@@ -16,17 +16,23 @@ export interface Line {
     scanned?: string; ///< an ISBN as it was scanned, because a SKU may look like one
     copies: number;
     mistyped?: string; ///< typed for `copies`, but no number; it holds up the booking
-    price?: string; ///< a lower one, as typed
+    price?: string; ///< of one copy, as typed
+    discount?: string; ///< as typed
+    version?: number; ///< of the book, when its count began
     books?: Book[]; ///< those with this code; undefined until the shop has answered
 }
+
+export interface Tender { method: string; amount: number }
 
 interface State {
     lines: Line[]; ///< the latest first
     note: string;
-    form?: Record<string, string>; ///< the other fields of a telephone order
+    form?: Record<string, string>; ///< the other fields of a telephone order or a sale
+    tenders?: Tender[]; ///< that have paid a part of a sale
+    recount?: Book[]; ///< they changed between their count and its booking
     key?: Key;
     /** These lines were sent and have no answer yet. Further scans go to `lines`. */
-    sent?: {lines: Line[]; note: string; takes?: boolean};
+    sent?: {lines: Line[]; note: string; takes?: boolean; body?: object} & Pick<State, 'form' | 'tenders'>;
 }
 
 /** The shop's limits for one request. */
@@ -41,13 +47,16 @@ export const ready_lines = (lines: Line[]) => lines.filter(book_of).slice(-chang
 export const counts_of = (lines: Line[]) => ready_lines(lines).map(line => `${book_of(line)!.id}:${line.copies}`).join();
 
 /** Joins the lines of one book, and those of one code, at the place of the first.
- *  `asks_each`: the scans of a code that may mean several books stay apart, because one copy may be new and the next one used. */
+ *  `asks_each`: the scans of a code that may mean several books stay apart, because one copy may be new and the next one used.
+ *  So does a line with its own price, because the next copy may be undamaged. */
 function joined(lines: Line[], asks_each = false) {
     const result = new Map<number | string, Line>();
     for (const line of lines) {
-        const name = book_of(line)?.id ?? (asks_each && (!line.books || line.books.length > 1) ? line.id : line.code), first = result.get(name);
+        const has_own_price = asks_each && (line.price ?? line.discount) !== undefined;
+        const name = has_own_price ? line.id : book_of(line)?.id ?? (asks_each && (!line.books || line.books.length > 1) ? line.id : line.code), first = result.get(name);
         const mistyped = first?.mistyped ?? line.mistyped, price = first?.price ?? line.price;
-        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price} : line);
+        const version = line.version ?? first?.version ?? book_of(line)?.version;
+        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price, version} : {...line, version});
     }
     return [...result.values()];
 }
@@ -86,7 +95,7 @@ export class ScanList {
     get lines() { return this.state.value.lines; }
     set lines(lines: Line[]) { this.change({lines: joined(lines, this.kind === 'counter')}); }
 
-    clear() { this.change({lines: [], note: '', form: undefined}); }
+    clear() { this.change({lines: [], note: '', form: undefined, tenders: undefined, recount: undefined}); }
 
     change(change: Partial<State>) { this.state.value = {...this.state.value, ...change}; }
 
@@ -133,6 +142,15 @@ export class ScanList {
     }
 }
 
+/** Gives each change the version of its line in `counted`, if the shop has the feature level for that. */
+async function book_change(change: Change, counted: Line[], key: Key, sent_before: boolean) {
+    const send = (one: Change) => make<Served & {books: Book[]}>(one, key, 'books', sent_before);
+    if (counted.length === 0) return send(change);
+    const changes = counted.map(line => ({item: book_of(line)!.id, counted: line.copies, version: line.version}));
+    const outcome = await send({...change, body: {...change.body, changes}, may_lack_level: true});
+    return outcome.problem && lacks_level(outcome.problem) ? send(change) : outcome;
+}
+
 /** A list that changes the stock. All tabs share it, and it outlives them. */
 export class StockList extends ScanList {
     private followed_key = '';
@@ -162,15 +180,25 @@ export class StockList extends ScanList {
             reason: [t[this.kind].reason, sent.note.trim()].filter(Boolean).join(' '),
             changes: sent.lines.map(line => ({item: book_of(line)!.id, [member]: line.copies})),
         }, sent.takes);
-        const outcome = await make<Served & {books: Book[]}>(change, key, 'books', sent_before);
+        const outcome = await book_change(change, this.kind === 'count' ? sent.lines : [], key, sent_before);
         this.followed_key = '';
         if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         if (this.state.value.sent && this.state.value.key?.key === key.key) { // else another tab has had the answer
             const returned = outcome.problem && {lines: joined([...this.lines, ...sent.lines]), note: sent.note};
             this.change({...returned, sent: undefined, key: outcome.problem && outcome.open_key});
         }
+        if (this.kind === 'count' && this.ask_again(sent.lines, outcome.problem)) return;
         const {problem} = outcome, short = sent.lines.map(line => book_of(line)!).filter(({id}) => problem?.short?.some(({item}) => item === id));
         this.report.value = !problem ? {booked: sent.lines} : orders_could_help(change, problem) ? {short, counted: counts_of(sent.lines)} : {problem};
+    }
+
+    /** Takes the books that have changed since their count out of the list. The other counts stay. False: there are none. */
+    private ask_again(counted: Line[], problem?: Problem) {
+        const books = counted.map(line => book_of(line)!), outdated = problem?.type.endsWith(':count-outdated') ? books.filter(({id}) => problem.items?.includes(id)) : [];
+        const is_among = (some: Book[], book?: Book) => some.some(({id}) => id === book?.id);
+        const earlier = this.state.value.recount?.filter(book => !is_among(problem ? outdated : books, book)) ?? [];
+        this.change({lines: this.lines.filter(line => !is_among(outdated, book_of(line))), recount: [...outdated, ...earlier]});
+        return outdated.length > 0;
     }
 }
 

@@ -9,7 +9,7 @@ import {staff_request} from './session';
 import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, draft, edit} from './settings_draft';
 import {Samples} from './settings_samples';
 import {TaxRow, first_rows, with_open_questions} from './settings_tax';
-import {has_adjustments, useShop} from './shop';
+import {has_adjustments, useHasCounter, useShop} from './shop';
 import {t} from './texts';
 
 export interface Section { form: Form; mistakes: Record<string, string>; services: Settings['services'] }
@@ -230,7 +230,7 @@ export function Taxes(section: Section) {
 Taxes.members = ['taxes', 'prices', 'tax_number', 'invoices'];
 
 export function Payments(section: Section) {
-    const {form: {payments, staff_payments, bank_details, deliveries}, mistakes, services} = section, is_upgraded = useUpgraded();
+    const {form: {payments, staff_payments, bank_details, deliveries}, mistakes, services} = section, is_upgraded = useUpgraded(), has_counter = useHasCounter();
     const method = (name: 'later' | 'stripe', hint: string) => (
         <Switch name={name} label={words.methods[name]} hint={hint} checked={payments.includes(name)}
             change={on => edit('payments', on ? [...payments, name] : payments.filter(other => other !== name))} />
@@ -252,8 +252,8 @@ export function Payments(section: Section) {
             {is_upgraded && (
                 <Card title={words.fields.staff_payments}>
                     <p class="soft">{words.about_staff_payments}</p>
-                    {(['bank', 'cash', 'card'] as const).map(name => (
-                        <Switch key={name} name={name} label={t.money_methods[name]} hint="" checked={staff_payments.includes(name)}
+                    {(['bank', 'cash', 'card', 'voucher'] as const).filter(name => name !== 'voucher' || has_counter).map(name => (
+                        <Switch key={name} name={name} label={t.money_methods[name]} hint={name === 'voucher' ? t.counter.about_vouchers : ''} checked={staff_payments.includes(name)}
                             change={on => edit('staff_payments', on ? [...staff_payments, name] : staff_payments.filter(other => other !== name))} />
                     ))}
                     <Mistake text={mistakes['staff_payments'] && words.no_staff_payment} />

@@ -11,9 +11,9 @@ import {t} from './texts';
 import {held_copies, useOpenOrders} from './waiting';
 
 const words = t.counter;
-const holders_max = 5;
+export const holders_max = 5;
 
-export const is_refused = (book: Book, copies: number) => book.listed === false || book.stock < copies;
+export const is_refused = (book: Book, copies: number) => book.listed === false || (!book.untracked && book.stock < copies);
 
 interface Props { list: ScanList; book: Book }
 
@@ -32,7 +32,7 @@ function Correction({list, book, label, change, onSent}: Props & {label: string;
         }
         setReading(false);
     };
-    return <><button type="button" class="button" disabled={is_reading || Boolean(sent)} onClick={() => void correct()}>{label}</button><Explained problem={result?.problem} /></>;
+    return <><button type="button" class="button" data-question disabled={is_reading || Boolean(sent)} onClick={() => void correct()}>{label}</button><Explained problem={result?.problem} /></>;
 }
 
 export function Unlisted({list, book}: Props) {

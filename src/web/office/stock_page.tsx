@@ -3,7 +3,7 @@ import {useEffect} from 'preact/hooks';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
 import {count_text} from './numbers';
-import {Field, PageHead, focus_scanner} from './parts';
+import {BookName, Field, PageHead, focus_scanner} from './parts';
 import {ClearButton, ScannedBooks} from './scanning';
 import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines} from './scans';
 import {t} from './texts';
@@ -32,6 +32,18 @@ function Summary({list}: {list: StockList}) {
     );
 }
 
+/** Names each book until it is in the list again. */
+function Recount({list}: {list: StockList}) {
+    const {lines, sent, recount = []} = list.state.use(), books = recount.filter(({id}) => ![...lines, ...sent?.lines ?? []].some(line => book_of(line)?.id === id));
+    return books.length > 0 && (
+        <Notice kind="warn">
+            <p>{t.count.again}</p>
+            {books.map(book => <BookName key={book.id} book={book} />)}
+            <button type="button" class="button" onClick={() => list.change({recount: undefined})}>{t.count.skip}</button>
+        </Notice>
+    );
+}
+
 export function StockPage({list}: {list: StockList}) {
     const {lines, sent} = list.state.use();
     const {booked, short, counted} = list.report.use();
@@ -48,6 +60,7 @@ export function StockPage({list}: {list: StockList}) {
                         {short && lines.length > 0 && (counted === counts_of(lines)
                             ? <TakeQuestion books={short} why={t.waiting.counted_few} take={() => list.book(true)} close={() => { list.report.value = {}; }} />
                             : <ShortBooks books={short} why={t.waiting.counted_few} />)}
+                        <Recount list={list} />
                         <PutAside />
                     </ScannedBooks>
                     {lines.length === 0 && <p class="card empty">{t.nothing_scanned}</p>}

@@ -1,17 +1,17 @@
 /** The page on which the back office opens: what is wrong, and the orders that need work. */
 import {ComponentChildren} from 'preact';
 import {is_loading, useAnswer} from '../common/answer';
-import type {Book, Order, StaffList} from '../common/api';
+import type {Book, Order, SalesFigures, StaffList} from '../common/api';
 import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
 import {price} from '../common/settings';
 import {is_late} from './fields';
 import {count_text} from './numbers';
-import {Trouble, late_lines, sums_text, useFresh} from './order_parts';
+import {Trouble, late_lines, method_label, sums_text, useFresh} from './order_parts';
 import {Attention, Found, OrderSearch, OverdueOrders, Rows, Tab, debt_of, offered_tabs, read_tab, useTicks} from './orders';
 import {PageHead} from './parts';
-import {staff_request} from './session';
+import {staff_request, unless_upgrading} from './session';
 import {Shop, date_text, today} from './shop';
 import {t} from './texts';
 
@@ -65,6 +65,27 @@ function LateBooks({orders}: {orders: Order[]}) {
     );
 }
 
+/** For counting the drawer. Only owners may read reports. */
+function Tenders() {
+    const path = `v1/reports/sales?${new URLSearchParams({from: today(), to: today(), by: 'method'})}`;
+    const answer = useFresh(`${path} ${useTicks()}`, async options => await unless_upgrading(staff_request<{rows: ({method: string} & SalesFigures)[]}>(path, options)) ?? {rows: []});
+    const rows = answer.value?.rows ?? [];
+    if (is_loading(answer)) return <div aria-busy="true" />;
+    return rows.length > 0 && (
+        <section class={answer.trouble ? 'card shares day-takings outdated' : 'card shares day-takings'}>
+            <h2>{words.takings}</h2>
+            <table>
+                <thead><tr><th>{t.takings.sums.methods.column}</th>{[t.takings.takings, t.takings.refunds, t.takings.after_refunds].map(head => <th key={head} class="amount">{head}</th>)}</tr></thead>
+                <tbody>
+                    {rows.map(({method, takings, refunds}) => (
+                        <tr key={method}><td>{method_label(method)}</td><td class="amount">{price(takings)}</td><td class="amount">{price(refunds)}</td><td class="amount"><strong>{price(takings - refunds)}</strong></td></tr>
+                    ))}
+                </tbody>
+            </table>
+        </section>
+    );
+}
+
 function Work({shop}: {shop: Shop}) {
     const tabs: Tab[] = shop.checkout ? [...new Set([...daily_tabs, ...offered_tabs(shop)])].filter(tab => tab !== 'all') : ['all'];
     const answer = useFresh(`${tabs} ${useTicks()}`, async options => new Map(await Promise.all(tabs.map(async tab => [tab, await read_tab(tab, 1, options)] as const))));
@@ -85,7 +106,7 @@ function Work({shop}: {shop: Shop}) {
 }
 
 /** `children` are the owner's notices. They also show while `shop` is unknown: the findings then say why. */
-export function TodayPage({shop, children}: {shop?: Shop; children: ComponentChildren}) {
+export function TodayPage({shop, is_owner, children}: {shop?: Shop; is_owner: boolean; children: ComponentChildren}) {
     return (
         <div class="today">
             <PageHead title={words.title} hint={shop && date_text(new Date().toISOString())}>{shop && <OrderSearch words="" shop={shop} />}</PageHead>
@@ -93,6 +114,7 @@ export function TodayPage({shop, children}: {shop?: Shop; children: ComponentChi
                 {children}
                 {shop?.checkout && <><OverdueOrders /><Attention shop={shop} /></>}
                 {shop && <Work shop={shop} />}
+                {shop && is_owner && <Tenders />}
             </div>
         </div>
     );

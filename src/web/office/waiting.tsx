@@ -4,6 +4,7 @@ import type {Book, Order, Problem} from '../common/api';
 import {read_list} from '../common/list';
 import {edition_label, full_title} from '../common/order';
 import {Notice} from '../common/parts';
+import {Options} from '../common/request';
 import {link} from '../common/route';
 import {stored} from '../common/signal';
 import {save_csv} from './csv';
@@ -29,7 +30,8 @@ export const orders_could_help = ({body = {}}: Change, {type}: Problem) => type.
 
 /** The shop has no index of orders by book, so the page looks through the newest open ones. */
 const searched_steps = 20;
-export const useOpenOrders = (books: Book[]) => useAnswer(`holders ${books.map(book => book.version).join()}`, (_, options) => read_tab('new', searched_steps, options));
+export const read_open_orders = (options: Options) => read_tab('new', searched_steps, options);
+export const useOpenOrders = (books: Book[]) => useAnswer(`holders ${books.map(book => book.version).join()}`, (_, options) => read_open_orders(options));
 
 export const held_copies = (orders: Order[], {id}: Book) =>
     sum(orders.flatMap(order => order.lines).map(({item, quantity, returned = 0, waiting = 0}) => item === id ? quantity - returned - waiting : 0));

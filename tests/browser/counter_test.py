@@ -1,0 +1,466 @@
+"""The counter, the stocktake beside it, and the forms that ask what money is for.
+
+SHOP_PICTURES names a folder for a picture of each page."""
+import base64
+import contextlib
+import datetime
+import itertools
+import os
+import re
+import threading
+import unittest
+import uuid
+from pathlib import Path
+from typing import Any
+
+from browser import EXPECTED_FAILURES, require_browser
+from office import isbn
+from owner import Owner
+from packages import axe_script
+from proxy import Held, Proxy, lost, page
+from support.shop import TIMEOUT_S, Shop, wait_until
+
+SETTINGS = '''[shop]
+currency = EUR
+[checkout]
+payment = later
+delivery = pickup 0
+delivery = post 3.90 DE
+tax = books 7
+tax = other 19
+unpaid-per-client-max = 0
+seller = Marktplatz 1
+seller = 53111 Bonn
+tax-number = DE123456789
+'''
+CONFIRM = '.action .main:not([aria-disabled=true])'
+SELL = '.summary .main:not([aria-disabled=true])'
+UPC = '036000291452'
+F2, F4, F8, F10, DOWN, ENTER = '\ue032', '\ue034', '\ue038', '\ue03a', '\ue015', '\n'    # as WebDriver names them
+# A click or a key that is no character counts as an action. So does a scanner's Enter, which the test subtracts.
+COUNT_ACTIONS = '''window.actions = 0;
+for (const type of ['click', 'keydown'])
+    addEventListener(type, ({key}) => { actions += key?.length !== 1 && key !== 'Shift'; }, true)'''
+# The texts that leave their paper, and the words that are broken over two lines.
+MISFITS = r'''const sheet = document.querySelector('.sheets').shadowRoot.firstChild, found = [];
+const texts = document.createTreeWalker(sheet, NodeFilter.SHOW_TEXT), range = new Range();
+while (texts.nextNode()) for (const word of texts.currentNode.data.matchAll(/[^\s-]+/g)) {
+    range.setStart(texts.currentNode, word.index);
+    range.setEnd(texts.currentNode, word.index + word[0].length);
+    const boxes = [...range.getClientRects()];
+    if (boxes.length > 1 || boxes[0].right > arguments[0] + 0.5) found.push(word[0]);
+}
+return found'''
+
+
+class AtTheCounter(unittest.TestCase):
+    replicas, frontends, settings = 1, 1, SETTINGS
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        require_browser()
+        cls.shop = cls.enterClassContext(Shop(cls.replicas, 1, cls.frontends, credentials=True, settings=cls.settings))
+        cls.shop.start()
+        cls.proxy = cls.enterClassContext(Proxy({'/': cls.shop.frontend().address}))
+        cls.office = cls.enterClassContext(Owner(cls.proxy.page))
+
+    def setUp(self) -> None:
+        self.proxy.faults.clear()
+        self.office.forget()
+        self.join('Ann', 'owner')
+
+    def tearDown(self) -> None:
+        self.assertEqual([], self.office.errors(EXPECTED_FAILURES))
+
+    def join(self, name: str, role: str) -> None:
+        link = self.ask('POST', '/v1/staff', {'name': name, 'role': role})['link']
+        self.office.join(self.office.page + link[link.index('/office#'):])
+
+    def ask(self, method: str, target: str, body: object = None) -> Any:
+        headers = {**self.shop.administrator, 'Idempotency-Key': str(uuid.uuid4())}
+        answer = self.shop.frontend().request(method, target, body, headers)
+        self.assertLess(answer.status, 300, answer.text)
+        return answer.json() if answer.body else None
+
+    def add(self, title: str, cost: int = 1070, stock: int = 9, **members: object) -> int:
+        book = {'title': title, 'topic': 'Novels', 'cost': cost, 'stock': stock, **members}
+        return self.ask('POST', '/v1/books', book)['id']
+
+    def stock(self, item: int) -> int:
+        return self.ask('GET', f'/v1/books/{item}')['stock']
+
+    def newest(self) -> Any:
+        return self.ask('GET', '/v1/orders?sort=newest&limit=1')['orders'][0]
+
+    def keys(self, *keys: str) -> None:
+        for text in keys:
+            self.office.driver.switch_to.active_element.send_keys(text)
+
+    def open_counter(self) -> None:
+        self.office.go('Counter')
+        self.office.find('#scan:focus')
+
+    def total(self, text: str) -> None:
+        """Waits until the sale can be paid with this total."""
+        self.office.find(f'.summary:has({SELL.split(" ", 1)[1]}) .figure', text)
+
+    def look(self, name: str) -> None:
+        self.office.run('scrollTo(0, 0)')
+        self.office.look(name)
+        self.assertEqual([], self.office.violations(axe_script()))
+
+
+class Sales(AtTheCounter):
+    def place(self, *items: int, paid: int = 0, delivery: str = 'pickup') -> int:
+        customer = {'name': 'Patient Reader', 'email': f'{uuid.uuid4().hex[:8]}@mail.example'}
+        if delivery == 'post':
+            customer['address'] = {'line1': 'Ring 1', 'postal_code': '53111', 'city': 'Bonn', 'country': 'DE'}
+        body = {'lines': [{'item': item} for item in items], 'delivery': delivery, 'payment': 'later'}
+        number = self.ask('POST', '/v1/checkouts', {**body, 'customer': customer})['order']
+        if paid:
+            self.ask('POST', f'/v1/orders/{number}/payment', {'amount': paid})
+        return number
+
+    def shipped(self, *items: int, paid: int) -> int:
+        number = self.place(*items, paid=paid, delivery='post')
+        self.ask('POST', f'/v1/orders/{number}/shipment', {})
+        self.office.open(f'/office?order={number}')
+        return number
+
+    def begin(self, action: str) -> None:
+        self.office.click('.next-step button:not([aria-disabled=true])', action)
+        self.office.find('.action')
+
+    def confirm(self, report: str, button: str = '') -> None:
+        self.office.click(CONFIRM, button)
+        self.office.find('.next-step .notice', report)
+
+    def test_two_books_a_new_card_a_discount_a_token_and_cash(self) -> None:
+        office = self.office
+        office.open('/office?settings=payments')
+        office.click('[name=voucher]')
+        office.save()
+        self.add('The Mill on the Floss', isbn=isbn(1))
+        self.add('Donaudampfschifffahrt: a history in twelve journeys', 2140, isbn=isbn(2))
+        self.open_counter()
+        office.run(COUNT_ACTIONS)
+        office.scan(isbn(1), isbn(2), UPC)
+        office.find('.new-goods')
+        self.look('counter-new-card')
+        self.keys(ENTER, 'Greeting card', ENTER, '3.50', ENTER, DOWN, DOWN, ENTER)   # the arrows choose the tax class
+        self.total('€35.60')
+        self.keys(F4, '10%', ENTER)
+        self.total('€32.04')
+        self.keys(ENTER, '10', F10)
+        office.find('.due', 'Still to pay: €22.04')
+        self.keys('50')
+        office.find('.due', 'Change: €27.96')
+        self.look('counter-paying')
+        self.keys(ENTER)
+        office.find('.notice', 'Sold for €32.04 (Voucher, Cash).')
+        office.find('.notice .figure', 'Change: €27.96')
+        office.find('#scan:focus')
+        self.assertEqual(11, office.run('return actions') - 3)
+        self.look('counter-sold')
+        sale = self.newest()
+        self.assertEqual([(963, '7'), (1926, '7'), (315, '19')],
+                         [(line['cost'], line['tax_rate']) for line in sale['lines']])
+        self.assertEqual([('voucher', 1000), ('cash', 2204)],
+                         [(one['method'], one['amount']) for one in sale['payments']])
+
+        office.click('.notice a', 'Receipt')
+        for text in ('Served by Ann', 'List price €3.50',
+                     'Total €32.04 Voucher €10.00 Cash €22.04 Cash given €50.00 Change €27.96'):
+            self.assertIn(text, office.sheets()[0])
+        roll = {'paperWidth': 80 / 25.4, 'paperHeight': 8}     # in inches
+        printed = base64.b64decode(office.driver.execute_cdp_cmd('Page.printToPDF', roll)['data'])
+        if folder := os.environ.get('SHOP_PICTURES'):
+            Path(folder, 'receipt.pdf').write_bytes(printed)
+        self.assertEqual(1, len(re.findall(rb'/Type /Page\b', printed)))
+        printable = round(72 / 25.4 * 96)
+        office.resize(printable, 900)
+        office.emulate(media='print')
+        self.assertEqual([], office.run(MISFITS, printable))
+        office.emulate()
+        office.resize(1280, 900)
+
+        path = f'/v1/orders/{sale["order"]}/papers/receipt'
+        receipt = self.shop.get(path, headers={**self.shop.administrator, 'Accept': 'text/plain'})
+        self.assertIn('Voucher: €10.00\nCash: €22.04\nCash given: €50.00\nChange: €27.96', receipt.text)
+        self.assertIn('List price €3.50', receipt.text)
+
+        office.click('a', 'Go back')
+        office.find('#scan:focus')
+        office.scan('0' + UPC, UPC)
+        office.wait_lines([('Greeting card', 2)])
+        self.total('€7.00')
+        self.keys(ENTER)
+        office.find('[name=received]:focus')
+        office.scan(UPC)    # a barcode is no money
+        office.wait_lines([('Greeting card', 3)])
+        self.assertEqual(sale['order'], self.newest()['order'])
+
+    def test_a_damaged_copy_keeps_its_price_and_comes_back_with_it(self) -> None:
+        office, item = self.office, self.add('Kim', 1800, isbn=isbn(3))
+        self.open_counter()
+        office.scan(isbn(3))
+        self.total('€18.00')
+        self.keys(F2, '9', ENTER)
+        office.scan(isbn(3))
+        self.total('€27.00')
+        self.keys(F8)
+        office.find('.notice', 'Sold for €27.00 (Cash).')
+        office.fill(receipt=f'{self.newest()["order"]}\n')
+        for line, refund in (('2', '€18.00'), ('1', '€9.00')):
+            office.fill(**{f'copies-{line}': '1'})
+            self.confirm('taken out of the order', f'refund {refund}')
+            if line == '2':
+                self.look('counter-order')
+                self.begin('Take a return')
+        self.assertEqual((2700, 9), (self.newest()['refunded'], self.stock(item)))
+        office.open_book(item)
+        self.assertIn('Ann', office.find('.movements tr', 'Sold at the counter').text)
+
+    def test_a_button_asks_for_its_price_and_a_void_takes_the_sale_back(self) -> None:
+        office, item = self.office, self.add('Emma', isbn=isbn(4))
+        self.open_counter()
+        office.click('.goods button', 'New button')
+        office.find('[name=title]:focus')
+        self.keys('Bookmark', ENTER, ENTER, ENTER)
+        office.find('[name=tax_class][aria-invalid=true]:focus')
+        self.keys(DOWN, DOWN, ENTER)
+        office.click('.goods button', 'Bookmark')
+        office.find('[name=price][aria-invalid=true]:focus')
+        self.keys('2', ENTER)
+        office.scan(isbn(4))
+        office.wait_lines([('Emma', 1), ('Bookmark', 1)])
+        office.fill(**{'line-discount': '11'})
+        office.find('.scanned .invalid', 'more than the price')
+        office.fill(**{'line-discount': '0.70\n'})
+        self.total('€12.00')
+        office.fill(received='20')
+        office.click(SELL, 'Card')
+        office.find('.summary .invalid', 'Only cash gets change.')
+        office.fill(received='12')
+        office.click(SELL, 'Card')
+        office.click('.notice a', 'Void the sale')
+        self.confirm('The sale is voided.')
+        self.assertEqual(('cancelled', 9), (self.newest()['status'], self.stock(item)))
+
+    def test_the_invoice_of_a_cash_sale_is_paid(self) -> None:
+        self.ask('PATCH', '/v1/settings', {'invoices': 'always'})
+        self.addCleanup(self.ask, 'PATCH', '/v1/settings', {'invoices': None})
+        item = self.add('Villette')
+        sale = self.ask('POST', '/v1/sales', {'lines': [{'item': item}], 'payments': [{'method': 'cash'}]})
+        self.office.open(f'/office?order={sale["order"]}')
+        self.office.click('.page-head a', 'Invoice')
+        self.assertIn('Paid on', self.office.sheets()[0])
+        self.assertNotIn('Please pay', self.office.sheets()[0])
+
+    def test_a_look_up_fills_the_form_of_an_unknown_book_and_delays_nothing(self) -> None:
+        office, held = self.office, Held()
+        self.addCleanup(held.release)
+        self.add('Known', isbn=isbn(5))
+        self.open_counter()
+        found = page(200, '{"title": "Looked up", "authors": ["A. Writer"]}', 'application/json')
+        self.proxy.faults['POST'].append(lambda forward: held(lambda: found(forward)))
+        office.scan(isbn(6))
+        self.assertTrue(held.arrived.wait(TIMEOUT_S))
+        office.scan(isbn(5))
+        office.find('.summary .figure', '€10.70')
+        held.release()
+        office.find('.new-goods', 'A. Writer')
+        office.fill(cost='5\n')
+        self.total('€15.70')
+        book, = self.ask('GET', f'/v1/books?isbn={isbn(6)}')['books']
+        self.assertEqual(('Looked up', ['A. Writer'], 1), (book['title'], book['authors'], book['stock']))
+
+    def test_the_counter_offers_the_order_of_a_copy_that_is_put_aside(self) -> None:
+        office, item = self.office, self.add('Promised', stock=2, isbn=isbn(7))
+        number = self.place(item)
+        self.open_counter()
+        office.scan(isbn(7))
+        office.find('.scanned .notice', 'Is this its customer?')
+        office.find('.summary .figure', '€10.70')
+        self.keys(F8)
+        self.look('counter-put-aside')
+        office.click('.scanned a', f'Order {number} · Patient Reader · Not paid')
+        self.begin('Mark as paid')
+        self.confirm('The payment is recorded.')
+        self.begin('Hand over')
+        self.confirm('The order is completed.')
+        self.assertEqual(1, office.find('.next-step:focus').text.count('is completed'))
+        self.assertEqual((number, 1), (self.newest()['order'], self.stock(item)))
+        self.open_counter()
+        self.assertEqual([], office.all('.scanned li'))
+
+    def test_the_counter_and_ship_ask_before_the_day_of_publication(self) -> None:
+        office = self.office
+        item = self.add('Sequel', isbn=isbn(8), published=str(datetime.date.today() + datetime.timedelta(days=90)))
+        self.open_counter()
+        office.scan(isbn(8))
+        office.find('.scanned .notice', 'is not published until')
+        office.find('.summary .figure', '€10.70')
+        self.assertEqual([], office.all(SELL))
+        self.keys(ENTER, ENTER)
+        self.total('€10.70')
+
+        office.open(f'/office?order={self.place(item, paid=1460, delivery="post")}')
+        self.begin('Ship')
+        office.find('.action .notice', 'is not published until')
+        self.assertEqual([], office.all(CONFIRM))
+        office.click('[name=early]')
+        office.fill(tracking=f'{isbn(8)}\n')
+        office.find('.action .invalid', 'ISBN')
+        office.scan('00340434')
+        office.find('.next-step .notice', 'The order is completed.')
+        self.assertEqual('00340434', self.newest()['tracking'])
+
+    def test_a_stocktake_asks_again_for_a_book_that_was_sold(self) -> None:
+        office, sold, other = self.office, self.add('Sold', stock=3, isbn=isbn(9)), self.add('Other', isbn=isbn(10))
+        office.go('Stocktake')
+        office.scan(isbn(9), isbn(9), isbn(10))
+        office.wait_lines([('Other', 1), ('Sold', 2)])
+        self.ask('POST', '/v1/sales', {'lines': [{'item': sold}], 'payments': [{'method': 'cash'}]})
+        office.refresh()    # reads the books again
+        office.find('#scan:focus')
+        office.scan(isbn(9))
+        office.wait_lines([('Sold', 3), ('Other', 1)])
+        office.click(SELL)
+        office.find('.notice .book-name', 'Sold')
+        office.wait_lines([('Other', 1)])
+        self.assertEqual((2, 9), (self.stock(sold), self.stock(other)))
+        self.look('recount')
+        office.scan(isbn(9), isbn(9))
+        office.wait_lines([('Sold', 2), ('Other', 1)])
+        office.click(SELL)
+        office.find('.notice', 'The count is saved')
+        self.assertEqual((2, 1, []), (self.stock(sold), self.stock(other), office.all('.notice .book-name')))
+
+    def test_the_staff_says_what_money_is_for(self) -> None:
+        office, book, atlas = self.office, self.add('Walden'), self.add('Map', 1190, tax_class='other')
+        self.shipped(book, atlas, paid=2650)
+        self.begin('Take a return')
+        office.fill(**{f'copies-{book}': '1'})
+        office.click('[name=money][value=kept]')
+        self.confirm('taken out of the order')
+        self.begin('Take a return')
+        office.fill(**{f'copies-{atlas}': '1'})
+        office.find(CONFIRM, 'refund €11.90')
+        office.click('[name=money][value=owed]')
+        self.look('return')
+        self.confirm('taken out of the order')
+        office.find('.history', 'the refund is owed')
+        self.assertEqual((-1190, ['refund_due']), (self.newest()['balance'], self.newest()['flags']))
+        self.begin('Refund money')
+        office.find(CONFIRM, 'Refund €11.90')
+        office.fill(refund='12\n')
+        office.find('.action .invalid', 'owes only €11.90')
+        office.fill(refund='11.90')
+        self.confirm('The refund is recorded.')
+
+        # The page is reloaded between the lower price and its refund.
+        self.begin('Refund money')
+        office.click('.action .option', 'Shipping')
+        office.fill(refund='3.90')
+        self.look('refund')
+        held = Held()
+        self.addCleanup(held.release)
+        self.proxy.faults['POST'].extend([lost, lambda forward: forward(), held])
+        office.click(CONFIRM, 'Refund €3.90')
+        self.assertTrue(held.arrived.wait(TIMEOUT_S))
+        office.refresh()
+        office.find('.next-step .notice', 'The refund is recorded.')
+        order = self.newest()
+        self.assertEqual((1580, 0), (order['refunded'], order.get('balance', 0)))
+        self.assertEqual([-390], [one['amount'] for one in order['adjustments']])
+
+    def test_the_staff_ends_a_surplus_a_withdrawal_and_a_wrong_tax(self) -> None:
+        office = self.office
+        number = self.shipped(self.add('Calendar', 1190), paid=1600)
+        self.begin('Keep the surplus')
+        office.find('.action h2', 'Keep €0.20?')
+        self.confirm('The shop keeps the surplus.')
+        self.begin('Change a tax class')
+        office.click('[name=tax_class][value=other]')
+        self.confirm('The tax class is corrected.')
+        self.ask('POST', f'/v1/orders/{number}/withdrawal', {})
+        office.refresh()
+        self.begin('Settle the withdrawal')
+        self.confirm('The withdrawal is settled.')
+        for entry in 'Surplus of €0.20 kept', 'Tax class corrected', 'Withdrawal settled':
+            office.find('.history', entry)
+        self.assertEqual(['Shipped', 'Paid'], [pill.text for pill in office.all('.order .pill')])
+        self.assertEqual('19', self.newest()['lines'][0]['tax_rate'])
+
+    def test_an_order_is_found_by_its_book_and_its_telephone_number(self) -> None:
+        number = self.place(self.add('Lighthouse Keeping', isbn=isbn(11)))
+        self.ask('PATCH', f'/v1/orders/{number}/customer', {'phone': '0228 7654321'})
+        for words in 'lighthouse', isbn(11), '02287654321':
+            self.office.open(f'/office?orders&q={words}')
+            self.office.find('.orders a', f'Order {number}')
+
+
+class Faults(AtTheCounter):
+    replicas = 3
+
+    def killing(self, process: Any, waits: bool) -> Any:
+        """A fault: the process dies while the shop has the request, or just after its answer, which is lost."""
+        def fault(forward: Any) -> Any:
+            def send() -> None:
+                with contextlib.suppress(Exception):
+                    forward()
+            sender = threading.Thread(target=send, daemon=True)
+            sender.start()
+            sender.join(TIMEOUT_S if waits else 0.002)
+            process.kill()
+            return page(502)(forward)
+        return fault
+
+    def test_a_sale_is_made_once_whatever_dies(self) -> None:
+        office, item = self.office, self.add('Kidnapped', isbn=isbn(1))
+        self.open_counter()
+        for count, (role, waits) in enumerate(itertools.product(('frontend', 'catalog'), (False, True))):
+            process = self.shop.frontend() if role == 'frontend' else self.shop.wait_leader(role)
+            office.scan(isbn(1))
+            self.total('€10.70')
+            self.proxy.keys.clear()
+            self.proxy.faults['POST'].append(self.killing(process, waits))
+            self.keys(ENTER, '20', ENTER)
+            wait_until(lambda: not process.running(), what=f'the death of the {role}')
+            if role == 'frontend':
+                self.shop.restart(role, 0)
+            if waits:
+                office.refresh()
+            wait_until(lambda: office.stored('office-sale') is None, what='the answer')
+            if not waits:
+                office.find('.notice', f'Order {count + 1}')
+            self.assertEqual((1, True), (len(set(self.proxy.keys)), len(self.proxy.keys) > 1))
+            if role == 'catalog':
+                self.shop.restart(role, process.id)
+            office.find('#scan:focus')
+        self.assertEqual((4, 5), (self.newest()['order'], self.stock(item)))
+        office.go('Today')
+        self.assertEqual('Cash €42.80 €0.00 €42.80', ' '.join(office.find('.day-takings tbody tr').text.split()))
+        self.look('today-takings')
+        self.join('Bob', 'staff')
+        office.find('.tiles')
+        self.assertEqual([], office.all('.day-takings'))
+
+
+class BeforeTheUpgrade(AtTheCounter):
+    settings = SETTINGS + '[consensus]\nfeature-level-max = 12\n'
+
+    def test_the_counter_says_so_and_a_stocktake_works(self) -> None:
+        office, item = self.office, self.add('Emma', isbn=isbn(1))
+        office.go('Counter')
+        office.find('.notice', 'upgrade is finished')
+        office.go('Stocktake')
+        office.scan(isbn(1))
+        office.click(SELL)
+        office.find('.notice', 'The count is saved')
+        self.assertEqual(1, self.stock(item))
+
+
+if __name__ == '__main__':
+    unittest.main()
