@@ -133,10 +133,14 @@ void set_cover_origins(Config& config, const std::vector<std::string>& values) {
     }
 }
 
+bool is_yes(const std::string& text) {
+    if (text != "yes" && text != "no") throw std::invalid_argument(text);
+    return text == "yes";
+}
+
 template <bool Config::* member>
 void set_flag(Config& config, const std::string& text) {
-    if (text != "yes" && text != "no") throw std::invalid_argument(text);
-    config.*member = text == "yes";
+    config.*member = is_yes(text);
 }
 
 template <std::filesystem::path net::TlsFiles::* file>
@@ -339,6 +343,10 @@ const std::array keys{
     Key{"http", "write-ms", "MS", "30000", "ms", {10, hour_ms}, "",
         "How long a client may take to read an answer before its connection is closed.",
         [](Config& c, uint64_t v) { c.http.write_time = ms(v); }},
+    Key{"http", "refuse-other-sites", "yes|no", "no", "", {}, "yes or no",
+        "For a shop without secrets, such as the lab's. yes: requests must name the host by its IP address or as "
+        "localhost, and pages of other origins than frontend.allowed-origins can change nothing.",
+        [](Config&, const std::string& text) { static_cast<void>(is_yes(text)); }}, // read from Config::keys
 
     Key{"storage", "log-keep-mb", "MB", "64", "MiB", {1, 1'048'576}, "",
         "Log kept for replicas that were away; one that missed more gets a whole copy instead.",
@@ -422,9 +430,9 @@ std::string variable_of(const std::string& option) {
 
 /// http.request-ms is part of the rules by which the catalog forgets refused purchases.
 bool Key::is_reloadable() const {
-    return section == "cluster" || section == "tls" || (section == "http" && name != "request-ms") ||
-           name == "replica" || name == "log-level" || name == "drain-ms" || name == "public-cert-file" ||
-           name == "public-key-file";
+    if (section == "http") return name != "request-ms" && name != "refuse-other-sites";
+    return section == "cluster" || section == "tls" || name == "replica" || name == "log-level" ||
+           name == "drain-ms" || name == "public-cert-file" || name == "public-key-file";
 }
 
 std::string Key::what_is_allowed() const {

@@ -24,6 +24,7 @@
 #include <bookstore/base/random.hpp>
 #include <bookstore/http/client.hpp>
 #include <bookstore/http/client_address.hpp>
+#include <bookstore/http/other_sites.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/http/server.hpp>
@@ -109,6 +110,13 @@ http::Limits within_descriptors(const cluster::Config& config) {
                        {{"files", limit.rlim_cur}, {"connections", room}});
     limits.connections_max = room;
     return limits;
+}
+
+std::vector<http::Route> closed_as_configured(std::vector<http::Route> routes,
+                                              const cluster::Config& config) {
+    const auto key = std::ranges::find(config.keys, "http.refuse-other-sites", &cluster::KeyInForce::key);
+    if (key == config.keys.end() || key->values.front() != "yes") return routes;
+    return http::closed_to_other_sites(std::move(routes), config.allowed_origins);
 }
 
 /// A rehearsal has no way to the outside. Its fingerprint differs, too: a process without the mark could get
@@ -410,7 +418,7 @@ std::vector<http::Route> Process::routes() {
         for (http::Route& timed :
              roles::with_timing(node->routes(), cluster::to_string(config_.role), *scheduler_))
             routes.all.push_back(std::move(timed));
-    return std::move(routes.all);
+    return closed_as_configured(std::move(routes.all), config_);
 }
 
 int Process::run() {

@@ -95,10 +95,15 @@ class Terminal(OwnComputerTest):
         temporary = self.folder()
         process, window = self.in_terminal(
             BIN / 'bookstorectl', 'demo', f'--port={consecutive_ports(4)}', '--layout=1+1+1',
-            env={'PATH': os.environ['PATH'], 'TMPDIR': str(temporary)})
+            env={'PATH': os.environ['PATH'], 'TMPDIR': str(temporary)}, stderr=subprocess.PIPE, text=True)
         wait_until(lambda: list(temporary.glob('*/catalog-0/catalog')), what='the data')
+        children = Path(f'/proc/{process.pid}/task/{process.pid}/children').read_text().split()
+        self.assertGreaterEqual(len(children), 3)
         window.close()
-        self.assertGreaterEqual(process.wait(TIMEOUT_S), 0)
+        complaint = process.communicate(timeout=TIMEOUT_S)[1]       # its last line had no terminal
+        self.assertEqual((1, 'bookstorectl: cannot write the output: Input/output error; '
+                          'the command itself was carried out\n'), (process.returncode, complaint))
+        self.assertEqual([], [child for child in children if Path('/proc', child).exists()])
         self.assertEqual([], list(temporary.iterdir()))
 
 
@@ -116,7 +121,52 @@ class Lab(OwnComputerTest):
                 answer = http.request(page, 'POST', '/command', b'{"command": "stop customers"}',
                                       {'Content-Type': 'application/json', **headers})
                 self.assertEqual(status, answer.status, answer.text)
+            self.assert_closed_to_other_sites(shop, 'POST', '/buy?item=2', 200)
+            self.assert_closed_to_other_sites(payments, 'POST', '/pay/none', 404)
             self.assertIn(f'everybody who can connect to 0.0.0.0:{demo.port} controls', demo.end())
+
+    def assert_closed_to_other_sites(self, address, method, target, own_status):
+        name = f'rebound.example:{address.split(":")[1]}'
+        for headers in ({'Origin': 'http://other.example'}, {'Origin': 'null'}, {'Origin': 'http://127.0.0.1:1'},
+                        {'Sec-Fetch-Site': 'cross-site'}, {'Sec-Fetch-Site': 'same-site'},
+                        {'Host': name, 'Origin': f'http://{name}'}):
+            self.assertEqual(403, http.request(address, method, target, headers=headers).status, (address, headers))
+        for headers in ({}, {'Origin': f'http://{address}'}, {'Sec-Fetch-Site': 'same-origin', 'Host': 'localhost:80'}):
+            answer = http.request(address, method, target, headers=headers, repeat=True)
+            self.assertEqual(own_status, answer.status, (address, headers, answer.text))
+
+    def test_no_process_of_the_lab_obeys_another_site(self):
+        friend = {'Origin': 'http://localhost:8000', 'Sec-Fetch-Site': 'cross-site'}
+        settings = environment(f'[frontend]\nallowed-origins = {friend["Origin"]}\n')
+        with Demo('--customers=1', layout='1+1+2', env=settings) as demo:
+            demo.wait_sales(1)
+            shop, second, order, catalog = (f'127.0.0.1:{demo.port + n}' for n in range(1, 5))
+            self.assert_closed_to_other_sites(shop, 'POST', '/buy?item=2', 200)
+            self.assert_closed_to_other_sites(second, 'GET', '/buy?item=2', 200)
+            self.assert_closed_to_other_sites(order, 'GET', '/buy?item=2', 200)
+            self.assert_closed_to_other_sites(catalog, 'POST', '/update', 400)
+            self.assertEqual(403, http.request(shop, 'GET', '/v1/orders', headers={'Host': 'rebound.example'}).status)
+            self.assertEqual(200, http.request(shop, 'GET', '/office', headers={'Sec-Fetch-Site': 'same-site'}).status)
+            self.assertEqual(200, http.request(shop, 'POST', '/buy?item=2', headers=friend, repeat=True).status)
+
+    def test_it_goes_on_after_a_refused_add_and_after_a_double_order_on_purpose(self):
+        with Demo('--customers=1', layout='1+1+1', spare_ports=1, env=environment()) as demo:
+            demo.wait_sales(1)
+            demo.wait_rosters()
+            resource.prlimit(demo.process.pid, resource.RLIMIT_NOFILE, (290, 290))
+            for _ in range(2):      # the first has not counted
+                self.assertIn('4 processes need 296 open files', demo.refusal('add catalog'))
+            demo.wait_sales(1)
+            self.assertEqual(3, len(demo.state()['processes']))
+            for number, words in enumerate(('buy frontend-0 no-key lose-answer', 'repeat frontend-0'), 1):
+                demo.do(words)
+                demo.wait(lambda *_: (sent := demo.last.get('request', {})).get('number') == number and 'status' in sent, words)
+            events = ' '.join(event['text'] for moment in demo.all_moments() for event in moment['events'])
+            self.assertRegex(events, '=catalog-0[./ ]')     # a path
+            self.assertNotIn(demo.temporary.name, events)
+            demo.process.send_signal(signal.SIGINT)
+            self.assertRegex(demo.process.communicate(timeout=TIMEOUT_S)[0], r', lost 0, double orders 1\n')
+            self.assertEqual(0, demo.process.returncode)
 
     def test_wrong_options_are_refused_at_once(self):
         for options, text in ((['--listen=lab.example'], 'allowed is an IP address'),

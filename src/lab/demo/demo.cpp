@@ -465,8 +465,7 @@ private:
                   (counts.stale == 0 ? "" : ", stale reads " + number(counts.stale)) +
                   (counts.doubled == 0 ? "" : ", double orders " + number(counts.doubled)));
         }
-        const bool sold_twice = counts.doubled > 0 && !customers_.is_damage_allowed();
-        return counts.lost + counts.extra + counts.stale == 0 && !sold_twice ? 0 : 1;
+        return counts.are_sound(customers_.is_damage_allowed()) ? 0 : 1;
     }
 
     void print(const std::string& line) {

@@ -22,13 +22,30 @@ bool Answers::begin_purchase(const std::string& name, std::uint64_t book) {
 
 void Answers::sold(const std::string& name, std::uint64_t order) {
     Purchase& purchase = purchases_.at(name);
+    const bool is_first = !std::exchange(purchase.has_order, true);
+    if (is_first) ++ordered_;
     if (!orders_.insert(order).second) return;
-    if (std::exchange(purchase.has_order, true)) ++doubled_;
+    if (!is_first) ++doubled_;
     std::uint64_t& due = versions_[purchase.book].due;
     due = std::max(due, purchase.version_before + 1);
 }
 
+void Answers::confirmed(const std::string& name, std::uint64_t order, const std::string& key) {
+    sold(name, order);
+    ++confirmed_;
+    shown(order, key);
+    keys_[order] = key;
+}
+
+void Answers::shown(std::uint64_t order, const std::string& key) {
+    if (const auto ours = keys_.find(order); ours != keys_.end() && ours->second != key)
+        replaced_.insert(order);
+    if (has_purchase(key)) sold(key, order); // its answer may never come
+}
+
 void Answers::reset() {
+    for (const std::uint64_t order : std::exchange(replaced_, {}))
+        keys_.erase(order);
     versions_.clear();
     stale_ = doubled_ = 0;
 }

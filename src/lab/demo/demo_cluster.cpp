@@ -7,6 +7,7 @@
 #include <fstream>
 #include <sstream>
 
+#include <boost/algorithm/string/erase.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/read_until.hpp>
@@ -159,7 +160,7 @@ Cluster::Cluster(Context& context, Layout layout, DemoCatalog catalog, const net
             receivers.push_back({frontend});
         const net::Endpoint payments{shop.host, static_cast<std::uint16_t>(has_entrance ? shop.port + 1 : 0)};
         stripe_ = std::make_unique<StandInServer>(context, payments, std::move(receivers),
-                                                  stripe_requests_per_second);
+                                                  stripe_requests_per_second, /*in_lab=*/true);
     }
     std::string folder = std::filesystem::temp_directory_path() / "bookstored-demo.XXXXXX";
     if (::mkdtemp(folder.data()) == nullptr)
@@ -240,6 +241,7 @@ void Cluster::start(std::size_t process) {
                                      "--config=" + write_config(process).string(),
                                      "--data-dir=" + (folder_ / name).string(),
                                      "--catalog-file=" + (folder_ / "books").string(),
+                                     "--http.refuse-other-sites=yes",
                                      "--log-level=trace"};
     if (std::exchange(view.wiped, false)) command.emplace_back("--first-start=0");
     if (!invalidates_) command.emplace_back("--unsafe.no-invalidation=for-measurement-only");
@@ -276,8 +278,9 @@ void Cluster::on_line(std::size_t process, const std::string& line) {
     if (!stopping_) watchers_.on_event(process, level, with_names(std::string(log.text)));
 }
 
-/// Replaces the addresses of relays by the names of the processes.
+/// Replaces the addresses of relays by the names of the processes, and leaves out the temporary folder.
 std::string Cluster::with_names(std::string text) const {
+    boost::erase_all(text, (folder_ / "").string());
     for (std::size_t to = 0; to < views_.size(); ++to)
         for (std::size_t from = 0; from < views_.size(); ++from)
             if (from != to)

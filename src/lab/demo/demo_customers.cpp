@@ -116,11 +116,8 @@ void Customers::confirmed(const http::Response& response, const std::string& nam
     }
     require_success(response);
     const auto made = parse<Order>(response);
-    const auto number = shop::number(made.number);
     ++bought_;
-    answers_.sold(name, number);
-    const auto [order, is_new] = orders_.emplace(number, made.key);
-    if (!is_new && order->second != made.key) lost_orders_.insert(number); // two customers have one number
+    answers_.confirmed(name, number(made.number), made.key);
 }
 
 awaitable<void> Customers::check_regularly() {
@@ -141,6 +138,7 @@ awaitable<bool> Customers::check() {
         co_await context_.pause(base::milliseconds(2));
     // The shop's number must contain everything that was confirmed or on order before it was read.
     const std::uint64_t bought = bought_, others_before = others_, doubled = answers_.doubled();
+    const std::uint64_t due = bought + doubled + answers_.unheard() + others_before;
     const bool resets = resets_;
     std::uint64_t sold = 0;
     try {
@@ -151,7 +149,7 @@ awaitable<bool> Customers::check() {
     }
     hold_until_ = {};
     const std::uint64_t started = started_;
-    if (sold < bought + doubled + others_before) { // the staff may have put copies back
+    if (sold < due) { // the staff may have put copies back
         const std::uint64_t known = put_back_;
         const bool counted = co_await count_put_back();
         if (!counted || put_back_ != known) co_return false;
@@ -164,8 +162,7 @@ awaitable<bool> Customers::check() {
     counts.bought = bought;
     counts.sold = std::clamp(bought, excess(sold, others_), excess(sold, others_before));
     counts.under_way = started - bought;
-    counts.lost =
-        std::max<std::uint64_t>(excess(bought + doubled + others_before, sold), lost_orders_.size());
+    counts.lost = std::max(excess(due, sold), answers_.replaced());
     counts.extra = lasting(excess(sold, started + answers_.doubled() + others_));
     counts.stale = answers_.stale();
     counts.doubled = doubled;
@@ -246,8 +243,7 @@ awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
     if (!response || response->status != 200 || keyless_ > 0) co_return;
     const auto page = parse<roles::json::OrderPage>(*response);
     for (const shop::OrderView& order : page.orders) {
-        const auto ours = orders_.find(number(order.number));
-        if (ours != orders_.end() && order.key != ours->second) lost_orders_.insert(ours->first);
+        answers_.shown(number(order.number), order.key);
         if (are_new) after = number(order.number);
         if (!are_new || answers_.has_purchase(order.key) || answers_.has_order(number(order.number)))
             continue;

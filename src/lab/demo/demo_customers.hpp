@@ -3,7 +3,6 @@
 /// The customers of `demo`, and the check that the shop has kept what it promised them.
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -18,18 +17,6 @@
 #include "lab/demo/demo_answers.hpp"
 
 namespace bookstore::ctl::demo {
-
-/// The customers' record compared with the shop's data. A purchase is one copy of one book.
-struct Counts {
-    std::uint64_t bought = 0;    ///< purchases that the shop has confirmed to a customer
-    std::uint64_t sold = 0;      ///< copies that the catalog has sold to them
-    std::uint64_t under_way = 0; ///< purchases without an answer: perhaps sold already
-    std::uint64_t lost = 0;      ///< confirmed, but the shop does not know them
-    std::uint64_t extra = 0;     ///< copies sold that nobody has ordered
-    std::uint64_t stale = 0;     ///< reads; see Answers
-    std::uint64_t doubled = 0;   ///< further orders of one purchase
-    base::TimePoint checked{};   ///< when
-};
 
 /// Loop thread only. Customers look at a book, buy a copy, and repeat a purchase with the same key until they
 /// have an answer. A book that is sold out gets a delivery.
@@ -118,8 +105,6 @@ private:
     std::multiset<base::TimePoint> waiting_since_; ///< purchases without an answer
     base::Duration slowest_{};
     Answers answers_;
-    std::map<std::uint64_t, std::string> orders_; ///< confirmed ones: number and key
-    std::set<std::uint64_t> lost_orders_;
     std::uint64_t others_ = 0;   ///< copies on orders of other people
     std::uint64_t put_back_ = 0; ///< copies of cancellations and returns, up to `journal_until_`
     shop::EntryNumber journal_until_{};

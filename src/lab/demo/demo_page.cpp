@@ -5,6 +5,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <bookstore/http/other_sites.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/protocol/http_api.hpp>
@@ -17,12 +18,7 @@ extern const std::span<const http::StaticFile> page_files; ///< src/web/dist/boo
 
 namespace {
 
-/// Other sites cannot act. Browsers do not let their pages send JSON to another origin, and a site that
-/// points its own name at this host sends that name as the Host.
 http::Response act_on(const http::Request& request, const PageServer::Action& action) {
-    const auto host = net::parse_endpoint(request.header("Host").value_or(""), 80);
-    if (!host || !(net::is_numeric(*host) || net::is_loopback(*host)))
-        return http::problem(403, "Open the lab by its IP address or as localhost, not by another name.");
     if (!request.header("Content-Type")) return http::problem(415, "Content-Type must be application/json.");
     if (auto refusal = roles::refuse_body_type(request, roles::BodyType::json)) return *refusal;
     try {
@@ -40,7 +36,7 @@ PageServer::PageServer(const Context& context, const net::Endpoint& address, con
                        Actions actions)
     : timeline_(timeline),
       actions_(std::move(actions)),
-      router_(routes(), {}),
+      router_(http::closed_to_other_sites(routes()), {}),
       server_(context.loop, context.scheduler, router_, {}, metrics_),
       address_(server_.listen(address)) {}
 

@@ -8,6 +8,7 @@
 #include <boost/json/value.hpp>
 
 #include <bookstore/base/text.hpp>
+#include <bookstore/http/other_sites.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/outside/stripe.hpp>
 
@@ -89,10 +90,10 @@ http::Response unknown_session() {
 // The server
 
 StandInServer::StandInServer(Context& context, const net::Endpoint& address, std::vector<Receiver> receivers,
-                             std::int64_t requests_per_second)
+                             std::int64_t requests_per_second, bool in_lab)
     : context_(context),
       receivers_(std::move(receivers)),
-      router_(routes(), {}),
+      router_(in_lab ? http::closed_to_other_sites(routes()) : routes(), {}),
       server_(context.loop, context.scheduler, router_, {.body_bytes_max = 1u << 20}, metrics_),
       options_{.url = "http://" + net::to_string(reached_at(server_.listen(address))),
                .requests_per_second = requests_per_second,

@@ -21,9 +21,9 @@ public:
     };
 
     /// Events go to the `receivers` in turn, until one takes them. Throws std::system_error when the port is
-    /// in use.
+    /// in use. `in_lab`: it refuses other web sites, and so works behind no proxy.
     StandInServer(Context& context, const net::Endpoint& address, std::vector<Receiver> receivers,
-                  std::int64_t requests_per_second);
+                  std::int64_t requests_per_second, bool in_lab = false);
 
     const outside::StripeStandIn::Options& options() const { return options_; }
 

@@ -1,4 +1,4 @@
-// Stale reads and double orders in the answers that the lab's customers get.
+// Stale reads, double orders and lost orders in the answers that the lab's customers get.
 #include <catch2/catch.hpp>
 
 #include <bookstore/base/random.hpp>
@@ -38,6 +38,48 @@ TEST_CASE("a repeated purchase makes no newer version due, and is double only wi
     CHECK(answers.doubled() == 0);
     answers.sold("a", 2);
     CHECK(answers.doubled() == 1);
+}
+
+TEST_CASE("an order whose number another key has is lost, until the counts are reset") {
+    Answers answers;
+    for (const char* name : {"a", "b", "c"})
+        answers.begin_purchase(name, 2);
+    answers.confirmed("a", 1, "a");
+    answers.confirmed("b", 2, "b");
+    answers.shown(1, "a");
+    CHECK(answers.replaced() == 0);
+    answers.shown(1, "a visitor's");
+    answers.confirmed("c", 2, "c");
+    CHECK(answers.replaced() == 2);
+    answers.reset();
+    answers.shown(1, "a visitor's");
+    answers.shown(2, "c");
+    CHECK(answers.replaced() == 0);
+    CHECK(answers.unheard() == 0);
+}
+
+TEST_CASE("a sale without an answer is known, so that its copy hides no lost order") {
+    Answers answers;
+    answers.begin_purchase("a", 2);
+    answers.begin_purchase("b", 2);
+    CHECK(answers.unheard() == 0);
+    answers.sold("a", 1);
+    answers.shown(1, "a");
+    answers.shown(2, "b");
+    CHECK(answers.unheard() == 2);
+    answers.confirmed("b", 2, "b");
+    answers.reset();
+    CHECK(answers.unheard() == 1);
+    CHECK(answers.doubled() == 0);
+}
+
+TEST_CASE("a double order is a fault unless a safeguard was left out, and other damage always is") {
+    using ctl::demo::Counts;
+    CHECK(Counts{.bought = 3, .sold = 4, .under_way = 1}.are_sound(false));
+    CHECK_FALSE(Counts{.doubled = 1}.are_sound(false));
+    CHECK(Counts{.doubled = 1}.are_sound(true));
+    for (const Counts& counts : {Counts{.lost = 1}, Counts{.extra = 1}, Counts{.stale = 1}})
+        CHECK_FALSE(counts.are_sound(true));
 }
 
 TEST_CASE("the lab finds a stale read in the same histories as the checker") {
