@@ -1,4 +1,6 @@
 """The page with all lessons, from a file and without a network. LAB_PICTURES=FOLDER keeps a picture of each step."""
+import base64
+import gzip
 import os
 import re
 import subprocess
@@ -49,6 +51,8 @@ class Exported(unittest.TestCase):
 
     def play_all(self, file, size):
         self.open(file, size)
+        recorded = gzip.decompress(base64.b64decode(re.search(r'id="recorded">([^<]*)', file.read_text())[1]))
+        self.assertFalse(b'bookstored-demo.' in recorded, 'the page names a temporary folder')
         titles = [button.text for button in self.browser.all('.lessons button')]
         self.assertEqual(re.findall(r"title: '(.*)'", (TOP / 'src/web/lab/lessons.ts').read_text()), titles,
                          'export the page again: bookstorectl demo --export=docs/lab.html')

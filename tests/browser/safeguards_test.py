@@ -1,6 +1,7 @@
 """The lessons that fail first, with real processes. LESSON_ROUNDS=10 repeats each."""
 import os
 import re
+import subprocess
 import unittest
 
 from browser import require_browser
@@ -17,18 +18,21 @@ class Safeguards(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         require_browser()
-        cls.demo = cls.enterClassContext(Demo('--customers=1', env=environment(LONG_LEASE)))
+        cls.demo = cls.enterClassContext(Demo('--customers=1', stdout=subprocess.DEVNULL, env=environment(LONG_LEASE)))
         cls.browser = cls.enterClassContext(LabBrowser(cls.demo))
         cls.demo.wait_sales(1)
         cls.browser.open()
         cls.browser.click('.tabs button', 'Lessons')
 
+    def begin(self, title, guess):
+        if self.browser.all('.lesson'):
+            self.browser.click('.onward button', 'All lessons')
+        self.browser.click('.lessons button', title)
+        self.browser.click('.choices button', guess)
+
     def rounds(self, title, guess):
         for _ in range(ROUNDS):
-            if self.browser.all('.lesson'):
-                self.browser.click('.onward button', 'All lessons')
-            self.browser.click('.lessons button', title)
-            self.browser.click('.choices button', guess)
+            self.begin(title, guess)
             yield
             self.browser.find('.solution', 'You guessed right.')
             self.assertEqual(SOUND, counts(self.browser))
@@ -72,16 +76,36 @@ class Safeguards(unittest.TestCase):
             self.assertEqual(first, second)
 
     def test_3_a_lost_order(self):
+        self.begin('A lost answer', 'One')      # its copy stays sold without an answer, and must hide no loss
+        self.steps(1)
         for _ in self.rounds('A lost order', 'It is lost'):
             behind = re.search(r'(catalog-\d) is split off', self.steps(1))[1]
             self.assertRegex(self.rows(), rf'to {behind}: store entr.* \(lost\)')
-            order = self.orders_in_rows()[-1]
-            self.steps(2)
+            order = re.search(r'order #(\d+) is gone', self.steps(2))[1]
             self.assertEqual({**SOUND, 'lost': 1}, counts(self.browser))
             self.assertEqual(404, self.get(f'/v1/orders/{order}').status)
             order = re.search(r'missed order #(\d+)', self.steps(2))[1]
             self.steps(1)
             self.assertEqual(200, self.get(f'/v1/orders/{order}').status)
+
+    def test_4_a_disturbed_lesson_repeats_its_steps(self):
+        """A busy computer lets the reader's lease run out, which empties its cache. So does a restart."""
+        self.begin('A stale read', '10')
+        self.steps(2)
+        self.demo.do('restart frontend-1')
+        self.assertRegex(self.steps(1), '^3 of 5.* shows 10 in stock, from its cache')
+        self.browser.find('.repeated', 'has repeated its steps')
+
+    def test_5_another_site_buys_nothing(self):
+        buy = """const shop = arguments[0], send = method => fetch(`${shop}/buy?item=3`, {method, mode: 'no-cors'});
+            return send('GET').then(() => send('POST')).then(() => true)"""
+        self.begin('A double order', 'Two')     # the customers rest, and invalidation is on
+        self.browser.find('.lesson[aria-busy=false]')
+        shop, stock = f'http://127.0.0.1:{self.demo.port + 1}', self.get('/v1/books/3').json()['stock']
+        for page, sold in ((shop.replace('127.0.0.1', 'localhost'), 0), (shop, 2)):
+            self.browser.driver.get(f'{page}/healthz')      # a document without a content security policy
+            self.browser.run(buy, shop)
+            self.assertEqual(stock - sold, self.get('/v1/books/3').json()['stock'])
 
 
 if __name__ == '__main__':

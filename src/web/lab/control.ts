@@ -11,7 +11,7 @@ export const command = (words: string) => request<{at_us: number}>('command', {m
 
 /** All functions throw once `signal` is aborted. */
 export class Control {
-    constructor(readonly recording: Recording, private readonly signal: AbortSignal) {}
+    constructor(readonly recording: Recording, readonly signal: AbortSignal) {}
 
     get now(): Moment { return this.recording.latest.value!; }
 

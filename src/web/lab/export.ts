@@ -29,9 +29,10 @@ async function recordLesson(recording: Recording, lesson: Lesson): Promise<Recor
     const attempts_max = 3, attempt_ms = 120_000;
     for (let attempt = 1; ; ++attempt) {
         try {
-            const course = liveCourse(new Control(recording, AbortSignal.timeout(attempt_ms)), lesson);
-            const began_us = await course.begin(), steps: Taken[] = [];
-            while (steps.length < lesson.steps.length) steps.push(await course.next());
+            const course = liveCourse(new Control(recording, AbortSignal.timeout(attempt_ms)), lesson, 1);
+            const began_us = await course.begin();
+            let steps: Taken[] = [];
+            while (steps.length < lesson.steps.length) steps = await course.next();
             return {title: lesson.title, began_us, steps};
         } catch (failure) {
             if (attempt === attempts_max) throw new Error(`"${lesson.title}" has failed ${attempts_max} times: ${String(failure)}`, {cause: failure});

@@ -24,7 +24,7 @@ const unbroken = (text: string) => text.split(/(\w+-\d+)/).map((part, place) => 
 
 function recordedCourse({began_us, steps}: RecordedLesson): Course {
     let taken = 0;
-    return {begin: () => Promise.resolve(began_us), next: () => Promise.resolve(steps[taken++]!)};
+    return {begin: () => Promise.resolve(began_us), next: () => Promise.resolve(steps.slice(0, ++taken))};
 }
 
 function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesson; recorded?: RecordedLesson; leave: () => void}) {
@@ -33,11 +33,13 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
     const [done, setDone] = useState(0); ///< fewer than were taken, after "Previous step"
     const [busy, setBusy] = useState(true);
     const [failure, setFailure] = useState('');
+    const [repeated, setRepeated] = useState(false); ///< the latest step has needed that
     const ending = useMemo(() => new AbortController(), []);
     const course = useMemo(() => recorded ? recordedCourse(recorded) : liveCourse(new Control(player.recording, ending.signal), lesson), []);
 
     const work = async (task: () => Promise<void>) => {
         setBusy(true);
+        setRepeated(false);
         if (!recorded) player.live();
         try {
             await task();
@@ -58,7 +60,7 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
         show(player, all[steps - 1]!.outcome);
     };
     const next = () => done < taken.length ? goTo(done + 1) : work(async () => {
-        const all = [...taken, await course.next()];
+        const all = await course.next(() => setRepeated(true));
         setTaken(all);
         goTo(all.length, all);
     });
@@ -71,6 +73,7 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
             {lesson.choices.map((choice, place) => <button type="button" key={choice} class="button" aria-pressed={guess === place} onClick={() => setGuess(place)}>{choice}</button>)}
         </div>}
         <div role="status">
+            {repeated && !failure && <p class="soft repeated">The cluster was disturbed, perhaps by a busy computer. So the lesson {busy ? 'repeats' : 'has repeated'} its steps.</p>}
             {outcome && <p class="outcome"><small>{done} of {lesson.steps.length}: {lesson.steps[done - 1]}</small> {unbroken(outcome.text)}</p>}
             {outcome?.words?.map(word => <p class="definition" key={word}><dfn>{word}</dfn>: {glossary[word]}</p>)}
             {finished && <p class="solution">Answer: {lesson.choices[lesson.right]}.{guess !== undefined && (guess === lesson.right ? ' You guessed right.' : ` You guessed: ${lesson.choices[guess]}.`)}</p>}

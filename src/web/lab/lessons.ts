@@ -40,7 +40,8 @@ export interface Taken {began_us: number; outcome: Outcome}
 export interface Course {
     /** Returns the time at which the lesson can begin. */
     begin: () => Promise<number>;
-    next: () => Promise<Taken>;
+    /** Takes a step, and returns all so far. `repeats` is called if the lesson must begin again for that. */
+    next: (repeats?: () => void) => Promise<Taken[]>;
 }
 
 const copies = 10; ///< of the book, when a lesson begins
@@ -90,16 +91,41 @@ async function prepare(lab: Control) {
     await lab.until(moment => !moment.damage_allowed);
 }
 
-/** The lesson in the live cluster. */
-export function liveCourse(lab: Control, lesson: Lesson): Course {
-    const steps = lesson.run(lab), now_us = () => lab.now.time_ms * 1000;
-    return {
-        begin: () => prepare(lab).then(now_us),
-        next: async () => {
-            const began_us = now_us(), outcome = (await steps.next()).value!;
-            return {began_us, outcome: outcome.flow ? {...outcome, flow: {...outcome.flow, at_us: now_us()}} : outcome};
-        },
+/**
+ * The lesson in the live cluster. On a slow computer a lease may run out between two steps, or a leader change. A step then finds
+ * something else than it expects, and throws. The course repairs the cluster, and takes all steps so far again, without pauses.
+ */
+export function liveCourse(lab: Control, lesson: Lesson, attempts_max = 5): Course {
+    const now_us = () => lab.now.time_ms * 1000;
+    let steps = lesson.run(lab), taken: Taken[] = [];
+    const take = async () => {
+        const began_us = now_us(), outcome = (await steps.next()).value!;
+        taken = [...taken, {began_us, outcome: outcome.flow ? {...outcome, flow: {...outcome.flow, at_us: now_us()}} : outcome}];
     };
+    const persist = async (wanted: number, repeats?: () => void) => {
+        for (let attempt = 1; ; ++attempt) {
+            try {
+                if (wanted === 0 || attempt > 1) await prepare(lab);
+                while (taken.length < wanted) await take();
+                return taken;
+            } catch (failure) {
+                if (attempt === attempts_max || lab.signal.aborted) throw failure;
+                console.info(`${lesson.title}, step ${taken.length + 1}: ${String(failure)}`);
+                repeats?.();
+                steps = lesson.run(lab);
+                taken = [];
+            }
+        }
+    };
+    return {begin: () => persist(0).then(now_us), next: repeats => persist(taken.length + 1, repeats)};
+}
+
+/** The messages of a lookup that has shown the book. A frontend refuses while it has no lease. */
+async function lookUp(lab: Control, frontend: string) {
+    for (;;) {
+        const request = await lab.send(`lookup ${frontend}`);
+        if (request.status === 200) return rowsIn(lab, request);
+    }
 }
 
 /** Waits for a check of the counts that has begun after this call. Throws unless it finds damage of this kind exactly if that is `expected`. */
@@ -112,7 +138,7 @@ async function damage(lab: Control, kind: 'lost' | 'stale' | 'double', expected:
 
 async function* cachedRead(lab: Control): AsyncGenerator<Outcome, void> {
     const [seller, reader] = named(lab.now, 'frontend').map(process => process.name);
-    const lookup = async () => rowsIn(lab, await lab.send(`lookup ${reader}`));
+    const lookup = () => lookUp(lab, reader!);
     const miss = await lookup();
     yield {flow: flowOf(lab.recording, miss, ['cache miss']), words: ['cache'],
         text: `${reader} does not have the book in its cache. It asks a catalog server, answers “${toldIn(miss, lab).stock} in stock” after ${took(miss, lab)}, and keeps that answer.`};
@@ -190,8 +216,11 @@ async function* splitLeader(lab: Control): AsyncGenerator<Outcome, void> {
 async function* cutLink(lab: Control): AsyncGenerator<Outcome, void> {
     const {recording} = lab, leader = (await settled(lab, copies)).leader.name, frontend = 'frontend-0';
     const cut_us = await lab.command(`cut ${frontend} ${leader}`);
-    const leaseMessage = (wanted: (message: Message) => boolean) => lab.until(moment =>
-        recording.between('messages', cut_us, moment.time_ms * 1000).find(message => recording.kind(message) === 'lease' && wanted(message)));
+    const leaseMessage = (wanted: (message: Message) => boolean) => lab.until(moment => {
+        const found = recording.between('messages', cut_us, moment.time_ms * 1000).find(message => recording.kind(message) === 'lease' && wanted(message));
+        if (!found && (leaderOf(moment)?.name ?? leader) !== leader) throw new Error('the catalog has another leader');
+        return found;
+    });
     yield {message: await leaseMessage(([, from, , , , delay_ms]) => delay_ms < 0 && recording.name(from) === frontend), words: ['lease'],
         text: `${frontend} asks the leader for a new lease, and the request is lost. To ${frontend}, ${leader} looks dead. But all others hear ${leader}, so no election will help.`};
     const granted = await leaseMessage(([, , to, , , , contents]) => contents?.is === 'lease' && Boolean(contents.detour) && recording.name(to) === frontend);
@@ -238,23 +267,24 @@ async function* staleRead(lab: Control): AsyncGenerator<Outcome, void> {
     const send = async (words: string) => rowsIn(lab, await lab.send(words));
     await lab.command('invalidation off');
     await stockUp(lab);
-    const first = await send(`lookup ${reader}`);
+    const first = await lookUp(lab, reader!);
     yield {flow: flowOf(lab.recording, first), words: ['cache', 'invalidation'],
         text: `All processes have restarted without invalidation. ${reader} asks the catalog, answers “${toldIn(first, lab).stock} in stock”, and keeps that answer in its cache.`};
     const sale = await send(`buy ${seller}`), sold = await settled(lab, copies - 1);
     yield {flow: flowOf(lab.recording, sale), text: `${seller} sells a copy, and ${sold.stock} are left. Look for a message to ${reader}: there is none.`};
-    const old = await send(`lookup ${reader}`), stale = await damage(lab, 'stale', true);
+    const old = await lookUp(lab, reader!), stale = await damage(lab, 'stale', true);
     const phased = (rows: Row[], phase: string) => rows.map(row => ({...row, phase}));
     const withCustomer = (rows: Row[]) => rows.filter(row => [row.from, row.to].includes(lab.recording.customers));
     yield {flow: flowOf(lab.recording, [...phased(first, 'first read'), ...phased(withCustomer(sale), 'sale'), ...phased(old, 'stale read')], ['stale read']), words: ['stale'],
         text: `The sale was confirmed before this read began. Yet ${reader} shows ${toldIn(old, lab).stock} in stock, from its cache. The count “stale” is ${stale}.`};
     await prepare(lab);
-    await send(`lookup ${reader}`);
+    await lookUp(lab, reader!);
     const safe = await send(`buy ${seller}`);
     await settled(lab, copies - 1);
+    if (!safe.some(row => row.phase === 'invalidation' && lab.recording.name(row.to) === reader)) throw new Error(`${reader} had no lease`);
     yield {flow: flowOf(lab.recording, safe, ['invalidation']), words: ['invalidation'],
         text: `Invalidation is on, the counts begin at 0, and ${reader} has cached “${copies} in stock” again. This time the leader tells it to drop the book (shaded) before it sells.`};
-    const fresh = await send(`lookup ${reader}`);
+    const fresh = await lookUp(lab, reader!);
     yield {flow: flowOf(lab.recording, fresh, ['cache miss']),
         text: `${reader} must ask the catalog, and shows ${toldIn(fresh, lab).stock} in stock. The count “stale” is ${await damage(lab, 'stale', false)}.`};
 }
