@@ -38,8 +38,10 @@ export class Control {
         return this.until(({request: latest}) => latest?.ended_us !== undefined && latest as Ended);
     }
 
-    /** Sends a single request, and waits until the recording has all of its messages. */
-    async send(words: string): Promise<Ended> {
+    /** Sends a single request, directly after the command `fault`, and waits until the recording has all of its messages. */
+    async send(words: string, fault?: string): Promise<Ended> {
+        this.signal.throwIfAborted();
+        if (fault) await command(fault);
         await this.command(words);
         const ended = await this.answer();
         const stored = ({processes}: Moment) => new Set(processes.flatMap(process => process.catalog?.durable ?? [])).size === 1;

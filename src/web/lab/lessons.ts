@@ -317,8 +317,7 @@ async function sellWithoutTwo(lab: Control) {
     });
     const [order, catalog] = servers.map(({behind}) => behind);
     await lab.command(`kill ${order}`);
-    await lab.command(`split ${catalog}`);
-    const all = rowsIn(lab, await lab.send('buy frontend-0'));
+    const all = rowsIn(lab, await lab.send('buy frontend-0', `split ${catalog}`));
     await settled(lab, copies - 1);
     const isLost = (row: Row) => (row.message?.[5] ?? 0) < 0, missed = (row: Row) => isLost(row) && row.kind === 'replication';
     const rows = all.filter(row => row.phase !== 'invalidation' && (missed(row) || !isLost(row))).map(row => missed(row) ? {...row, phase: 'missed'} : row);
@@ -333,6 +332,8 @@ async function sellWithoutTwo(lab: Control) {
 
 async function* lostOrder(lab: Control): AsyncGenerator<Outcome, void> {
     const first = await sellWithoutTwo(lab), {catalog, order} = first;
+    // A leader soon stops sending entries to a silent follower. The lesson then has no lost message to show.
+    if (!first.flow.rows.some(row => row.phase === 'missed' && lab.recording.name(row.to) === catalog)) throw new Error(`nothing was sent to ${catalog}`);
     yield {flow: first.flow, words: ['majority', 'committed'],
         text: `${catalog} is split off and ${order} is down, so both miss this sale. The others are a majority, so the customer gets order #${first.number}.`};
     await first.killOthers();
