@@ -48,6 +48,9 @@ groups:
       - alert: BookstoredDetour
         expr: code:bookstored_finding:max{code="detour"}
         annotations: *finding
+      - alert: BookstoredNetwork
+        expr: code:bookstored_finding:max{code=~"network-slow|network-loses-packets"}
+        annotations: *finding
       - alert: BookstoredFrontendOnProbation
         expr: code:bookstored_finding:max{code="frontend-on-probation"}
         annotations: *finding

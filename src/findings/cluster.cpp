@@ -51,7 +51,8 @@ std::optional<Finding> failed_handshake(const Process& process, bool reachable) 
     return finding;
 }
 
-std::optional<Finding> state_of(const Facts& facts, const Process& process) {
+/// `is_distant`: it answers probes over a bad link, so it runs, and that link explains its time-outs.
+std::optional<Finding> state_of(const Facts& facts, const Process& process, bool is_distant) {
     using enum Severity;
     const std::string where = place_of(process),
                       log = "on its host, journalctl -u " + unit_of(process) + " says more";
@@ -59,6 +60,7 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process) {
     const std::string repair_link =
         "check the network and the firewall between their hosts, and that both have the same secret-file";
     if (auto finding = failed_handshake(process, !reachable.empty())) return finding;
+    if (!process.failure.empty() && is_distant) return std::nullopt;
     if (!process.failure.empty() && !reachable.empty() && facts.of_frontend)
         return Finding{"replica-unreachable", error, where,
                        "answers the heartbeats of " + reachable + ", but not its calls: " + process.failure,
@@ -77,7 +79,7 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process) {
                                       "host replace " +
                                       process.endpoint.host + " [NEW] --run")};
     // A frontend sees a process only at its next heartbeat.
-    if (!down.empty() &&
+    if (!down.empty() && !is_distant &&
         facts.now + process.ahead - total(process, "process_start_time_seconds") > start_time_max)
         return Finding{"replica-unreachable", error, where, "cannot be reached by " + down, repair_link};
     if (total(process, "bookstored_files_hidden") > 0)
@@ -222,12 +224,16 @@ void check_roster(const Facts& facts, std::string_view group, Check& check) {
 } // namespace
 
 void check_processes(const Facts& facts, Check& check) {
+    const std::set<std::string> distant = behind_bad_links(facts);
     for (const Process& process : facts.processes) {
-        if (auto finding = state_of(facts, process)) check.findings.push_back(std::move(*finding));
+        if (auto finding = state_of(facts, process, distant.contains(process.name)))
+            check.findings.push_back(std::move(*finding));
         check_recent_failures(facts, process, check);
     }
-    check_workarounds(facts, check);
-    check.summary = "all " + std::to_string(facts.processes.size()) + " are ready";
+    if (distant.empty()) check_workarounds(facts, check);
+    const bool all_answer = std::ranges::all_of(facts.processes, &std::string::empty, &Process::failure);
+    check.summary = all_answer ? "all " + std::to_string(facts.processes.size()) + " are ready"
+                               : "some answer too late; see the links";
 }
 
 void check_saved_settings(const Facts& facts, Check& check) {

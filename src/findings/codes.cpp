@@ -15,6 +15,8 @@ using std::chrono::minutes, std::chrono::hours;
 constexpr Kind kinds[] = {
     {"files-lost"},
     {"files-hidden"},
+    {"network-slow"},
+    {"network-loses-packets"},
     {"replica-down"},
     {"replica-unreachable"},
     {"replica-failed"},
@@ -150,6 +152,7 @@ std::vector<Check> examine(const Facts& facts) {
     // clang-format off
     constexpr std::pair<const char*, Rules*> all[] = {
         {"processes", check_processes},
+        {"links", check_links},
         {"configuration", check_configuration},
         {"versions", check_versions},
         {"clocks", check_clocks},

@@ -2,6 +2,7 @@
 /// \file
 /// The checks of examine(), and what they share.
 #include <ranges>
+#include <set>
 
 #include <bookstore/findings/findings.hpp>
 
@@ -14,6 +15,10 @@ Rules check_clocks, check_disks, check_files, check_certificates, check_proxies;
 Rules check_backups;
 Rules check_entrance, check_time_zone;
 Rules check_limits;
+Rules check_links;
+
+/// The processes at the ends of a link that is slow or loses packets. That link explains their time-outs.
+std::set<std::string> behind_bad_links(const Facts& facts);
 
 /// By the frontends' requests to their own proxies.
 Effect effect_of_entrance(const Facts& facts);

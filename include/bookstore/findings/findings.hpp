@@ -71,6 +71,9 @@ double last_followed(const Facts& facts);
 /// The same for the last backup that an off-site repository has stored.
 double last_offsite(const Facts& facts);
 
+/// The round trips and losses between hosts, as in GET /v1/status.
+boost::json::array links_to_json(const Facts& facts);
+
 enum class Severity : std::uint8_t {
     error,   ///< something does not work, or data is at risk now
     warning, ///< something will not work in the future, or after the next failure

@@ -150,10 +150,11 @@ const Command doctor_command{
     .synopsis = "",
     .summary = "Looks for what is wrong with a shop, and names the remedies.",
     .details =
-        "Asks every process, and checks: whether it answers and can serve, configuration, versions, clocks,\n"
-        "disks, open files, certificates, votes, the last backup, stuck mail, webhooks and payments,\n"
-        "data and backups of another shop, the idle time-out of a proxy, whether the shop answers\n"
-        "at its public address, and whether the domain depends on one of three or more hosts.\n"
+        "Asks every process, and checks: whether it answers and can serve, the round trips and losses\n"
+        "between hosts, configuration, versions, clocks, disks, open files, certificates, votes, the last\n"
+        "backup, stuck mail, webhooks and payments, data and backups of another shop, the idle time-out\n"
+        "of a proxy, whether the shop answers at its public address, and whether the domain depends on\n"
+        "one of three or more hosts.\n"
         "With --config, all processes in the file are asked; with --endpoints alone, those that a frontend\n"
         "names. To check a proxy, give its address as --endpoints beside --config.\n"
         "--output=json adds the metrics, settings and status of all processes, as a support file. It has\n"

@@ -216,6 +216,7 @@ std::string Watcher::status_page() {
     boost::json::object page = status_();
     boost::json::array found = shown_findings(page);
     page["findings"] = std::move(found);
+    page["links"] = findings::links_to_json(facts_);
     return boost::json::serialize(page);
 }
 

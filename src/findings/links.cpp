@@ -1,0 +1,100 @@
+// The links between hosts, from the measures that each process keeps (src/rpc/link_measure.hpp).
+#include <algorithm>
+#include <cmath>
+
+#include "findings/rules.hpp"
+
+namespace bookstore::findings {
+namespace {
+
+/// In seconds. A link is slow if it takes clearly longer than the quickest one, or can close a shop.
+constexpr double link_excess_max = 0.1, link_time_max = 0.25;
+constexpr double link_loss_max = 0.05;
+
+struct HostLink {
+    std::vector<double> round_trips; ///< between the processes that answer each other
+    std::set<std::string> processes; ///< those
+    double round_trip = INFINITY, loss = 0;
+    std::string code; ///< of its finding, if any
+    std::string text;
+};
+using HostLinks = std::map<std::pair<std::string, std::string>, HostLink>; ///< the lesser host first
+
+HostLinks gather_links(const Facts& facts) {
+    HostLinks links;
+    for (const Process& from : facts.processes)
+        for (const Sample& loss : samples_of(from, "bookstored_link_loss_ratio")) {
+            const auto to = std::ranges::find(facts.processes, label(loss, "to"), &Process::name);
+            if (to == facts.processes.end() || net::is_loopback(to->endpoint)) continue;
+            HostLink& link = links[std::minmax(from.endpoint.host, to->endpoint.host)];
+            for (const Sample& time : samples_of(from, "bookstored_link_round_trip_seconds")) {
+                if (time.labels != loss.labels || loss.value >= 1) continue;
+                link.round_trips.insert(std::ranges::upper_bound(link.round_trips, time.value), time.value);
+                link.round_trip = link.round_trips[link.round_trips.size() / 2];
+                link.loss += (loss.value - link.loss) / static_cast<double>(link.round_trips.size());
+                link.processes.insert({from.name, to->name});
+            }
+        }
+    return links;
+}
+
+HostLinks judge_links(const Facts& facts) {
+    HostLinks all = gather_links(facts), links = all;
+    std::erase_if(links, [](const auto& entry) { return entry.first.first == entry.first.second; });
+    double slow_from = link_time_max;
+    for (const auto& entry : links)
+        slow_from = std::min(slow_from, entry.second.round_trip + link_excess_max);
+    for (auto& [hosts, link] : links) {
+        const auto& [one, other] = hosts;
+        // A busy host also delays the probes among its own processes. Delays that vary look like losses.
+        link.loss -= std::min(link.loss, std::max(all[{one, one}].loss, all[{other, other}].loss));
+        if (link.loss >= link_loss_max) link.code = "network-loses-packets";
+        if (link.round_trip > slow_from && !link.round_trips.empty()) link.code = "network-slow";
+        link.text = (one + " to ").append(other).append(": ");
+        link.text += link.round_trips.empty()
+                         ? "no answer"
+                         : whole(1'000 * link.round_trip) + " ms, " + whole(100 * link.loss) + " % lost";
+    }
+    return links;
+}
+
+} // namespace
+
+void check_links(const Facts& facts, Check& check) {
+    const HostLinks links = judge_links(facts);
+    std::map<std::string, std::set<std::string>> codes; // by host; a single one: all its links are alike
+    for (const auto& [hosts, link] : links) {
+        check.summary += (check.summary.empty() ? "" : "; ") + link.text;
+        codes[hosts.first].insert(link.code);
+        codes[hosts.second].insert(link.code);
+    }
+    for (const auto& [hosts, link] : links) {
+        const bool is_first = codes[hosts.first].size() == 1, is_second = codes[hosts.second].size() == 1;
+        const std::string where = is_first != is_second
+                                      ? "host " + (is_first ? hosts.first : hosts.second)
+                                      : "link between " + hosts.first + " and " + hosts.second;
+        if (link.code.empty() || std::ranges::count(check.findings, where, &Finding::where) > 0) continue;
+        check.warning(
+            link.code, where, (link.code == "network-slow" ? "is slow; " : "loses packets; ") + check.summary,
+            "show these figures to whoever runs that network; ping and mtr between the hosts say more");
+    }
+}
+
+std::set<std::string> behind_bad_links(const Facts& facts) {
+    std::set<std::string> names;
+    for (auto& [hosts, link] : judge_links(facts))
+        if (!link.code.empty()) names.merge(link.processes);
+    return names;
+}
+
+boost::json::array links_to_json(const Facts& facts) {
+    boost::json::array shown;
+    for (const auto& [hosts, link] : judge_links(facts)) {
+        boost::json::object one{{"from", hosts.first}, {"to", hosts.second}, {"loss", link.loss}};
+        if (!link.round_trips.empty()) one["round_trip_us"] = std::llround(1e6 * link.round_trip);
+        shown.push_back(std::move(one));
+    }
+    return shown;
+}
+
+} // namespace bookstore::findings
