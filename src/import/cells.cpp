@@ -280,6 +280,11 @@ Quantity split_quantity(std::string_view text) {
             std::string(trimmed(all.substr(0, first))) + std::string(trimmed(all.substr(end)))};
 }
 
+bool has_cents(std::string_view text) {
+    const std::string digits = split_quantity(text).number;
+    return digits.size() > 3 && digits.find_first_of(".,") == digits.size() - 3;
+}
+
 char decimal_sign_of(std::string_view number) {
     const std::size_t last = number.find_last_of(".,");
     return last != std::string_view::npos && number.size() - last != 4 ? number[last] : '\0';
@@ -349,6 +354,16 @@ IsbnCell parse_isbn_cell(std::string_view text, bool pad) {
         code.insert(0, 10 - code.size(), '0');
     if (code.ends_with('x')) code.back() = 'X';
     return {parse_isbn(code)};
+}
+
+std::string isbn_in(std::string_view text) {
+    for (std::string_view word : split(text, " \t()[]:;,")) {
+        if (word.ends_with('.')) word.remove_suffix(1);
+        if (word.starts_with("97") && replaced(word, "-", "").size() == 13 &&
+            all_digits(replaced(word, "-", "")))
+            return std::string(word);
+    }
+    return {};
 }
 
 DateCell parse_date_cell(std::string_view text, DateOrder order) {

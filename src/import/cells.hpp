@@ -57,6 +57,9 @@ struct Quantity {
 /// "$12.50", "15,00 €", "12,-", "5 pcs". The number loses blanks and apostrophes between thousands.
 Quantity split_quantity(std::string_view text);
 
+/// Whether an amount is written with two decimals.
+bool has_cents(std::string_view text);
+
 /// The decimal sign that `number` clearly has, or 0.
 char decimal_sign_of(std::string_view number);
 
@@ -82,6 +85,9 @@ struct IsbnCell {
 };
 /// `pad`: the cell is meant to be an ISBN, so zeros that a spreadsheet dropped are put back.
 IsbnCell parse_isbn_cell(std::string_view text, bool pad);
+
+/// The first word that is written like an ISBN-13; else empty.
+std::string isbn_in(std::string_view text);
 
 enum class DateOrder { unknown, day_first, month_first };
 

@@ -99,7 +99,8 @@ constexpr auto column_names = std::to_array<Names>({
      "published publicationdate pubdate datepublished publisheddate releasedate "
      "erscheinungsdatum erscheinungstermin erschienen yearpublished publicationyear "
      "dateparution datedeparution parution publication pub onsaledate fechadepublicacion fechapublicacion "
-     "onsale release erscheint et erscheinungsjahr "
+     "onsale release erscheint et erscheinungsjahr publishdate publdate pubmonth released erschtermin "
+     "erschdatum datedepublication parule miseenvente fechaedicion fechadeedicion fpublicacion publicacion "
      "year jahr originalpublicationyear"},
     {System::unknown, "description",
      "description beschreibung synopsis summary blurb klappentext shortdescription kurzbeschreibung "
@@ -111,51 +112,35 @@ constexpr auto column_names = std::to_array<Names>({
      "pricevalidfrom priceeffectivedate validfrom effectivefrom effectivedate effective preisgueltigab "
      "gueltigab datedeffet datedapplication aenderungsdatum lastupdated dateofchange vigentedesde vigencia "
      "envigueurle apartirdu dateeffet dateeffective "
-     "fechadevigencia"},
+     "fechadevigencia fechaefecto fechadeefecto fechaaplicacion fechadeaplicacion validodesde gueltigseit"},
     {System::unknown, "ends",
      "pricevaliduntil validuntil validto validthrough effectiveuntil effectiveto preisgueltigbis gueltigbis"},
     {System::unknown, "currency",
      "currency waehrung currencycode pricecurrency waehrungscode devise moneda curr ccy"},
 });
 
-/// The whole names of columns that no book needs, by Column::kind.
-constexpr auto other_names = std::to_array<std::pair<Field, std::string_view>>({
-    {"percent",
-     "discount disc discountpercent discountrate tradediscount rabatt remise dto descuento korting sconto "
-     "vat vatrate tax taxrate mwst ust tva iva btw margin rab rem rabais dcto"},
-    {"total", "linetotal lineamount linevalue nettotal netamount gesamtpreis betrag"},
-    {"detail",
-     "no nr n ln row line lineno pos position ligne linea item itemno artnr code ref reference yourref "
-     "orderref orderreference customerref customer po ponumber orderno ordernumber invoice invoiceno "
-     "bestellnr bestellnummer bestellzeichen auftrag referenz kunde refcommande pedido referencia box "
-     "boxno cartonno carton parcel paket karton colis bulto weight gewicht poids peso pages seiten paginas "
-     "height "
-     "width size edition auflage series reihe collection coleccion kurztitel designation libelle ouvrage "
-     "descripcion omschrijving encuadernacion terms version waiting reorderpoint reorderlevel"},
-});
-
-constexpr std::string_view remark_words =
-    "note* remar* comment* bemerkung* anmerkung* hinweis* notiz* meld* answer* "
-    "message* reason* info* observ* opmerking*";
-
-/// What the words of a name say about a price or a quantity.
+/// What the words of a name say about a column.
 struct Sense {
     enum Tag {
-        price = 1,
-        list = 2,
-        selling = 4,
-        gross = 8,
-        net = 16,
-        old = 32,
-        fresh = 64,
-        money = 128,
-        copies = 256,
-        supplied = 512,
-        counted = 1024,
-        ordered = 2048,
-        backorder = 4096,
-        held = 8192,
-        other = 16384
+        price = 1 << 0,
+        list = 1 << 1,
+        selling = 1 << 2,
+        gross = 1 << 3,
+        net = 1 << 4,
+        old = 1 << 5,
+        fresh = 1 << 6,
+        money = 1 << 7,
+        copies = 1 << 8,
+        supplied = 1 << 9,
+        counted = 1 << 10,
+        ordered = 1 << 11,
+        backorder = 1 << 12,
+        held = 1 << 13,
+        other = 1 << 14,
+        parcel = 1 << 15,
+        pack = 1 << 16,
+        percent = 1 << 17,
+        label = 1 << 18,
     };
     int tags = 0;
     std::string_view currency{}, country{};
@@ -164,59 +149,90 @@ struct Sense {
     bool has_only(int allowed) const { return tags != 0 && (tags & ~allowed) == 0 && currency.empty(); }
 };
 
-constexpr std::string_view
-    price_nouns = "price preis prix precio prezzo prijs",
-    copies_nouns =
-        "quantity quantite qty qte menge anzahl copies units cantidad unidades quantita aantal exemplar";
-
-/// A name made only of these words is understood: "New US Price", "Bestellmenge".
+/// A name made only of these words is understood: "New US Price", "Bestellmenge", "Cust Order Ref".
 constexpr auto name_words = std::to_array<std::pair<Sense, std::string_view>>({
-    {{}, "unit einzel unitaire unitario regular current aktueller gebundener in per each of ?"},
-    {{Sense::price}, price_nouns},
-    {{Sense::price | Sense::list}, "rrp srp uvp msrp"},
-    {{Sense::price | Sense::selling}, "retail vk pvp ppttc"},
-    {{Sense::list}, "list listen lp cover recommended suggested advies dicopertina"},
-    {{Sense::selling}, "selling sell sales our shop verkaufs laden public devente deventa verkoop"},
-    {{Sense::gross}, "gross brutto ttc inclvat incvat incltax inklmwst inklust coniva ivaincluido inclbtw"},
+    {{},
+     "unit einzel unitaire unitario regular current aktuell aktueller actuel vigente in per pro par por each "
+     "of "
+     "inbox inthisbox now ?"},
+    {{Sense::price}, "price preis prix precio prezzo prijs pu tarif pvpactual precioactual"},
+    {{Sense::price | Sense::list}, "rrp srp uvp msrp pubprice publisherprice publishedprice prixediteur"},
+    {{Sense::price | Sense::selling}, "retail vk pvp pv ppttc ppub"},
+    {{Sense::list},
+     "list listen lp cover recommended suggested sugg conseille recomendado advies dicopertina"},
+    {{Sense::selling},
+     "selling sell sales our shop verkaufs laden gebundener geb public publico alpublico vente devente venta "
+     "deventa verkoop"},
+    {{Sense::gross},
+     "gross brutto ttc inclvat incvat incltax inklmwst inklust coniva civa ivaincluido ivaincl ivainc "
+     "inclbtw"},
     {{Sense::net},
-     "net netto neto ht cost trade wholesale purchase dealer your ek einkaufs haendler libraire "
-     "libreria inkoop exvat exclvat siniva exclbtw cents"},
+     "net nett netto neto ht cost trade wholesale purchase dealer your rate ek hap einkaufs haendler abgabe "
+     "libraire achat dachat libreria coste inkoop exvat excvat exclvat ohnemwst siniva siva exclbtw cents"},
     {{Sense::old},
-     "old prev previous previously former was alt alter bisher bisheriger ancien anterior oude"},
+     "old prev previous previously former was alt alter bisher bisheriger ancien anterior antiguo oude"},
     {{Sense::fresh}, "new updated revised neu neuer nouveau nuevo nieuwe nuovo"},
-    {{Sense::copies}, copies_nouns},
     {{Sense::copies},
-     "number nb nombre uds ex expl exemplare exemplaires ejemplares stk stueck stueckzahl cant antal antall"},
+     "quantity quantite qty quan qte qt menge mge anzahl anz copies units cantidad cant ctd cdad unidades "
+     "unid "
+     "uds quantita aantal number nb nbre nombre ex expl exemplar exemplare exemplaires dexemplaires dex "
+     "ejemplares ejs ejempl stk stck stueck stueckzahl pcs antal antall"},
     {{Sense::supplied},
-     "delivered received shipped ship shp supplied supply dispatched despatched sent invoiced qtyinv "
-     "geliefert gelieferte liefer erhalten zugang wareneingang livre livree servi servie recue "
-     "servido servidos servida servidas entregado enviados geleverd"},
+     "delivered received shipped ship shp shpd supplied supply supp dispatched despatched desp sent invoiced "
+     "qtyinv invqty geliefert gelieferte gel gelief liefer erhalten zugang wareneingang livre livres livree "
+     "livrees qteliv servi servis servie servies expedie expedies expediee facturee recue servido servidos "
+     "servida servidas serv entregado entregados entregada entregadas enviado enviados enviada enviadas "
+     "geleverd"},
     {{Sense::supplied | Sense::counted}, "actual counted ist"},
     {{Sense::counted},
      "count physical found newstock actualstock gezaehlt gezaehlte zaehlung zaehl zaehlbestand "
      "istbestand inventur inventurbestand comptee"},
     {{Sense::ordered},
-     "ordered order ord bestellt bestell bestellte commande commandee pedida pedidas pedidos besteld"},
+     "ordered order ord ordd requested req bestellt bestell bestellte bestellung best commande commandes "
+     "commandee commandees cde cdee cmd pedido pedida pedidas pedidos ped solicitada solicitados besteld"},
     {{Sense::backorder},
-     "backorder backordered backorders bo due dues tofollow outstanding short missing damaged returned owed "
-     "rueckstand nachlieferung offen fehl rest reliquat pendiente pendientes nalevering"},
+     "backorder backordered backorders backord bo due dues tofollow outstanding short missing damaged "
+     "returned "
+     "owed cancelled canceled rueckstand nachlieferung vorgemerkt vormerk offen offene fehl rest reliquat "
+     "reste restealivrer manquant manquants manquante pendiente pendientes pdte pte pend faltas nalevering"},
     {{Sense::other},
-     "sold reserved min minimum max moq carton case packsize ve change adjustment page pages seiten"},
-    {{Sense::held}, "onhand available stock bestand lager"},
-    {{Sense::money, "EUR"}, "eur euro"},
+     "sold reserved min minimum minimo mindest max moq cartons kartons cajas bultos change adjustment page "
+     "pages "
+     "seiten"},
+    {{Sense::held}, "onhand available avail stock bestand lager"},
+    {{Sense::parcel},
+     "carton ctn case box parcel tote pallet paket karton packstueck wanne kiste palette colis caja bulto"},
+    {{Sense::pack}, "pack packsize packof bundle ve vpe verpackungseinheit gebinde colisage pcb"},
+    {{Sense::percent},
+     "discount disc pct percent rabatt rab remise rem taux dto descuento dcto korting sconto vat tax mwst "
+     "ust "
+     "satz tva iva btw margin"},
+    {{Sense::label},
+     "no nr n num nummer numero ln row line pos position ligne linea item product productservice artikel "
+     "artnr artno article articulo code codigo cod ref reference referenz referencia zeichen customer cust "
+     "kunde kunden "
+     "client cliente po invoice rechnung rechnungs beleg lieferschein ls bl facture factura albaran auftrag "
+     "auftrags account ihre ihr votre vref su weight wt gewicht poids peso paginas height width size edition "
+     "auflage series reihe collection coleccion sello subtitle untertitel kurztitel designation libelle "
+     "ouvrage "
+     "descripcion concepto omschrijving bind fmt einbandart encuadernacion terms version waiting "
+     "reorderpoint "
+     "reorderlevel"},
+    {{Sense::money}, "dollar"},
+    {{Sense::money, "EUR"}, "eur euro euros"},
     {{Sense::money, "GBP"}, "gbp"},
     {{Sense::money, "USD"}, "usd"},
-    {{Sense::money, "CHF"}, "chf"},
+    {{Sense::money, "CHF"}, "chf sfr"},
     {{Sense::money, "CAD"}, "cad"},
     {{Sense::money, "AUD"}, "aud"},
     {{0, "USD", "US"}, "us"},
     {{0, "GBP", "GB"}, "uk gb"},
-    {{0, "CHF", "CH"}, "ch"},
-    {{0, "CAD", "CA"}, "ca can"},
+    {{0, "CHF", "CH"}, "ch schweiz suisse"},
+    {{0, "CAD", "CA"}, "ca can cdn canada canadian"},
     {{0, "AUD", "AU"}, "au aus"},
     {{0, "NZD", "NZ"}, "nz"},
-    {{0, "EUR", "DE"}, "d de"},
-    {{0, "EUR", "AT"}, "a at"},
+    {{0, "EUR", "DE"}, "d de deutschland"},
+    {{0, "EUR", "AT"}, "a at oesterreich"},
 });
 
 /// Says nothing unless all of `key` consists of name_words.
@@ -244,14 +260,33 @@ Sense sense_of(std::string_view key) {
     return before.at(key.size()).value_or(Sense());
 }
 
+/// The words of a name as name_words has them: "Net £ (40%)" has "net" and "gbp".
+std::vector<std::string> words_of(std::string_view name) {
+    std::string text(name.substr(0, 200));
+    for (std::size_t at = text.size(); at-- > 1;) // "sellPrice"
+        if (text[at - 1] >= 'a' && text[at - 1] <= 'z' && text[at] >= 'A' && text[at] <= 'Z')
+            text.insert(at, " ");
+    for (const auto& [sign, word] :
+         {std::pair{"€", " eur "}, {"£", " gbp "}, {"$", " dollar "}, {" %", "%"}, {"°", " "}, {"º", " "}})
+        text = replaced(text, sign, word);
+    std::vector<std::string> words;
+    for (const std::string_view word : split(text, " _-/.()[]\n"))
+        if (!key_of(word).empty() && !(is_digit(word.front()) && word.ends_with('%')))
+            words.push_back(key_of(word));
+    if (words.size() > 1 && words.back() == "number") words.back() = "no"; // "Invoice number" counts nothing
+    return words;
+}
+
 /// The tags of the single words of a name that is not understood. They dismiss no column.
 Sense hints_in(std::string_view name) {
-    Sense hints{(has_any_part(key_of(name), price_nouns) ? Sense::price : 0) |
-                (has_any_part(key_of(name), copies_nouns) || has_any_part(key_of(name), "available bestand")
-                     ? Sense::copies
-                     : 0)};
-    for (const std::string_view word : split(name, " _-/.()"))
-        hints.tags |= sense_of(key_of(word)).tags;
+    Sense hints;
+    for (const std::string& word : words_of(name)) {
+        hints.tags |= sense_of(word).tags;
+        for (std::size_t at = 1; at + 5 <= word.size(); ++at) // the noun of a compound: "Versandmenge"
+            if (const Sense noun = sense_of(word.substr(at)); noun.has_only(Sense::price | Sense::copies))
+                hints.tags |= noun.tags;
+        if (word == "available" || word.ends_with("bestand")) hints.tags |= Sense::copies;
+    }
     return hints;
 }
 
@@ -263,6 +298,7 @@ struct ColumnName {
 
     explicit ColumnName(std::string_view name) {
         name = trimmed(name);
+        sense = sense_of(join(words_of(replaced(replaced(name, "\uff08", "("), "\uff09", ")")), ""));
         bool of_location = false; // "Price [High Street]"
         const std::size_t bracket = std::min(name.find_first_of("(["), name.find("\uff08"));
         if (bracket != std::string_view::npos) {
@@ -272,17 +308,18 @@ struct ColumnName {
             name = trimmed(name.substr(0, bracket));
         }
         const std::size_t blank = name.find_last_of(" _");
-        if (blank != std::string_view::npos && is_currency_mark(name.substr(blank + 1))) {
+        // "Qty Shp" is not in the pounds of St Helena.
+        if (blank != std::string_view::npos && sense.tags < Sense::copies &&
+            is_currency_mark(name.substr(blank + 1))) {
             if (remark.empty() || of_location || is_currency_mark(remark)) remark = name.substr(blank + 1);
             name = name.substr(0, blank);
             if (name.ends_with(" in")) name.remove_suffix(3);
         }
         key = key_of(name);
-        const std::string words = key_of(replaced(replaced(name, "€", "eur"), "£", "gbp"));
-        sense = sense_of(words + key_of(replaced(replaced(remark, "€", "eur"), "£", "gbp")));
+        const Sense plain = sense_of(join(words_of(name), ""));
         if (sense.tags == 0 &&
-            (of_location || is_currency_mark(remark) || !sense_of(words).has(Sense::price | Sense::money)))
-            sense = sense_of(words);
+            (of_location || is_currency_mark(remark) || !plain.has(Sense::price | Sense::money)))
+            sense = plain;
         if (sense.country.empty() && is_currency_mark(remark)) sense.currency = remark;
     }
 };
@@ -312,11 +349,17 @@ std::optional<Meaning> listed_meaning(System system, const std::string& key) {
 Field kind_of(const ColumnName& name) {
     using enum Sense::Tag;
     const Sense& sense = name.sense;
-    for (const auto& [kind, keys] : other_names)
-        if (is_among(name.key, keys)) return kind;
-    if (sense.has(price | money | net) && sense.tags < copies)
+    if (is_among(name.key, "linetotal lineamount linevalue nettotal netamount gesamtpreis betrag"))
+        return "total";
+    if (sense.has(percent) && !sense.has(price | copies | supplied | counted)) return "percent";
+    if (sense.has(price | money | net) && (sense.tags & ~(sense.has(net) ? percent : 0)) < copies)
         return sense.has(net | old) ? "amount" : "price";
-    if (!sense.has_only(~(fresh - 1) | old) || !sense.has(~(copies - 1))) return "";
+    if (sense.has_only(pack | copies) && sense.has(pack)) return "pack";
+    if (sense.has_only(parcel | pack | copies) && sense.has(parcel) && sense.has(copies | pack))
+        return "carton";
+    if (sense.has(label | parcel) && sense.has_only(label | parcel | ordered | net | other | held))
+        return "detail";
+    if (!sense.has_only((parcel - copies) | old | fresh) || sense.tags < copies) return "";
     return sense.has(other | old) || (sense.has(held) && !sense.has(supplied | counted | fresh)) ? "copies"
            : sense.has(backorder)                                                                ? "backorder"
            : sense.has(ordered)                                                                  ? "ordered"
@@ -389,22 +432,6 @@ std::optional<std::string> usual_value(const Sample& rows, std::size_t index) {
     return std::nullopt;
 }
 
-/// Whether the column counts at least three rows, in steps of 1 or 10.
-bool is_running_number(const Sample& rows, std::size_t index) {
-    std::set<std::int64_t> steps;
-    const auto at = [&](std::size_t i) {
-        return std::clamp<std::int64_t>(parse_count(text_at(*rows[i], index), 0).value_or(0), 0, amount_max);
-    };
-    for (std::size_t i = 1; i < rows.size(); ++i)
-        steps.insert(at(i) - at(i - 1));
-    return rows.size() >= 3 && steps.size() == 1 && (steps.contains(1) || steps.contains(10));
-}
-
-bool has_cents(std::string_view text) {
-    const std::string digits = split_quantity(text).number;
-    return digits.size() > 3 && digits.find_first_of(".,") == digits.size() - 3;
-}
-
 /// 12.5 for "12,50 €" and for "12.5%".
 std::optional<double> number_at(const TextRecord& row, std::size_t index) {
     if (text_at(row, index).empty()) return std::nullopt;
@@ -427,60 +454,149 @@ bool could_be(Field field, const Column& taken, std::size_t index, const TextRec
     if (field == "stock")
         return parse_count(text, 0) && (!has_cents(text) || has_cents(text_at(row, taken.index))) &&
                value < (purpose == Purpose::delivery ? 2 * first + 100 : 1'000);
-    const double factor = has_cents(text) ? 4 : 2;
+    const double factor = has_cents(text) ? 4 : first == std::floor(first) ? 2 : 1.5;
     return taken.field == "cost" ? has_cents(text) : value <= factor * first && first <= factor * value;
+}
+
+/// How the numbers of a column compare with those of another one, in the first rows.
+struct Comparison {
+    static constexpr int rows_min = 4; ///< fewer rows agree or rise by chance
+
+    int rows = 0, same = 0, above = 0, multiples = 0;
+    std::set<double> steps; ///< from each row to the next
+    double least = 1;
+
+    Comparison(const Sample& sample, std::size_t index, std::size_t other_index) {
+        double last = 0;
+        for (const TextRecord* row : sample) {
+            const auto value = number_at(*row, index);
+            if (!value) continue;
+            const double other = number_at(*row, other_index).value_or(0);
+            if (rows++ > 0) steps.insert(*value - last);
+            last = *value;
+            least = std::min(least, last);
+            same += last == other ? 1 : 0;
+            above += last > other ? 1 : 0;
+            multiples += other > 0 && last >= other && std::fmod(last, other) == 0 ? 1 : 0;
+        }
+    }
+    bool mostly_agrees() const { return 2 * same > rows; }
+    /// 1, 2, 3 or 10, 20, 30.
+    bool counts_rows() const { return rows >= 3 && (steps == std::set{1.0} || steps == std::set{10.0}); }
+    /// 1, 1, 2, 3, 3, or one number throughout.
+    bool counts_boxes() const {
+        return rows >= rows_min && least >= 1 && std::ranges::includes(std::set{0.0, 1.0}, steps);
+    }
+};
+
+/// Whether the column as a whole could have the `field` in place of the taken one.
+bool could_be(Field field, const Column& taken, std::size_t index, const Sample& rows, Purpose purpose) {
+    const Comparison numbers(rows, index, taken.index);
+    const auto fitting = std::ranges::count_if(
+        rows, [&](const TextRecord* row) { return could_be(field, taken, index, *row, purpose); });
+    if (numbers.rows < Comparison::rows_min || numbers.mostly_agrees()) return 2 * fitting >= numbers.rows;
+    if (4 * fitting < 3 * numbers.rows) return false;
+    // What came is seldom more than the quantity, unless that counts packs.
+    return purpose != Purpose::delivery || numbers.multiples == numbers.rows ||
+           !(numbers.counts_boxes() || 2 * numbers.above > numbers.rows);
+}
+
+/// The first numbers in the columns of these kinds, but for the column `except`.
+std::vector<double> numbers_in(std::string_view kinds, const std::vector<Column>& all, const TextRecord& row,
+                               std::size_t except) {
+    std::vector<double> found;
+    for (const Column& column : all)
+        if (is_among(column.kind, kinds) && column.index != except && found.size() < 3)
+            if (const auto value = number_at(row, column.index)) found.push_back(*value);
+    return found;
+}
+
+/// Whether the cell has one of the `amounts` for so many copies, less any of the row's percentages.
+bool is_value_of(double copies, std::vector<double> amounts, const std::vector<Column>& all,
+                 const TextRecord& row, std::size_t index) {
+    for (const double percent : numbers_in("percent", all, row, index))
+        for (const double amount : std::vector(amounts))
+            amounts.insert(amounts.end(), {amount * (1 - percent / 100), amount / (1 + percent / 100)});
+    return std::ranges::any_of(amounts, [&, value = number_at(row, index).value_or(0)](double amount) {
+        return std::abs(amount * copies - value) <= 0.011 * copies;
+    });
 }
 
 /// Whether the rival's value is the ordered copies less the taken ones, a net price or the value of the line.
 bool is_computed(const Rival& rival, const std::vector<Column>& all, const TextRecord& row) {
-    const auto numbers = [&](std::string_view kinds) {
-        std::vector<double> found;
-        for (const Column& column : all)
-            if (is_among(column.kind, kinds) && column.index != rival.other && found.size() < 3)
-                if (const auto value = number_at(row, column.index)) found.push_back(*value);
-        return found;
-    };
+    constexpr double trade_share_max = 0.8; // of a retail price
+    const auto numbers = [&](std::string_view kinds) { return numbers_in(kinds, all, row, rival.other); };
     const double value = number_at(row, rival.other).value_or(0),
                  taken = number_at(row, rival.taken).value_or(0);
-    std::vector<double> shares{1};
-    for (const double percent : numbers("percent"))
-        for (const double share : std::vector(shares))
-            shares.insert(shares.end(), {share * (1 - percent / 100), share / (1 + percent / 100)});
-    const auto is_line = [&](double amount, double copies) {
-        return std::ranges::any_of(shares, [&](double share) {
-            return std::abs(amount * share * copies - value) <= 0.011 * copies;
-        });
-    };
-    if (rival.field == "price" && (text_at(row, rival.other).empty() || is_line(taken, 1))) return true;
+    if (rival.field == "price" &&
+        (text_at(row, rival.other).empty() || is_value_of(1, {taken}, all, row, rival.other) ||
+         (rival.asks == Rival::Asks::numbers && all[rival.taken].is_retail &&
+          value <= trade_share_max * taken)))
+        return true;
     for (const double copies : numbers("stock ordered copies"))
-        for (const double amount : numbers("price amount"))
-            if (all[rival.other].kind.empty() && is_line(amount, copies)) return true;
+        if (all[rival.other].kind.empty() &&
+            is_value_of(copies, numbers("price amount"), all, row, rival.other))
+            return true;
     return rival.field == "stock" && std::ranges::count(numbers("ordered"), value + taken) > 0;
+}
+
+/// Whether the quantity counts copies, although the column `pack` says that they come in packs.
+bool counts_copies(const Columns& columns, const TextRecord& row, std::size_t pack) {
+    const Column *stock = columns.find("stock"), *price = columns.find("price");
+    const double size = number_at(row, pack).value_or(0);
+    if (stock == nullptr || size <= 1 ||
+        mentions(stock->name,
+                 "copies units exemplare expl stueck stk exemplaires ex ejemplares unidades uds"))
+        return true;
+    const double copies = number_at(row, stock->index).value_or(0),
+                 retail = price == nullptr ? 0 : number_at(row, price->index).value_or(0);
+    return (size > 3 && std::fmod(copies, size) == 0) ||
+           std::ranges::any_of(columns.all, [&](const Column& line) {
+               const double value = number_at(row, line.index).value_or(0);
+               return is_among(line.kind, " total") && value > 0 && value <= retail * copies &&
+                      is_value_of(copies, numbers_in("price amount", columns.all, row, line.index),
+                                  columns.all, row, line.index);
+           });
+}
+
+/// Whether nearly each row has words of its own in the column.
+bool has_titles(const Sample& rows, std::size_t index) {
+    std::set<std::string_view> texts;
+    for (const TextRecord* row : rows)
+        if (const std::string_view text = text_at(*row, index);
+            std::ranges::count_if(text, is_ascii_letter) > 9)
+            texts.insert(text);
+    return texts.size() >= 5 && 4 * texts.size() >= 3 * rows.size();
 }
 
 /// The meaning of a column without a usual name: its name suggests one, and its values agree.
 Meaning guessed_meaning(const std::string& name, const Sample& rows, std::size_t index, bool has_isbn) {
-    const std::string key = key_of(name);
+    using enum Sense::Tag;
+    const std::string words = join(words_of(name), " ");
     const auto is_isbn = [&](std::string_view text) {
-        return (text.size() >= 13 || has_any_part(key, "isbn")) &&
+        return (text.size() >= 13 || mentions(words, "isbn isbn10")) &&
                parse_isbn_cell(unwrapped(text), false).isbn;
     };
     const auto is_count = [](std::string_view text) { return parse_count(text, 0).has_value(); };
     const auto is_name = [](std::string_view text) { return std::ranges::none_of(text, is_digit); };
     Field field;
-    if (key.empty() || is_digit(key.front())) return {}; // the file may have no header
-    if (!has_isbn && !mentions(name, "related* replac* parent* other*") && has_mostly(rows, index, is_isbn))
+    if (words.empty() || is_digit(words.front())) return {}; // the file may have no header
+    if (!has_isbn && !mentions(words, "related replaces replaced replacement parent other") &&
+        has_mostly(rows, index, is_isbn))
         field = "barcode";
     else if (const Sense hints = hints_in(name);
-             hints.has(Sense::copies) &&
-             !hints.has(Sense::price | Sense::net | Sense::ordered | Sense::backorder) &&
-             !hints.has(Sense::other) && !sounds_doubtful(name) && has_mostly(rows, index, is_count))
+             hints.has(copies) && !hints.has(price | net | ordered | backorder | other | pack) &&
+             !is_among(kind_of(ColumnName(name)), "carton detail") && !sounds_doubtful(name) &&
+             has_mostly(rows, index, is_count))
         field = "stock";
-    else if (has_any_part(key, "author autor auteur verfasser") && has_mostly(rows, index, is_name) &&
-             !has_any_part(
-                 key, "first last sur vor nach prenom bio about url link country nation gender ised ized"))
+    else if (mentions(
+                 words,
+                 "author authors autor autoren autorenname hauptautor autores auteur auteurs verfasser") &&
+             has_mostly(rows, index, is_name) &&
+             !mentions(words, "first firstname last lastname surname vorname nachname prenom bio biography "
+                              "about url link country nationality gender"))
         field = "authors";
-    return {field, guessed_rank + index, field.empty() ? 0 : mentions(name, "full complet*") ? -2 : -3};
+    return {field, guessed_rank + index, field.empty() ? 0 : mentions(words, "full complet") ? -2 : -3};
 }
 
 /// `has_words`: the values are no numbers, like those of a column "Received" with dates.
@@ -491,7 +607,11 @@ Meaning for_purpose(Meaning meaning, const ColumnName& name, std::string_view te
     const Field kind = kind_of(name);
     if (purpose == Purpose::prices && is_among(meaning.field, "stock location available status shelf"))
         return {};
-    if (purpose != Purpose::catalogue && meaning.field.empty() && has_words && mentions(text, remark_words))
+    if (purpose != Purpose::catalogue && meaning.field.empty() && has_words &&
+        mentions(text,
+                 "note notes remark remarks remarque remarques comment comments commentaire commentaires "
+                 "bemerkung bemerkungen anmerkung anmerkungen hinweis hinweise notiz notizen meldung "
+                 "meldetext answer message reason info observation observations observaciones opmerking"))
         return {"remark"};
     if (!lists_quantities(purpose)) return meaning;
     if ((kind == "stock" && name.sense.has(purpose == Purpose::delivery ? supplied : counted)) ||
@@ -527,7 +647,7 @@ Column column_of(Meaning meaning, const ColumnName& name, const std::string& tex
     constexpr int country_weight = 3, currency_weight = 10, cost_weight = -20;
     if (meaning.field == "cost") meaning.weight = cost_weight;
     const int named_weight = meaning.field == "stock" ? meaning.weight : 0;
-    bool is_retail = meaning.weight > 0 || name.sense.has(Sense::list);
+    bool is_retail = meaning.weight > 0 || name.sense.has(Sense::list) || !name.sense.country.empty();
     if (meaning.field == "price" && !is_retail && is_invoice) --meaning.weight;
     if (meaning.field == "price" && !is_retail && options.purpose == Purpose::delivery) meaning = {};
     for (const auto& given : options.columns)
@@ -550,10 +670,12 @@ Column column_of(Meaning meaning, const ColumnName& name, const std::string& tex
     column.currency = name.sense.currency;
     if (!column.currency.empty() && !marks_currency(column.currency, options.currency))
         column.weight -= currency_weight;
-    const bool is_home =
-        lower_ascii(name.sense.country) == lower_ascii(country_of(options.locale, options.currency));
-    if (!name.sense.country.empty() && !(is_home && name.sense.has(Sense::list)))
-        column.weight += is_home ? country_weight : -country_weight;
+    const std::string home = lower_ascii(country_of(options.locale, options.currency)),
+                      country = lower_ascii(name.sense.country);
+    if (!country.empty() && !(country == home && name.sense.has(Sense::list)))
+        column.weight += country == home ? country_weight : -country_weight;
+    if (home.empty() && country == "de")
+        ++column.weight; // before the Austrian price, in a shop without a country
     return column;
 }
 
@@ -565,7 +687,7 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
     const bool are_copies = field == "stock" && lists_quantities(options.purpose),
                is_delivery = are_copies && options.purpose == Purpose::delivery,
                says_taken = hints.has(Sense::supplied | Sense::counted) ||
-                            mentions(other.name, "recount* second final nachzaehl*");
+                            mentions(other.name, "recount recounted second final nachzaehlung");
     // A name such as "Supplied" or "Counted" leaves nothing open, unless another name says the same.
     const bool is_open = are_copies ? taken.weight <= 0 || says_taken
                                     : taken.field == "cost" || options.purpose == Purpose::prices ||
@@ -584,35 +706,47 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
         return copies;
     if (taken.field == "cost") return hints.has(Sense::price) && other.kind.empty() ? values : numbers;
     if (!other.kind.empty() && other.kind != field && other.field != field) return std::nullopt;
-    if (hints.has(field == "price" ? Sense::price : Sense::copies)) return is_open ? values : never;
-    int balance = 0;
-    for (const TextRecord* row : rows)
-        if (number_at(*row, other.index))
-            balance +=
-                could_be(field, taken, other.index, *row, says_taken ? Purpose::count : options.purpose) ? 1
-                                                                                                         : -1;
-    return is_open && balance >= 0 ? std::optional(numbers) : std::nullopt;
+    if (hints.has(field == "price" ? Sense::price : Sense::copies))
+        return !is_open                                                        ? never
+               : field == "price" && !hints.has(Sense::fresh | Sense::selling) ? numbers
+                                                                               : values;
+    if (!is_open || !could_be(field, taken, other.index, rows, says_taken ? Purpose::count : options.purpose))
+        return std::nullopt;
+    return numbers;
 }
 
-/// Without a name for the quantity, each column with a word for it is a candidate, and the others' rival.
+/// Without a name for the quantity, each column with a word for it is a candidate, and the others' rival. In
+/// a delivery, a column that mostly has the ordered copies, and never more, has the supplied ones.
 void guess_quantity(std::vector<Column>& all, const Sample& rows, const CatalogFileOptions& options) {
+    const auto is_named = [](const Column& column) {
+        return column.field == "stock" && column.rank < guessed_rank;
+    };
     if (options.columns.contains("stock") || options.defaults.contains("stock") ||
-        std::ranges::count(all, "stock", &Column::field) > 0)
+        std::ranges::any_of(all, is_named))
         return;
     const auto is_count = [](std::string_view text) {
         return parse_count(text, 0).value_or(1'000) < 1'000 && !has_cents(text);
     };
-    for (Column& column : all)
-        if (column.field.empty() && is_among(column.kind, " stock") && !sounds_doubtful(column.name) &&
-            hints_in(column.name).has_only(Sense::copies | Sense::supplied | Sense::counted) &&
-            has_mostly(rows, column.index, is_count))
-            column = {.index = column.index,
-                      .name = column.name,
-                      .field = "stock",
-                      .rank = guessed_rank,
-                      .currency = "",
-                      .weight = -3,
-                      .kind = "stock"};
+    const auto ordered = std::ranges::find(all, "ordered", &Column::kind);
+    const bool has_candidate = std::ranges::count(all, "stock", &Column::field) > 0;
+    for (Column& column : all) {
+        if (!is_among(column.field, " stock") || !is_among(column.kind, " stock") ||
+            sounds_doubtful(column.name) || !has_mostly(rows, column.index, is_count))
+            continue;
+        const Comparison numbers(rows, column.index, ordered == all.end() ? column.index : ordered->index);
+        const Sense hints = hints_in(column.name);
+        const bool is_supplied = options.purpose == Purpose::delivery && ordered != all.end() &&
+                                 numbers.rows >= Comparison::rows_min && numbers.mostly_agrees() &&
+                                 numbers.above == 0 && !hints.has(Sense::ordered | Sense::backorder);
+        if (!is_supplied &&
+            (has_candidate ||
+             !hints.has_only(Sense::copies | Sense::supplied | Sense::counted | Sense::label) ||
+             !hints.has(~Sense::label)))
+            continue;
+        column.field = column.kind = "stock";
+        column.rank = guessed_rank;
+        column.weight = is_supplied ? 1 : -3;
+    }
 }
 
 /// Column::kind. `meaning` is that of the name, for any purpose. `leads`: no column of a book is before it.
@@ -628,7 +762,7 @@ Field kind_of(const ColumnName& name, const std::string& text, Field meaning, co
     };
     if (has_any_part(text, "%") || (!rows.empty() && std::ranges::all_of(rows, is_percent))) return "percent";
     return is_among(folded(name.remark), "g kg lb lbs oz cm mm") || (name.key.empty() && index == 0) ||
-                   (leads && is_running_number(rows, index))
+                   (leads && Comparison(rows, index, index).counts_rows())
                ? "detail"
                : "";
 }
@@ -706,21 +840,42 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         parsed.emplace_back(name.text);
     Columns columns;
     columns.system = system_of(parsed);
-    const bool is_unknown = columns.system == System::unknown,
-               is_invoice = is_unknown && looks_like_invoice(parsed);
+    const auto has_name = [&](Field kind, int tag) {
+        return std::ranges::any_of(
+            parsed, [&](const ColumnName& name) { return name.sense.has(tag) && kind_of(name) == kind; });
+    };
+    const bool is_unknown = columns.system == System::unknown, is_list = options.purpose == Purpose::prices,
+               has_new_price = is_list && has_name("price", Sense::fresh);
+    // The price beside a net price is not the net one.
+    const bool is_invoice =
+        is_unknown && looks_like_invoice(parsed) &&
+        !(is_list && has_name("amount", Sense::net) && !has_key(parsed, "unitprice einzelpreis"));
     const bool has_isbn = !rows.empty() && std::ranges::any_of(names, [](const Cell& name) {
         return group_of(usual_field(name.text)) == "isbn";
     });
+    const bool has_title =
+        std::ranges::any_of(names, [](const Cell& name) { return usual_field(name.text) == "title"; });
     const auto is_word = [](std::string_view text) {
         return parse_count(text, ',').value_or(parse_count(text, '.').value_or(amount_max)) >=
                lowest_day_number;
     };
     for (std::size_t i = 0; i < names.size(); ++i) {
         const std::string& name = names[i].text;
+        Sense& sense = parsed[i].sense;
+        if (has_new_price && mentions(name, "current aktuell aktueller actuel actual vigente"))
+            sense.tags |= Sense::old;
+        if (sense.has(Sense::list) && options.purpose != Purpose::catalogue &&
+            has_mostly(rows, i,
+                       [](std::string_view text) { return is_digit(split_quantity(text).number[0]); }))
+            sense.tags |= Sense::price; // "List"
         Meaning meaning = meaning_of(columns.system, parsed[i], name);
         const Field kind =
             kind_of(parsed[i], name, meaning.field, rows, i,
                     std::ranges::all_of(columns.all, [](const Column& left) { return left.field.empty(); }));
+        if (kind == "detail" && is_among(meaning.field, " title description") && !has_isbn && is_unknown &&
+            options.purpose != Purpose::catalogue &&
+            has_mostly(rows, i, [](std::string_view text) { return !isbn_in(text).empty(); }))
+            meaning = {"barcode", guessed_rank + i};
         if (meaning.field.empty() && is_unknown && !rows.empty())
             meaning = guessed_meaning(name, rows, i, has_isbn);
         meaning = for_purpose(meaning, parsed[i], name, options.purpose, has_mostly(rows, i, is_word));
@@ -731,6 +886,8 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
             : is_invoice && !lists_quantities(options.purpose) && is_among(parsed[i].key, total_names)
                 ? "total"
                 : kind;
+        if (column.field.empty() && column.kind.empty() && !has_title && has_titles(rows, i))
+            column.kind = "detail";
         if (column.field.empty() && is_unknown && options.purpose == Purpose::delivery)
             column.usual = usual_value(rows, i);
         columns.confirms |=
@@ -740,7 +897,8 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
                           (options.purpose != Purpose::count || column.weight <= 0) &&
                           !has_mostly(rows, i, [](auto) { return true; });
         if (options.purpose != Purpose::catalogue &&
-            (column.field.empty() || is_among(column.field, "status remark total")))
+            (is_among(column.field, " status remark total") ||
+             (column.field == "barcode" && column.rank >= guessed_rank)))
             columns.remarks.push_back(column);
         if (options.purpose == Purpose::count && column.field.empty() && meaning.field == "stock" &&
             meaning.weight > 0)
@@ -778,8 +936,23 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
                              return group_of(column.field) == "price" && !column.is_retail;
                          });
     if (const Column* stock = columns.find("stock"))
-        columns.counts_shelf = parsed[stock->index].key != "stock" &&
-                               !has_any_part(key_of(stock->name), "available verfuegbar disponible");
+        columns.counts_shelf =
+            parsed[stock->index].key != "stock" &&
+            !mentions(join(words_of(stock->name), " "),
+                      "available verfuegbar verfuegbare verfuegbarer disponible disponibles");
+    columns.is_delivery = options.purpose == Purpose::delivery;
+    if (const Column* price = columns.find("price")) {
+        if (is_list && price->is_retail) // no minimum quantity changes it
+            std::erase_if(columns.remarks, [](const Column& column) { return column.kind == "copies"; });
+        const auto is_cents = [&](const TextRecord* row) {
+            const std::string_view text = text_at(*row, price->index);
+            return text.empty() || (std::ranges::all_of(text, is_digit) && parse_count(text, 0) >= 200);
+        };
+        columns.has_cents_only = (is_list || std::ranges::count(options.updates, "price") > 0) &&
+                                 !price->is_empty && !rows.empty() &&
+                                 is_among(options.currency, "USD EUR GBP CHF CAD AUD NZD") &&
+                                 std::ranges::all_of(rows, is_cents);
+    }
     for (std::size_t i = 0; i < names.size(); ++i) {
         const std::string name = folded(names[i].text);
         const bool is_read_only = is_among(name, "version reserved waiting"); // in responses of this shop
@@ -792,16 +965,21 @@ RawBook Columns::empty_book(const TextRecord& row) const {
     const Column* stock = find("stock");
     RawBook book;
     book.line = row.line;
-    for (const Column& column : remarks) // a gap among the ticks or days under "Received" says something, too
-        if (const std::string text = excerpt(text_at(row, column.index), Remark::bytes_max);
-            !text.empty() || column.weight > 0)
-            book.remarks.push_back({column.field.empty() && !column.kind.empty() ? "detail"
-                                    : column.usual.value_or(text) == text        ? column.field
-                                                                                 : "odd",
-                                    excerpt(replaced(replaced(column.name, ",", " "), "=", " ")),
-                                    text.empty() ? "-" : text});
+    for (const Column& column : remarks) {
+        const std::string text = excerpt(text_at(row, column.index), Remark::bytes_max);
+        if (text.empty() && column.weight <= 0)
+            continue; // a gap among the ticks under "Received" says something
+        Field role = column.usual.value_or(text) == text ? column.field : "odd";
+        if (is_among(column.kind, "pack carton"))
+            role = is_delivery && !counts_copies(*this, row, column.index) ? column.kind : "";
+        else if ((column.field.empty() && !column.kind.empty()) || column.field == "barcode")
+            role = "detail";
+        book.remarks.push_back(
+            {role, excerpt(replaced(replaced(column.name, ",", " "), "=", " ")), text.empty() ? "-" : text});
+    }
+    if (has_cents_only) book.remarks.push_back({"title", "", "the prices may be in cents"});
     book.is_confirmed = confirms;
-    book.keeps_cost = keeps_cost;
+    book.keeps_cost = keeps_cost || has_cents_only;
     book.is_own = system == System::own;
     book.lists_supplied = stock != nullptr && stock->weight > 0;
     return book;

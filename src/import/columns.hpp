@@ -23,7 +23,8 @@ struct Column {
     bool is_retail = false; ///< of a price: it cannot be a purchase price
     bool is_empty = false;  ///< of a price or stock, in the first rows of a table
     /// Whatever is taken from it, its whole name or its values show that it has a "price", another "amount",
-    /// a "percent", the "stock", "ordered" or other "copies", a "backorder" or a "detail". Else empty.
+    /// a "percent", the "stock", "ordered" or other "copies", a "backorder", the copies in a "pack" or a
+    /// "carton", or a "detail". Else empty.
     Field kind{};
     std::optional<std::string> usual{}; ///< of an unknown column: the value that is no remark
 };
@@ -48,7 +49,9 @@ struct Columns {
     std::vector<Column> remarks; ///< by Remark::role; none in a catalogue
     bool counts_shelf = false;   ///< CatalogFile::counts_shelf()
     bool keeps_cost = false;     ///< the price is an invoice's
-    bool confirms = false;       ///< the user has named the only column of quantities, which answers remarks
+    bool has_cents_only = false; ///< the prices are whole numbers that are too high for books
+    bool is_delivery = false;
+    bool confirms = false; ///< the user has named the only column of quantities, which answers remarks
 
     /// A row of the table with only its remarks.
     RawBook empty_book(const TextRecord& row) const;

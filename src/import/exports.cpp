@@ -85,6 +85,8 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
     const bool is_number = is_among(
         field, "id price cost stock location isbn barcode sku published listed orderable arrives surcharge");
     if (!cell.display.empty() && (!is_number || !cell.decimals)) cell = {cell.display};
+    if (field == "barcode" && column.rank >= guessed_rank && !isbn_in(cell.text).empty())
+        cell.text = isbn_in(cell.text);
     const bool is_own = columns_.system == System::own;
     if (is_own) cell.text = without_csv_guards(cell.text);
     if (columns_.system == System::woocommerce && cell.text.starts_with('\'') &&

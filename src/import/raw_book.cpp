@@ -18,7 +18,7 @@ constexpr std::string_view doubtful_words =
     "discontinued coming expected separately by-post second recount* bo op os oos oop nyp nicht folgt folgen "
     "fehl* spaeter nachliefer* nachzaehl* rueckst* offen* vorgemerkt* vergriffen* storn* remission* "
     "remittend* retour* annul* manqu* epuis* reliquat* suivre attente non-livr* non-serv* pendiente* agotad* "
-    "falta* no-servid* nalever* niet";
+    "falta* no-servid* nalever* niet torn of-these to-come beschaedigt* abime* danad* deteriorad*";
 
 /// Whether the day in `text` is certain, and is not after (for `ends`: before) `today`.
 bool includes_today(std::string text, bool ends, std::string_view today) {
@@ -152,7 +152,10 @@ bool says_not_delivered(std::string_view text) {
 }
 
 bool sounds_doubtful(std::string_view text) {
-    return mentions(replaced(lower_ascii(text), "next page", ""), doubtful_words) || says_not_delivered(text);
+    std::string rest = lower_ascii(text);
+    for (const char* harmless : {"next page", "balance due", "amount due", "total due"})
+        rest = replaced(rest, harmless, "");
+    return mentions(rest, doubtful_words) || says_not_delivered(text);
 }
 
 bool names_other_day(std::string_view text, std::string_view today) {
@@ -211,7 +214,15 @@ std::string_view price_doubt(std::string_view text, const CatalogFileOptions& op
         is_net |= is_among(mark, "net nett netto neto netos ht") && // but not the terms of payment
                   (words.size() < 3 || std::ranges::none_of(text, is_digit));
     }
-    return names_other_day(text, options.today) ? "heading-period" : is_net ? "heading-net" : "";
+    const bool dates_book = // "Reprint due in May"
+        mentions(text, "reprint reprinting nyp published publication pub available stock titles lieferbar "
+                       "erscheint nachdruck "
+                       "neuerscheinungen paraitre parution reimpression nouveautes disponible reimpresion "
+                       "novedad novedades") &&
+        !mentions(text, "price* rrp preis* ladenpreis* prix tarif* precio* pvp valid effective gueltig list");
+    return !dates_book && names_other_day(text, options.today) ? "heading-period"
+           : is_net                                            ? "heading-net"
+                                                               : "";
 }
 
 namespace {
@@ -220,6 +231,15 @@ bool is_figure(std::string_view text) {
     const auto [number, mark] = split_quantity(text);
     return number.find_first_not_of("0123456789.,-") == std::string::npos &&
            (is_among(mark, " %") || is_currency_mark(mark));
+}
+
+/// Whether each word of `text` is one of the `words`, or the terms of a free copy.
+bool consists_of(std::string_view text, std::string_view words) {
+    return std::ranges::any_of(text, is_ascii_letter) &&
+           std::ranges::all_of(split(text, " ,.:;()-"), [&](std::string_view word) {
+               const std::string key = key_of(word);
+               return key.empty() || is_among(key, words) || is_among(word, "11/10 13/12");
+           });
 }
 
 /// What a remark says about a row. Naming the column of quantities answers `open`, but not `doubtful`.
@@ -234,10 +254,11 @@ Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
     if (role == "total" || (is_delivery && role != "detail" && text.starts_with('-') && is_figure(text) &&
                             digits > 2)) // a credit
         return digits > 0 && has_any_part(text, "- ( − CR") && !has_any_part(text, ",- .-") ? open : nothing;
-    if (role == "title" || role == "text") return other_paper; // such as a credit note
+    if (is_among(role, "title text pack")) return other_paper; // such as a credit note
+    if (role == "carton") return doubtful;
     if (role == "heading") return text.ends_with(':') && says_not_delivered(text) ? missing : doubtful;
-    if (options.purpose == Purpose::prices && mentions(column, "min minimum moq mindest*") &&
-        parse_count(text, 0) > 1)
+    if (options.purpose == Purpose::prices &&
+        mentions(column, "min minimum moq mindestmenge mindestabnahme") && parse_count(text, 0) > 1)
         return doubtful;  // a bulk price
     if (role == "detail") // also "Emma (to follow)"
         return is_delivery && (says_not_delivered(text) ||
@@ -275,12 +296,26 @@ Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
     if ((role == "odd" && (is_figure(text) || (digits > 0 && words.size() == 1))) ||
         ((words.size() == 1 || is_labelled) && std::ranges::any_of(words, is_reference)))
         return nothing; // a reference or an amount
-    return is_among(
-               key,
-               "shipped supplied delivered dispatched despatched sent received invoiced complete "
-               "completed ok active instock available geliefert lieferbar versandt livre expedie servido")
-               ? came
-               : open;
+    if (consists_of(text, "shipped supplied delivered dispatched despatched sent received invoiced complete "
+                          "completed in full ok active "
+                          "stock instock available geliefert lieferbar versandt komplett vollstaendig livre "
+                          "expedie servi servido "
+                          "entregado enviado disponible completo") &&
+        !is_among(key, "in stock"))
+        return came;
+    const bool is_harmless = // the kind of copy, the terms, or the occasion
+        is_delivery &&
+        consists_of(text, "signed by the author copy copies new title edition release customer cust special "
+                          "stock order firm sale or return sor "
+                          "consignment pb hb hc tp paperback hardback hardcover signiert signierte exemplare "
+                          "neuerscheinung novitaet neuauflage "
+                          "kundenbestellung lagerbestellung abholfach fest partie partiestueck "
+                          "partieexemplar freiexemplar mit rr dedicace dedicaces "
+                          "signes exemplaires nouveaute office reassort commande client ferme depot firmado "
+                          "firmados ejemplares novedad "
+                          "reposicion pedido de cliente en firme deposito") &&
+        (!mentions(text, "return") || mentions(text, "sale-or-return"));
+    return is_harmless ? nothing : open;
 }
 
 std::string answer_for(const CatalogFileOptions& options, const std::string& key) {

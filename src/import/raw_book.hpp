@@ -39,7 +39,8 @@ struct NotUtf8 : std::runtime_error {
 struct Remark {
     static constexpr std::size_t bytes_max = 200;
     /// "status", "remark", "total", "heading", "title", or "text" for a line without a book. In another
-    /// column: "detail" if it has a Column::kind, "odd" unless the value is Column::usual, else empty.
+    /// column: "pack" or "carton" if the quantity may count those, "detail" if it has a Column::kind, "odd"
+    /// unless the value is Column::usual, else empty.
     Field role;
     std::string column, text;
 };

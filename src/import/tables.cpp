@@ -4,6 +4,7 @@
 #include <charconv>
 #include <deque>
 #include <set>
+#include <valarray>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
@@ -12,12 +13,12 @@
 
 #include "import/cells.hpp"
 #include "import/exports.hpp"
+#include "import/plain_text.hpp"
 #include "import/workbook.hpp"
 
 namespace bookstore::shop::files {
 namespace {
 
-using Rows = std::function<std::optional<TextRecord>()>;
 /// Opens the next sheet, and returns its name.
 using Sheets = std::function<std::optional<std::string>()>;
 
@@ -26,7 +27,15 @@ constexpr std::size_t sample_rows_max = 20;
 /// So many codes and titles are compared with the first rows of a later sheet.
 constexpr std::size_t book_keys_max = 100'000;
 /// Sheets with these names may each have copies of one book.
-constexpr std::string_view parcel_words = "box* carton* karton* paket* packst* parcel* colis bulto* caja*";
+constexpr std::string_view parcel_words =
+    "box* carton* ctn* tote* pallet* karton* paket* packst* wanne* parcel* colis bulto* caja*";
+/// A supplier's own code for one of these is no code of a book.
+constexpr std::string_view charge_words =
+    "postage carriage freight shipping handling bookmarks porto versandkosten versand verpackung "
+    "lesezeichen frais-de-port marque-pages portes gastos-de-envio marcapaginas";
+
+/// The copies in all rows, in those that came, in those with a code, and in those with a code that came.
+using Sums = std::valarray<std::int64_t>;
 
 std::string line_of(const TextRecord& row) {
     return "line " + std::to_string(row.line) + ": ";
@@ -90,6 +99,8 @@ void note_columns(const Columns& columns, const std::vector<Cell>& names, Notes&
                           "check. --columns=price=NAME takes it for all.",
                       column.name);
     }
+    if (columns.has_cents_only)
+        notes.add("price-cents", "The prices may be in cents, so known books keep their price.");
     if (const std::string renamed = columns.renamed(); !renamed.empty())
         notes.add("columns", "Columns: " + renamed + ".");
     for (const std::string& name : columns.ignored) {
@@ -169,7 +180,7 @@ std::multiset<std::string> keys_of(const std::vector<Cell>& names) {
     return keys;
 }
 
-/// "Subtotal" or "Summe"; outside the column of titles also "Novels total".
+/// "Subtotal", "Summe" or "Total units"; outside the column of titles also "Novels total".
 bool is_label_of_totals(std::string_view text, bool is_title) {
     constexpr std::string_view labels =
         "total totals subtotal grandtotal summe zwischensumme gesamt gesamtsumme ergebnis gesamtergebnis "
@@ -177,12 +188,15 @@ bool is_label_of_totals(std::string_view text, bool is_title) {
     const std::string label = lower_ascii(text);
     if (is_among(replaced(replaced(label, " ", ""), "-", ""), labels)) return true;
     const auto words = split(label, " ");
-    return !is_title && (is_among(words.front(), labels) || is_among(words.back(), labels));
+    return (is_among(words.front(), labels) || is_among(words.back(), labels)) &&
+           (!is_title ||
+            (words.size() < 4 && mentions(text, "units copies goods merchandise qty quantity exemplare "
+                                                "stueck menge exemplaires ejemplares unidades")));
 }
 
 class TableReader {
 public:
-    /// `separator` is 0 for a workbook. Reads the first rows.
+    /// `separator` is 0 for a workbook, and a blank for plain text. Reads the first rows.
     TableReader(Rows rows, Sheets sheets, char separator, const CatalogFileOptions& options, Notes& notes)
         : rows_(std::move(rows)),
           sheets_(std::move(sheets)),
@@ -207,7 +221,7 @@ public:
             "format",
             "The file is " +
                 join({format, origins.at(static_cast<std::size_t>(columns_.system))}, ", exported by ") + ".",
-            separator_ == 0 ? "xlsx" : "CSV");
+            separator_ == 0 ? "xlsx" : format);
         if (header_first_ > 0)
             notes_.add("header-line",
                        "The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
@@ -261,8 +275,11 @@ private:
             if (has_isbn(ahead_[i]) && options_.purpose != Purpose::catalogue) books.push_back(&ahead_[i]);
         }
         columns_ = columns_named(names_, options_, books.empty() ? sample : books);
+        const Column* sku = columns_.find("sku");
         has_isbns_ = !books.empty() && columns_.system == System::unknown &&
-                     (columns_.find("isbn") != nullptr || columns_.find("barcode") != nullptr);
+                     (columns_.find("isbn") != nullptr || columns_.find("barcode") != nullptr ||
+                      (sku != nullptr && parse_isbn_cell(text_at(*books.front(), sku->index), false).isbn));
+        starts_[2] = sums_;
         describe_columns(columns_, names_, sample, notes_);
         check_header(ahead_[header_first_]);
         take_title(sheet, ahead_.front().line);
@@ -303,9 +320,16 @@ private:
         for (const TextRecord& row : ahead_) // an invoice repeats the books of its delivery note
             for (std::size_t i = 0; i < names_.size() && !sheet.empty() && !are_parcels_; ++i)
                 is_same = is_same && !books_.contains(book_key(row, i));
-        const std::string answer = is_same && key == "all"       ? "take"
-                                   : options_.rows.contains(key) ? options_.rows.at(key)
-                                                                 : "ask";
+        // A table of a delivery that has only back orders has nothing to book.
+        const bool has_only_dues = options_.purpose == Purpose::delivery &&
+                                   std::ranges::count(columns_.all, "backorder", &Column::kind) > 0 &&
+                                   std::ranges::all_of(columns_.all, [](const Column& column) {
+                                       return column.kind != "stock" && !column.kind.empty();
+                                   });
+        const std::string answer = is_same && key == "all"         ? "take"
+                                   : has_only_dues && key == "all" ? "skip"
+                                   : options_.rows.contains(key)   ? options_.rows.at(key)
+                                                                   : "ask";
         is_skipped_ = answer != "take";
         const std::string text = is_same && key == "all" ? ""
                                                          : show_text(header, answer == "ask" ? "asked"
@@ -346,13 +370,18 @@ private:
         const Column* price = columns_.find("price");
         std::string_view code = lists_quantities(options_.purpose) ? "" : price_doubt(text, options_);
         if (price != nullptr && code == "heading-currency" && !price->currency.empty()) code = "";
+        if (price != nullptr && code == "heading-net" && price->is_retail &&
+            std::ranges::count(columns_.all, "amount", &Column::kind) > 0 &&
+            !mentions(text, "all alle tous todos"))
+            code = ""; // the text is about the other price
         if (price != nullptr && !price->is_retail && code.empty() &&
             mentions(text, "trade-price* wholesale-price*"))
             code = "heading-net";
         if (options_.purpose == Purpose::delivery)
             code = mentions(text, "credit-note credit-memo returns return-note order-confirm* quotation "
                                   "proforma pro-forma gutschrift* "
-                                  "remission* retour* auftragsbest* remittende* ruecksend* avoir abono")
+                                  "remission* retour* auftragsbest* remittende* ruecksend* avoir abono") &&
+                           !mentions(text, "accept* within policy remissionsrecht droit faculte")
                        ? "heading-no-delivery"
                        : "";
         if (code.empty()) return false;
@@ -375,7 +404,10 @@ private:
     /// Below a doubtful heading, a harmless one may begin only a part of its rows.
     void take_heading(const std::string& text) {
         if (!lists_quantities(options_.purpose)) return;
-        heading_ = sounds_doubtful(text) || names_other_day(text, options_.today)
+        const bool is_order = mentions(
+            text,
+            "your-order order-of bestellung-vom auftrag-vom commande-du office-du pedido-del su-pedido");
+        heading_ = sounds_doubtful(text) || (!is_order && names_other_day(text, options_.today))
                        ? text
                        : replaced(heading_, ":", "");
     }
@@ -387,13 +419,15 @@ private:
         if (row.problem.empty() && skips(row, other))
             return other.remarks.empty() ? std::nullopt : std::optional(other);
         const bool if_known = has_isbns_ && row.problem.empty() && !has_code(row);
-        copies_ += copies_in(row).value_or(0);
         const std::string problem =
             row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
         if (!problem.empty())
             other.refuse(row.problem.empty() ? (row.last_line > row.line ? "quote" : "cell-count") : row.code,
                          "", problem);
-        if (!problem.empty() && !if_known) return other;
+        if (!problem.empty() && !if_known) {
+            sums_ += copies_in(row).value_or(0);
+            return other;
+        }
         fill_merged_cells(row);
         if (std::vector<Rival> rivals = columns_.rivals; !if_known)
             compare_rivals(columns_, names_, row, options_, notes_);
@@ -415,8 +449,9 @@ private:
         if (!title_.empty() && options_.purpose != Purpose::catalogue)
             book->remarks.push_back({"title", "", title_});
         if (!heading_.empty()) book->remarks.push_back({"heading", "", heading_});
-        if (if_known || std::ranges::any_of(book->remarks, says_not_delivered, &Remark::text))
-            missing_copies_ += copies_in(row).value_or(0);
+        const bool came = std::ranges::none_of(book->remarks, says_not_delivered, &Remark::text);
+        const std::int64_t copies = last_copies_ = copies_in(row).value_or(0);
+        sums_ += Sums{copies, came ? copies : 0, if_known ? 0 : copies, came && !if_known ? copies : 0};
         last_book_ = if_known ? 0 : row.line;
         if (const std::string text = excerpt(book->text("title"), Remark::bytes_max);
             if_known) { // or a heading
@@ -443,21 +478,35 @@ private:
         const bool is_empty = repeats_top(row) || has_only_formulas(row), is_total = looks_like_totals(row);
         const bool is_text = !is_empty && !is_total && is_only_text(row);
         after_totals_ = is_total || (after_totals_ && (is_empty || is_text));
-        if (is_total) compare_total(row);
+        if (is_total && !compare_total(row) && lists_quantities(options_.purpose)) {
+            question.remarks.push_back({"text", "", excerpt(join(texts_in(row.cells), " "))});
+            return true;
+        }
+        if (is_text) starts_[2] = sums_;
         if (is_text && options_.purpose != Purpose::catalogue) {
             const std::string text = excerpt(join(texts_in(row.cells), " "), Remark::bytes_max);
-            const bool is_footnote =
-                text.starts_with('*') ||
-                (text_at(row, 0).empty() && !text.ends_with(':') && last_book_ + 1 == row.line);
+            const bool is_below = last_book_ + 1 == row.line,
+                       is_footnote = text.starts_with('*') ||
+                                     (text_at(row, 0).empty() && !text.ends_with(':') && is_below);
+            if (is_below && is_footnote && last_copies_ == 0 && lists_quantities(options_.purpose) &&
+                !options_.defaults.contains("stock")) { // it says why none came
+                show_text(row);
+                return true;
+            }
             take_heading(text);
+            const bool names_parcel =
+                mentions(text, parcel_words) && std::ranges::any_of(text, is_digit) &&
+                mentions(text,
+                         "separately missing missed separat getrennt fehlt separement manquant aparte falta");
             const auto is_named = [&,
                                    key = key_of(join(texts_in(row.cells), " "))](const std::string& title) {
                 return key.find(title) != std::string::npos &&
                        std::ranges::count_if(title, is_ascii_letter) > 5 && titles_.count(title) == 1;
             };
             if (std::ranges::any_of(titles_, is_named) ||
-                (options_.purpose == Purpose::prices ? notes_doubt(text, row.line)
-                                                     : is_footnote && sounds_doubtful(text)))
+                (options_.purpose == Purpose::prices
+                     ? notes_doubt(text, row.line)
+                     : names_parcel || (is_footnote && sounds_doubtful(text))))
                 question.remarks.push_back({"text", "", text});
             else
                 show_text(row);
@@ -480,15 +529,28 @@ private:
         return std::nullopt;
     }
 
-    /// A total covers all rows above it, those that came, or those since the last total.
-    void compare_total(const TextRecord& row) {
+    /// A total covers all rows above it, those since the last total, or those since the last heading.
+    bool is_sum(std::int64_t total) const {
+        return std::ranges::any_of(starts_,
+                                   [&](const Sums& start) { return (Sums(sums_ - start) == total).max(); });
+    }
+
+    /// False if the row has a total of copies that the rows do not bear out.
+    bool compare_total(const TextRecord& row) {
         const auto total = copies_in(row);
-        if (!total) return;
-        const std::int64_t part = copies_ - std::exchange(totalled_copies_, copies_);
-        if (*total != part && *total != copies_ && *total != copies_ - missing_copies_)
+        if (!total || mentions(join(texts_in(row.cells), " "),
+                               "lines titles cartons boxes parcels weight positionen titel pakete "
+                               "packstuecke gewicht lignes titres references "
+                               "colis poids lineas titulos bultos cajas peso"))
+            return true;
+        const bool is_right = is_sum(*total) || sums_[0] == 0; // a total may precede its rows
+        const std::int64_t part = sums_[0] - starts_[1][0];
+        starts_[1] = sums_;
+        if (!is_right)
             notes_.count("wrong-total", row.line,
                          "the total is not the sum of the copies above it; a row may be missing or wrong",
-                         std::to_string(*total) + " \u2260 " + std::to_string(part == 0 ? copies_ : part));
+                         std::to_string(*total) + " \u2260 " + std::to_string(part == 0 ? sums_[0] : part));
+        return is_right;
     }
 
     /// A merged cell holds for each of its rows, but its copies exist only once.
@@ -534,13 +596,15 @@ private:
         for (std::size_t i = 0; i < names_.size(); ++i) {
             const std::string_view text = row.merged.contains(i) ? row.merged.at(i).text : text_at(row, i);
             const auto parts = split(text, ",;\t");
-            if (parts.size() > 2 && parse_count(parts.back(), 0) && begins_with_digit(parts.back()))
+            if (parts.size() > 2 && separator_ != ' ' && parse_count(parts.back(), 0) &&
+                begins_with_digit(parts.back()))
                 return true;
             if (is_among(columns_.field_at(i), "id isbn barcode sku") && !has_any_part(text, "@ : /") &&
                 std::ranges::any_of(text, is_digit) &&
                 (text.find(' ') == std::string_view::npos ||
                  std::ranges::count_if(text, is_ascii_letter) < 2))
-                return true;
+                return !has_isbns_ || parse_isbn_cell(text, false).isbn || has_isbn(row) ||
+                       !(has_cents(text) || mentions(join(texts_in(row.cells), " "), charge_words));
             if (is_among(columns_.field_at(i), "isbn barcode") &&
                 (text.starts_with('#') || parse_isbn_cell(text, false).isbn))
                 return true;
@@ -564,8 +628,8 @@ private:
             (options_.defaults.contains("stock") || !has_codes))
             return false;
         if (std::ranges::none_of(join(texts, ""), is_ascii_letter) && !has("title") && has_isbns_ &&
-            copies_in(row))
-            return copies_in(row) == copies_ || copies_in(row) == copies_ - missing_copies_;
+            lists_quantities(options_.purpose))
+            return !copies_in(row) || is_sum(*copies_in(row));
         const bool has_number = has(options_.purpose == Purpose::prices ? "price cost" : "stock");
         const std::string text = join(texts, " ");
         const bool may_be_book = has("title") && !has("isbn barcode") && !sounds_doubtful(text); // "Kim, two"
@@ -695,14 +759,16 @@ private:
                });
     }
 
-    /// "Total" in the first cell that is not empty, and only numbers after it.
+    /// "Total" in the first cell that is neither empty nor the quantity, and only numbers after it.
     bool looks_like_totals(const TextRecord& row) const {
         bool labelled = false, is_title = false;
         for (std::size_t i = 0; i < row.cells.size(); ++i) {
             std::string_view text = text_at(row, i);
-            if (text.empty()) continue;
-            if (text.ends_with(':')) text.remove_suffix(1);
             const Field field = columns_.field_at(i);
+            if (text.empty() ||
+                (field == "stock" && begins_with_digit(text) && lists_quantities(options_.purpose)))
+                continue;
+            if (text.ends_with(':')) text.remove_suffix(1);
             const bool is_amount =
                 !is_among(field, is_title ? "topic isbn barcode" : "title topic") && !parse_isbn(text);
             is_title = is_title || field == "title";
@@ -725,11 +791,14 @@ private:
     std::vector<Cell> names_;
     Columns columns_;
     RowMapper mapper_;
-    std::int64_t copies_ = 0, missing_copies_ = 0, totalled_copies_ = 0; ///< in the rows so far
-    std::multiset<std::string> first_keys_;                              ///< of the first table
-    std::multiset<std::string> titles_; ///< the keys of the first texts that may be titles
-    std::set<std::size_t> books_;       ///< the book_key() of a workbook's codes and titles
-    std::uint64_t last_book_ = 0;       ///< its line
+    Sums sums_{0, 0, 0, 0}; ///< of the rows so far
+    std::array<Sums, 3> starts_{sums_, sums_,
+                                sums_};     ///< sums_ at the top, at the last total and at the last heading
+    std::multiset<std::string> first_keys_; ///< of the first table
+    std::multiset<std::string> titles_;     ///< the keys of the first texts that may be titles
+    std::set<std::size_t> books_;           ///< the book_key() of a workbook's codes and titles
+    std::uint64_t last_book_ = 0;           ///< its line
+    std::int64_t last_copies_ = 0;          ///< of that book
     bool after_totals_ = false, has_isbns_ = false, is_skipped_ = false, are_parcels_ = false;
     std::string title_, heading_; ///< those that are a question
 };
@@ -903,9 +972,11 @@ private:
 RawBooks read_csv(TextReader& text, const CatalogFileOptions& options, Notes& notes) {
     const auto csv = std::make_shared<CsvReader>(
         text, [&](const std::vector<Cell>& names) { return columns_named(names, options).score(); });
+    const Rows plain = plain_rows(text, options, csv->names());
     const auto table = std::make_shared<TableReader>(
-        [csv] { return csv->next(); }, [] { return std::nullopt; }, csv->separator(), options, notes);
-    table->start("CSV");
+        plain ? plain : [csv] { return csv->next(); }, [] { return std::nullopt; },
+        plain ? ' ' : csv->separator(), options, notes);
+    table->start(plain ? "plain text" : "CSV");
     return [table] { return table->next(); };
 }
 

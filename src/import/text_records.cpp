@@ -293,6 +293,7 @@ CsvReader::CsvReader(TextReader& text,
             const std::pair found(known_names(cells), cells.size());
             if (seen == 1 ? found <= best : found.first <= best.first) continue;
             best = found;
+            names_ = found.first;
             separator_ = candidate;
         }
     }

@@ -134,6 +134,8 @@ public:
     CsvReader(TextReader& text, const std::function<std::size_t(const std::vector<Cell>&)>& known_names);
 
     char separator() const { return separator_; }
+    /// The known names in the best line.
+    std::size_t names() const { return names_; }
 
     /// Returns nothing at the end. After an unclosed quote it continues in the next line.
     std::optional<TextRecord> next();
@@ -143,6 +145,7 @@ private:
 
     TextReader& text_;
     char separator_ = ',';
+    std::size_t names_ = columns_max;
 };
 
 /// JSON objects on one or several lines, concatenated, in an array, or in a member such as "books" of a

@@ -14,7 +14,7 @@ class Upload(unittest.TestCase):
     def setUpClass(cls) -> None:
         require_browser()
         books = [{'title': title, 'topic': 'Novels', 'cost': 1000, 'stock': 5}
-                 for title in ('Emma', 'Kim', 'Shirley', 'Villette', 'Ivanhoe', 'Walden', 'Middlemarch')]
+                 for title in ('Emma', 'Kim', 'Shirley', 'Villette', 'Ivanhoe', 'Walden', 'Middlemarch', 'Waverley')]
         books[0] |= {'stock': 0, 'orderable': 5}
         cls.shop = cls.enterClassContext(Shop(1, 1, 1, CHECKOUT, books=books))
         cls.shop.start()
@@ -63,7 +63,7 @@ class Upload(unittest.TestCase):
 
     def test_a_layout_is_asked_about_once(self) -> None:
         note = 'ISBN,Title,Qty,Report\n9780141439587,Odes,0,\n,Middlemarch,2,{}\n,Postage,1,\n'
-        self.upload('delivery', note.format('signed'))
+        self.upload('delivery', note.format('dusty'))
         self.office.click('.doubt button', 'changes nothing')
         self.office.find('.remarks tr', 'Postage')
         self.assertEqual([7], self.save('stock', 7))
@@ -72,6 +72,16 @@ class Upload(unittest.TestCase):
         self.assertEqual([10], self.save('stock', 7))
         self.upload('delivery', note.format('Not sent'))
         self.office.find('.notice', 'Rows without an answer: 1.')
+
+    def test_an_answer_is_recalled_only_beside_the_same_quantity(self) -> None:
+        note = 'Title,Qty,Remarks\nWaverley,{},only 4 sent\n'
+        self.upload('delivery', note.format(4))
+        self.office.click('.doubt button', 'changes nothing')
+        self.assertEqual([9], self.save('stock', 8))
+        self.upload('delivery', note.format(6))
+        self.office.find('.notice', 'Rows without an answer: 1.')
+        self.upload('delivery', note.format(4))
+        self.office.find('.quantities tr', '9 → 13')
 
     def test_only_a_confirmed_price_is_taken(self) -> None:
         self.upload('prices', 'Title,Price,Valid from\nEmma,11,2999-01-01\nKim,0,\nShirley,10,2999-01-01\n')

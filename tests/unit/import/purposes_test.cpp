@@ -249,13 +249,15 @@ TEST_CASE("each variant of Wix is a book, with its surcharge", "[import]") {
 
 TEST_CASE("a total that is not the sum of its rows gives a note", "[import]") {
     const auto notes = [](const std::string& rows) {
-        return all_of("ISBN,Qty,Status\n#,4,\n" + rows, meant_as(Purpose::delivery)).notes;
+        CatalogFileOptions options = meant_as(Purpose::delivery);
+        options.rows = {{"all", "skip"}};
+        return contents("id,Qty,Status\n1,4,\n" + rows, options).notes;
     };
     for (const char* right :
-         {"@,2,\nTotal,6,", "Subtotal,4,\n@,2,\nSubtotal,2,\nTotal,6,", "Total,,", "@,2,Cancelled\nTotal,4,"})
+         {"2,2,\nTotal,6,", "Subtotal,4,\n2,2,\nSubtotal,2,\nTotal,6,", "Total,,", "2,2,Cancelled\nTotal,4,"})
         CHECK_THAT(notes(right), !Contains("not the sum"));
-    CHECK_THAT(notes("@,2,\nTotal,9,"), Contains("Line 4 ('9 ≠ 6'): the total is not the sum"));
-    CHECK_THAT(notes("Summe,4,\n@,2,\nSumme,3,"), Contains("Line 5 ('3 ≠ 2')"));
+    CHECK_THAT(notes("2,2,\nTotal,9,"), Contains("Line 4 ('9 ≠ 6'): the total is not the sum"));
+    CHECK_THAT(notes("Summe,4,\n2,2,\nSumme,3,"), Contains("Line 5 ('3 ≠ 2')"));
 }
 
 TEST_CASE("a book's arrival is a day or a number of days", "[import]") {

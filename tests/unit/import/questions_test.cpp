@@ -135,7 +135,7 @@ TEST_CASE("a damaged row is no footer", "[import]") {
 }
 
 TEST_CASE("an answer counts before rows add up", "[import]") {
-    const char* file = "ISBN,Qty,Notes\n#,2,\n#,3,signed\n#,4,";
+    const char* file = "ISBN,Qty,Notes\n#,2,\n#,3,dusty\n#,4,";
     CHECK(numbers(delivery, file, {{"2", "skip"}, {"3", "1"}}) == "- 5");
     CHECK(numbers(delivery, file, {}, {{"stock", "Qty"}}) == "9");
     CHECK(numbers(delivery, file, {{"all", "ask"}}, {{"stock", "Qty"}}) == "6 ?");

@@ -119,7 +119,7 @@ TEST_CASE("the only column that can be the quantity is the quantity", "[import]"
 
 TEST_CASE("a row without a code is a book only if the shop has its title", "[import]") {
     for (const std::string row :
-         {",Total units,5", ",Postage,1", ",Packing,1.00E+00", "SHIP,Carriage,1", ",VAT 20%,", "Fiction,,",
+         {",Total units,2", ",Postage,1", ",Packing,1.00E+00", "SHIP,Carriage,1", ",VAT 20%,", "Fiction,,",
           "Box 2 of 3", ",,2", "Thank you, and, please, come again", "Gross weight,,3.5 kg"}) {
         const std::string file = "ISBN,Title,Qty|#,Kim,2|" + row + "|@,Odes,3";
         INFO(file);
@@ -142,7 +142,7 @@ TEST_CASE("a row without a code is a book only if the shop has its title", "[imp
 }
 
 TEST_CASE("remarks are one question for their column, and references are none", "[import]") {
-    const char* file = "ISBN,Qty,Report|#,3,|@,2,signed|^,1,Due 15 Jan";
+    const char* file = "ISBN,Qty,Report|#,3,|@,2,dusty|^,1,Due 15 Jan";
     CHECK(numbers(delivery, file) == "3 ? ?");
     const RowRemark remark = remarks_in(delivery, file).at(1);
     CHECK(Texts{remark.text, remark.column} == Texts{"Report: Due 15 Jan", "Report"});
@@ -225,15 +225,119 @@ TEST_CASE("cartons, credits and copies that were not supplied are a question", "
 }
 
 TEST_CASE("a second header with other columns is a question", "[import]") {
-    const char* dues = "ISBN,Title,Qty|#,Kim,2|ISBN,Title,Due|@,Odes,3|ISBN,Title,Qty|^,Maps,4";
+    const char* dues = "ISBN,Title,Qty|#,Kim,2|ISBN,Title,Other|@,Odes,3|ISBN,Title,Qty|^,Maps,4";
     CHECK(numbers(delivery, dues) == "2 ? 4");
     for (const char* key : {"3", "all"})
         CHECK(numbers(delivery, dues, {{key, "skip"}}) == "2 4");
     CHECK(numbers(delivery, dues, {{"3", "take"}}) == "2 ? 4");
+    CHECK(numbers(delivery, "ISBN,Title,Qty|#,Kim,2|ISBN,Title,Due|@,Odes,3|ISBN,Title,Qty|^,Maps,4") ==
+          "2 4");
     const char* wider = "ISBN,Qty|#,2|Title,ISBN,RRP,Supplied|Odes,@,9,3";
     CHECK(numbers(delivery, wider) == "2 ?");
     CHECK(numbers(delivery, wider, {{"3", "take"}}) == "2 3");
     CHECK(numbers(delivery, "ISBN,Qty|#,2|Qty,ISBN|3,@") == "2 3");
+}
+
+/// Five books with the quantities 2, 3, 1, 4 and 2, and the `values` in a further column.
+std::string five_rows(const std::string& names, const Texts& values) {
+    const Texts copies{"2", "3", "1", "4", "2"};
+    std::string file = "id," + names;
+    for (std::size_t i = 0; i < copies.size(); ++i)
+        file += "|" + std::to_string(i + 1) + "," + copies[i] + "," + values.at(i);
+    return file;
+}
+
+TEST_CASE("the values of a column show whether it can count the same copies", "[import]") {
+    for (const Texts& values : {Texts{"1", "1", "2", "2", "3"},
+                                {"7", "7", "7", "7", "7"},
+                                {"35", "40", "35", "35", "42"},
+                                {"11", "2.5", "9", "3.95", "5"}})
+        CHECK(numbers(delivery, five_rows("Qty,Xy", values)) == "2 3 1 4 2");
+    for (const Texts& values : {Texts{"2", "3", "1", "4", "1"},
+                                {"1", "2", "0", "1", "1"},
+                                {"0", "0", "0", "0", "0"},
+                                {"24", "36", "12", "48", "24"}})
+        CHECK(numbers(delivery, five_rows("Qty,Xy", values)) == "ambiguous-columns");
+    check_all({{delivery, five_rows("Ordered,Xy", {"2", "3", "0", "4", "1"}), "2 3 0 4 1"},
+               {delivery, five_rows("Ordered,Xy", {"0", "0", "1", "0", "0"}), "no-number"},
+               {delivery, five_rows("Ordered,Owing", {"2", "3", "0", "4", "1"}), "no-number"}});
+}
+
+TEST_CASE("names of several known words are understood", "[import]") {
+    check_all({{delivery, "ISBN,Qty Ord,Qty Supp|#,3,2", "2"},
+               {delivery, "ISBN,Qty Ord,Qty Shp|#,3,2", "2"},
+               {delivery, "ISBN,List,Units|#,11,2", "2"},
+               {delivery, "ISBN,Wanne,Anzahl,LP brutto|#,1,2,13", "2"},
+               {delivery, "ISBN,Qty,Invoice line number|#,2,1", "2"},
+               {prices, "ISBN,RRP,Pack qty,Ctn Qty|#,20,24,36", "2000"},
+               {prices, "ISBN,Current RRP,New RRP|#,10,11", "1100"},
+               {prices, "ISBN,Price,Discount,Net price|#,10,40%,6", "1000"},
+               {prices, "ISBN,RRP,To you|#,10.00,6.50|@,20.00,12.00", "1000 2000"},
+               {prices, "ISBN,Preis (D) netto|#,10", "no-column"},
+               {prices, "ISBN,RRP,Availability|#,10,Reprinting in March", "1000"}});
+    for (const auto& [locale, cost] : {std::pair{"en-US", 1'000}, {"de-DE", 1'000}, {"de-AT", 1'100}}) {
+        CatalogFileOptions options = shop_in("EUR");
+        options.locale = locale;
+        CHECK(contents("Titel;Preis (A) €;Preis (D) €\nEmma;11;10", options).books.at(0).cost == cost);
+    }
+}
+
+TEST_CASE("an invoice may have its ISBNs among other codes or in a text", "[import]") {
+    check_all({{delivery,
+                "Product/Service,SKU,Qty,Rate,Amount,Memo|Kim,#,2,$5.00,$10.00,Signed copies|"
+                "Shipping,,1,$9.20,$9.20|Freight,F-01,1,$2.00,$2.00|,,,Balance due,$21.20",
+                "2"},
+               {delivery, "Description,Qty|Kim ISBN # (list $9),2|Odes @ - not supplied,3|Postage,1", "2 ?"},
+               {delivery, "ISBN,Qty,Notes|#,2,Sale or return|@,3,Return|^,1,Signed but wet", "2 ? ?"},
+               {delivery, "ISBN,Qty|#,2|Total,2|Carton 2 goes out separately", "2 ?"}});
+}
+
+TEST_CASE("cents, packs and a wrong total are a question", "[import]") {
+    check_all({{prices, "ISBN,Price|#,949|@,1049", "? ?"},
+               {prices, "ISBN,Price|#,949|@,12", "94900 1200"},
+               {delivery, "ISBN,Qty,Pack size|#,2,12|@,3,1", "? 3"},
+               {delivery, "ISBN,Supplied,Pack size|#,2,12", "?"},
+               {delivery, "ISBN,Qty,Ctn Qty|#,2,24", "?"},
+               {delivery, "ISBN,Copies,Pack size|#,2,12", "2"},
+               {delivery, "ISBN,Qty,Pack size|#,24,12", "24"},
+               {delivery, "ISBN,Qty,Pack size,RRP,Disc,Value|#,2,12,10.00,40%,12.00", "2"},
+               {delivery, "ISBN,Qty,Pack size,RRP,Disc,Value|#,2,12,10.00,40%,144.00", "?"},
+               {delivery, "ISBN,Qty|#,2|@,3|Total,15", "2 3 ?"},
+               {count, "ISBN,Qty|#,2|@,3|Total,4", "2 3 ?"},
+               {delivery, "Qty,Title,ISBN|2,Kim,#|3,Odes,@|15,Total units,", "2 3 ?"},
+               {delivery, "ISBN,Title,Qty|#,Kim,2|,Postage,1|Total,,3|Total boxes,,1", "2"},
+               {delivery, "ISBN,Qty|#,2|Box 2|@,3|Subtotal,3|Total,5", "2 3"}});
+    CHECK(numbers(prices, "ISBN,Price|#,949", {{"all", "take"}}) == "94900");
+    CHECK(numbers(delivery, "ISBN,Qty,Pack size|#,2,12", {{"2", "24"}}) == "24");
+    CHECK(numbers(delivery, "ISBN,Qty|#,2|Total,15", {{"3", "skip"}}) == "2");
+}
+
+TEST_CASE("blanks may align the columns", "[import]") {
+    const std::string top = "TERN BOOKS      NOTE 7|ISBN           TITLE      ORD  SHIP   LIST|-----------|";
+    check_all(
+        {{delivery,
+          top +
+              "#  Été          3     2   9.99|@  Kim  II      4         9.99|"
+              "                 ** CANCELLED **|^  Odes         1     1|Total                       8     3",
+          "2 0 1"},
+         {delivery, top + "#  Kim          3     2   9.99|@  A long title 4    3", "2 ?"},
+         {delivery, top + "#  Kim          3     2   9.99|ISBN           DUE|@    4", "2"},
+         {delivery, top + "#  Kim          3     2   9.99|@" + times(1'000, " ") + "4", "2 ?"},
+         {prices, "Titel   ISBN             Preis|Öl      #  12,– €", "1200"}});
+}
+
+TEST_CASE("a letter may list the books", "[import]") {
+    check_all(
+        {{delivery,
+          "Thank you. In this parcel:|3 x Kim (ISBN #) at £9.99|2 x 50 Odes (ISBN @)|5 books in all.", "3 2"},
+         {delivery, "- Kim, ISBN # : 3 ex. à 9,00 €|- Mile 212 x 4, ISBN @", "3 4"},
+         {delivery, "3 x Paper Moons, #|Odes, ISBN @|2 x Paper Moons, ISBN ^, one is wet", "3 ? ?"},
+         {delivery, "3 x Kim (#)|To follow:|2 x Odes (@)", "3 0"},
+         {delivery, "3 x Kim (#)|5 copies ordered of Odes (@), 2 copies sent", "3 ?"},
+         {prices, "#  Kim  was €11.00, now €12.00|@  Odes  9,50 € or 10,50 €", "1200 ?"},
+         {prices, "Kim|  ISBN #  PVP: 19,95 €|Odes|  ISBN @|  PVP: 9 €", "1995 900"},
+         {prices, "Kim (#) €12.00 from 1 July 2031|Odes (@) £9.00", "? ?"},
+         {prices, "Code, Net|#, 9.99", "no-column"}});
 }
 
 TEST_CASE("computed prices are rounded on request", "[import]") {

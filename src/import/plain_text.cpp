@@ -1,0 +1,212 @@
+#include "import/plain_text.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "import/cells.hpp"
+#include "import/columns.hpp"
+
+namespace bookstore::shop::files {
+namespace {
+
+/// A record with the next line as its only cell. Skips blank lines, and rules such as "-----".
+std::optional<TextRecord> next_line(TextReader& text) {
+    while (text.peek() != TextReader::end) {
+        TextRecord record;
+        record.line = text.line();
+        std::string& line = record.cells.emplace_back().text;
+        for (int c = text.get(); c != '\n' && c != TextReader::end; c = text.get()) {
+            line += static_cast<char>(c);
+            if (line.size() <= plain_line_bytes_max) continue;
+            record.problem = "is longer than " + std::to_string(plain_line_bytes_max) + " bytes";
+            text.skip_line(line.size());
+            break;
+        }
+        if (line.find_first_not_of(" \t\f-=_*") != std::string::npos) return record;
+    }
+    return std::nullopt;
+}
+
+/// The parts of a line between runs of blanks, and their places in characters.
+struct Pieces {
+    std::vector<Cell> cells;
+    std::vector<std::pair<std::size_t, std::size_t>> places;
+
+    explicit Pieces(std::string_view line) {
+        std::size_t at = 0;
+        for (const std::string_view word : split(line, " ")) {
+            const std::size_t first = at;
+            at += 1 + static_cast<std::size_t>(
+                          std::ranges::count_if(word, [](char c) { return (c & 0xc0) != 0x80; }));
+            if (word.empty()) continue;
+            if (places.empty() || places.back().second + 1 < first) {
+                cells.emplace_back();
+                places.emplace_back(first, 0);
+            }
+            (cells.back().text += cells.back().text.empty() ? "" : " ") += word;
+            places.back().second = at - 1;
+        }
+    }
+};
+
+/// The known names in a line; 0 if it is no header.
+std::size_t names_in(std::string_view line, const CatalogFileOptions& options) {
+    const Pieces pieces(line.substr(0, plain_line_bytes_max));
+    return pieces.cells.size() < 2 || !isbn_in(line).empty() ? 0
+                                                             : columns_named(pieces.cells, options).score();
+}
+
+/// Puts each piece of a line into the column below whose name it stands.
+void align(TextRecord& row, const Pieces& header) {
+    const std::string line = row.cells[0].text;
+    const Pieces pieces(line);
+    row.cells = pieces.cells;
+    if (header.cells.empty()) return;
+    row.cells.assign(header.cells.size(), {});
+    for (std::size_t i = 0; i < pieces.cells.size(); ++i) {
+        const auto [first, end] = pieces.places[i];
+        const auto begun = std::ranges::count_if(
+                       header.places, [&, end = end](const auto& name) { return name.first < end; }),
+                   ended = std::ranges::count_if(
+                       header.places, [&, first = first](const auto& name) { return name.second <= first; });
+        if (begun > ended + 1) { // a text across the columns
+            row.cells.assign(line.starts_with("    ") ? 2 : 1, {}); // an indented text is about the row above
+            row.cells.back().text = trimmed(line);
+            if (!isbn_in(line).empty())
+                row.problem = "does not fit the columns; put two blanks between its values";
+            return;
+        }
+        std::string& cell = row.cells[static_cast<std::size_t>(std::max<std::ptrdiff_t>(begun - 1, 0))].text;
+        cell = join({cell, pieces.cells[i].text}, "  "); // two numbers make no number
+    }
+}
+
+/// The ISBN, the quantity or the price, the title and any other words of a sentence such as
+/// "3 x Emma (ISBN 9780141439587) @ £8.99". The number is "?" unless there is exactly one.
+std::vector<Cell> cells_of_entry(std::string_view entry, Purpose purpose) {
+    constexpr std::string_view units = "copy copies ex expl exemplar exemplare exemplaire exemplaires stk "
+                                       "stueck ejemplar ejemplares ej uds unidades units",
+                               labels = "x qty quantity menge anzahl qte quantite cantidad";
+    const std::string isbn = isbn_in(entry),
+                      text = replaced(replaced(replaced(entry, "×", " x "), "→", " to "), "->", " to ");
+    std::vector<std::string> words{"", ""}, numbers, phrases(1);
+    for (std::string_view word : split(text, " \t()[]:;*")) {
+        if (word.ends_with(',') || word.ends_with('.')) word.remove_suffix(1);
+        if (!is_among(word, " - – — • @ = %") && !word.ends_with('%')) words.emplace_back(word);
+    }
+    words.emplace_back();
+    for (std::size_t i = 2; i + 1 < words.size(); ++i) {
+        const std::string word = words[i], before = key_of(words[i - 1]), after = key_of(words[i + 1]),
+                          label = has_cents(words[i - 1]) ? "" : words[i - 2] + ' ' + words[i - 1];
+        const auto [digits, mark] = split_quantity(word);
+        const bool is_number = is_digit(digits[0]), has_mark = is_number && is_currency_mark(words[i + 1]),
+                   leads = i == 2 || words[i - 1] == isbn;
+        if (is_number && word != isbn &&
+            (has_mark || is_currency_mark(mark) || (mark.empty() && has_cents(word)))) {
+            if (is_among(before, "to auf") || (before == "a" && is_currency_mark(words[i - 2])))
+                numbers.clear(); // "from £8.99 to £9.99"
+            if (purpose == Purpose::prices &&
+                !mentions(label,
+                          "was old formerly instead bisher statt alt ancien lieu antes anterior trade net "
+                          "netto cost wholesale ek ht neto"))
+                numbers.push_back(word + (has_mark                         ? words[i + 1]
+                                          : is_currency_mark(words[i - 1]) ? words[i - 1]
+                                                                           : ""));
+            i += has_mark ? 1 : 0;
+        } else if (const bool has_unit = is_among(after, units) || (leads && after == "x");
+                   parse_count(word, 0) && word != isbn && lists_quantities(purpose) &&
+                   (has_unit || (leads && mark == "x") || is_among(before, labels))) {
+            numbers.push_back(digits);
+            if (has_unit) words[++i].clear();
+        } else if (word != isbn) {
+            if (!is_among(key_of(word), labels) &&
+                !is_among(key_of(word),
+                          "isbn isbn13 ean a at each je zu rrp pvp list price less off preis prix precio"))
+                phrases.back() = join({phrases.back(), word}, " ");
+            continue;
+        }
+        phrases.emplace_back();
+    }
+    const std::string title =
+        purpose == Purpose::prices
+            ? ""
+            : std::exchange(*std::ranges::max_element(phrases, {}, &std::string::size), "");
+    return {{isbn}, {numbers.size() == 1 ? numbers[0] : "?"}, {title}, {join(phrases, " ")}};
+}
+
+/// Whether the text has an ISBN and its number.
+bool is_entry(const std::string& text, Purpose purpose) {
+    return !isbn_in(text).empty() && cells_of_entry(text, purpose)[1].text != "?";
+}
+
+/// A header, and a row for each entry with an ISBN. Indented lines continue an entry.
+Rows rows_of_letter(TextReader& text, Purpose purpose) {
+    return [&text, purpose, ahead = next_line(text), first = std::optional<TextRecord>(),
+            has_header = false]() mutable -> std::optional<TextRecord> {
+        if (first || !ahead) return std::exchange(first, std::nullopt);
+        TextRecord row = *ahead;
+        std::string entry = row.cells[0].text;
+        const auto continues = [&](const std::string& line) {
+            return line.find_first_not_of(' ') > entry.find_first_not_of(' ') &&
+                   entry.size() < plain_line_bytes_max && !trimmed(entry).ends_with(':') &&
+                   !is_entry(line, purpose) && (isbn_in(line).empty() || isbn_in(entry).empty());
+        };
+        std::uint64_t last = row.line;
+        for (ahead = next_line(text); ahead && ahead->line == ++last && continues(ahead->cells[0].text);
+             ahead = next_line(text))
+            (entry += ' ') += trimmed(ahead->cells[0].text);
+        row.cells = isbn_in(entry).empty() ? std::vector<Cell>{{std::string(trimmed(entry))}}
+                                           : cells_of_entry(entry, purpose);
+        if (row.cells.size() == 1 || std::exchange(has_header, true)) return row;
+        first = row;
+        row.cells = {{"ISBN"}, {purpose == Purpose::prices ? "Price" : "Qty"}, {"Description"}, {"Notes"}};
+        return row;
+    };
+}
+
+} // namespace
+
+Rows plain_rows(TextReader& text, const CatalogFileOptions& options, std::size_t csv_names) {
+    auto lines = split(text.ahead(), "\r\n");
+    std::erase_if(lines, [](std::string_view line) {
+        return line.find_first_not_of(" -=_") == std::string_view::npos;
+    });
+    lines.resize(std::min(lines.size(), header_rows_max));
+    const auto book =
+        std::ranges::find_if(lines, [](std::string_view line) { return !isbn_in(line).empty(); });
+    if (book == lines.end()) return {};
+    std::size_t names = 0;
+    const std::size_t pieces = Pieces(*book).cells.size();
+    for (auto line = lines.begin(); line != book; ++line)
+        if (Pieces(*line).cells.size() + 1 >= pieces) names = std::max(names, names_in(*line, options));
+    if (names > csv_names)
+        return [&text, &options, names, header = Pieces("")]() mutable {
+            auto row = next_line(text);
+            if (!row) return row;
+            const std::string& line = row->cells[0].text;
+            if (const std::size_t known = names_in(line, options);
+                known >= names || (known > 0 && mentions(line, "isbn ean")))
+                header = Pieces(line);
+            align(*row, header);
+            return row;
+        };
+    const std::string_view above = book == lines.begin() ? "" : trimmed(*(book - 1));
+    const auto is_header = [&](const char* separator) { // of a table with unknown names
+        return split(above, separator).size() > 1 &&
+               split(above, separator).size() == split(*book, separator).size();
+    };
+    const bool is_table =
+        !above.ends_with(':') && !above.ends_with('.') &&
+        (std::ranges::any_of(std::array{",", ";", "\t", "|"}, is_header) || Pieces(above).cells.size() > 1);
+    if (csv_names > 1 || is_table || options.purpose == Purpose::catalogue || !options.columns.empty())
+        return {};
+    const std::string line(*book), below(book + 1 == lines.end() ? "" : *(book + 1));
+    if (!is_entry(line, options.purpose) &&
+        !is_entry(join({std::string(above), line}, " "), options.purpose) &&
+        !is_entry(join({line, below}, " "), options.purpose))
+        return {};
+    return rows_of_letter(text, options.purpose);
+}
+
+} // namespace bookstore::shop::files
