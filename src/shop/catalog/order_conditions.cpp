@@ -56,7 +56,9 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
     case undo_payment:
         if (order.payments.empty() || order.payments.back().method == money_method::stripe)
             return Reason::no_payment;
-        if (order.kept_surplus() > 0) return Reason::surplus_kept;
+        // A later payment has superseded the step that kept the surplus, so that step cannot be undone first.
+        if (order.kept_surplus() > 0 && order.payments.back().amount > shop_debt(order))
+            return Reason::surplus_kept;
         return refuse_if(order.payments.back().amount > order.refundable(), Reason::payment_refunded);
     case ship:
     case cancel:
