@@ -17,7 +17,7 @@ void check_reduction(const shop::Entry& entry, const Ledger::Order& order, const
     const std::vector<std::int64_t>& changes = entry.booking->charges;
     std::int64_t prices = 0, own_fall = 0;
     for (std::size_t i = 0; i < order.placed->lines.size(); ++i) {
-        for (const shop::Line& back : entry.returned) {
+        for (const shop::ReturnedLine& back : entry.returned) {
             if (back.item != order.placed->lines[i].item) continue;
             prices += std::min(back.quantity * order.placed->lines[i].cost, state.charges[i]);
             own_fall -= changes.empty() ? 0 : changes[i];
@@ -116,8 +116,8 @@ void check_single_payment(const shop::Entry& entry, const Ledger::Order& order,
     if (order.placed->payment_id.empty() || !state.staff_money.empty() || state.has_failed_refund ||
         state.is_repriced)
         return;
-    const std::int64_t kept =
-        std::min(above_zero(*order.placed->total - state.refunded() + state.unexplained), price);
+    const std::int64_t kept = std::min(
+        above_zero(*order.placed->total - state.surplus - state.refunded() + state.unexplained), price);
     require(std::abs(state.charged - kept) <= rounding_of(order, state) * std::ssize(state.prices), entry,
             "charges " + std::to_string(state.charged) + " instead of " + std::to_string(kept));
 }
@@ -205,7 +205,7 @@ std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Ord
                                      std::int64_t for_copies) {
     using namespace shop::entry_type;
     const Ledger::OrderState& before = starting_point(entry, order);
-    const std::int64_t paid = sum_of_amounts(state.payments), written_off = write_offs_of(order, state),
+    const std::int64_t paid = state.received(), written_off = write_offs_of(order, state),
                        held = paid - state.refunded() + state.unexplained - state.unsent;
     if (has_mixed_reductions(state) || entry.type == refund_undone || (held < 0 && entry.tax_change) ||
         may_free_kept_money(entry, before, state) || (state.charged_back > 0 && paid > *order.placed->total))
@@ -262,7 +262,7 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
     require(kept == 0 || state.balance() <= state.unexplained || state.has_older_charges, entry,
             "asks for money for returned copies");
     // A write-off forgives only money that has not come.
-    const bool is_overpaid = sum_of_amounts(state.payments) - state.ever_refunded > state.charged;
+    const bool is_overpaid = state.received() - state.ever_refunded > state.charged;
     require(reduced <= state.ever_refunded + state.waived_tax + (is_overpaid ? 0 : written_off), entry,
             "charges less than was agreed");
     require(entry.type != shop::entry_type::order_paid || before.charged > 0 || state.charged == 0 ||
@@ -296,10 +296,13 @@ void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const 
     if (!state.has_older_charges) check_single_payment(entry, order, state, price);
 }
 
-/// A mistake and its undoing leave the account as it was. A shipment has moved no money.
+/// A mistake and its undoing leave the account as it was. A shipment has moved no money, and a surplus may
+/// have been refunded since.
 void check_undoing(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
-    const Ledger::OrderState& former = entry.undone->type == shop::entry_type::order_shipped
-                                           ? order.before(entry)
+    const Ledger::OrderState& before = order.before(entry);
+    const bool is_refunded = state.surplus < before.surplus && before.refunded() > before.received();
+    const Ledger::OrderState& former = entry.undone->type == shop::entry_type::order_shipped || is_refunded
+                                           ? before
                                            : *order.states.at(number(entry.undone->entry) - 1);
     require(state.charges == former.charges && state.charged == former.charged &&
                 state.refunded() == former.refunded(),
@@ -363,6 +366,13 @@ void note_adjustment(const shop::Entry& entry, const Ledger::Order& order, Ledge
     const auto own =
         static_cast<std::size_t>(std::ranges::find(lines, made.item, &shop::SoldLine::item) - lines.begin());
     const std::int64_t lowered = sum_of_amounts(made.lowers);
+    if (made.surplus > 0) {
+        require(made.write_off && made.surplus == -state.balance() && lowered == 0 &&
+                    state.unexplained == 0 && state.unsent == 0,
+                entry, "keeps other money than the surplus");
+        state.surplus += made.surplus;
+        return;
+    }
     if (made.write_off) {
         require(lowered == -made.amount && lowered == state.balance() - state.unexplained, entry,
                 "writes off another amount than is owed");
@@ -515,8 +525,12 @@ void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
 
 } // namespace
 
+std::int64_t Ledger::OrderState::received() const {
+    return sum_of_amounts(payments) - surplus;
+}
+
 std::int64_t Ledger::OrderState::money() const {
-    return sum_of_amounts(payments) - refunded() - charged_back;
+    return received() - refunded() - charged_back;
 }
 
 std::int64_t Ledger::OrderState::balance() const {
@@ -529,6 +543,10 @@ std::int64_t Ledger::Order::price_left(const OrderState& state) const {
     for (const shop::SoldLine& line : placed->lines)
         if (state.returned.contains(line.item)) price -= state.returned.at(line.item) * line.cost;
     return price;
+}
+
+std::int64_t Ledger::Order::kept(const OrderState& state) const {
+    return full_price(*this, state) - price_with_tax_of(*this, state, state);
 }
 
 void Ledger::open_account(const shop::Entry& placed, OrderState& state) {
@@ -563,7 +581,7 @@ void Ledger::book(const shop::Entry& entry, const Order& order, OrderState& stat
                                    ? sum_of_amounts(prices_with(*order.placed, {}))
                                    : *order.placed->total;
     const std::int64_t further_tax =
-        state.payments.empty() ? 0 : above_zero(sum_of_amounts(state.prices) - known);
+        state.received() <= 0 ? 0 : above_zero(sum_of_amounts(state.prices) - known);
     if (state.status == "cancelled")
         state.charged = 0;
     else if (!state.has_account)

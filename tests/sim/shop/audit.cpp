@@ -51,8 +51,8 @@ ctl::ReplicaFacts order_facts(test::StateDisk& disk, const std::vector<shop::Ent
         for (const shop::Entry& entry : entries)
             if (entry.order == order.number) shop::advance(order, entry);
         contents.add_order(number(order.number), record::to_json(order));
-        for (const shop::SoldLine& line : order.lines)
-            contents.copies[number(line.item)] += line.quantity;
+        for (const shop::OrderLine& line : order.lines)
+            if (!line.untracked) contents.copies[number(line.item)] += line.quantity;
         add_entries_for(order.number);
         shop::OrderView shown = as_audit_reads(order);
         shown.version = order.version;

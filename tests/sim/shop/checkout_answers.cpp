@@ -199,7 +199,11 @@ private:
     bool shows_order(const Ledger::Order& order, const Ledger::OrderState& state) const {
         const json::object& shown = sent_.answer;
         std::map<shop::ItemId, std::int64_t> left;
-        for (const json::value& line : shown.at("lines").as_array()) {
+        for (std::int64_t position = 0; const json::value& line : shown.at("lines").as_array()) {
+            // These clients name no price of their own.
+            if (!member_is(line.as_object(), "line", order.placed->checkout ? ++position : 0) ||
+                line.as_object().contains("list_cost"))
+                return false;
             if (!member_is(
                     line.as_object(), "waiting",
                     copies_of(state.waiting, shop::ItemId{line.at("item").to_number<std::uint64_t>()})))
@@ -250,6 +254,8 @@ private:
     }
 
     bool allows_adjustment(const Ledger::Order& order, const Ledger::OrderState& state) const {
+        if (sent_.body.contains("write_off") && state.by_totals && state.balance() < 0 && !seen_.has_upgrade)
+            return state.unexplained == 0 && state.unsent == 0; // the shop keeps the surplus
         if (!state.by_totals || state.status == "cancelled") return false;
         if (sent_.body.contains("write_off")) return state.balance() > state.unexplained && state.charged > 0;
         const std::vector<shop::SoldLine>& lines = order.placed->lines;
@@ -291,7 +297,8 @@ private:
         if (sent_.body.contains("replace")) return state.status != "cancelled";
         if (sent_.kind == undo_payment)
             return state.payments.size() > (order.placed->payment_id.empty() ? 0U : 1U) &&
-                   state.payments.back() <= state.money();
+                   state.payments.back() <= state.money() &&
+                   (state.surplus == 0 || state.payments.back() <= -state.balance());
         if (sent_.kind == correct_tracking) return state.status == "completed";
         if (sent_.kind == invoice) return state.status != "cancelled" || !state.invoices.empty();
         if (sent_.kind == withdraw) return state.status != "cancelled" || state.withdrawn;
@@ -336,12 +343,13 @@ private:
     }
 
     bool fits_accounts() const {
-        std::int64_t money = 0, charged = 0, receivable = 0;
+        std::int64_t money = 0, charged = 0, receivable = 0, surplus = 0;
         std::vector<std::uint64_t> debts, listed;
         for (const auto& [id, order] : ledger_.orders) {
             const Ledger::OrderState* state = order.states.at(entry_);
             if (state == nullptr) continue;
-            money += state->money();
+            money += state->money() + state->surplus;
+            surplus += state->surplus;
             charged += state->charged;
             receivable += state->balance();
             if (state->payment == "unpaid" && state->status != "cancelled" && !state->waits())
@@ -361,7 +369,8 @@ private:
         if (sent_.kind == Exchange::Kind::read_ledger)
             return posted("") == 0 && posted("assets:receivable") == receivable &&
                    posted("assets") == receivable + money + strays["settled"] + strays["unmatched"] &&
-                   posted("income") + posted("liabilities:tax") == -charged - strays["settled"];
+                   posted("income:surplus") == -surplus &&
+                   posted("income") + posted("liabilities:tax") == -charged - surplus - strays["settled"];
         for (const json::value& order : sent_.answer.at("orders").as_array())
             listed.push_back(order.at("order").to_number<std::uint64_t>());
         return listed == debts;

@@ -74,7 +74,7 @@ void take_copies_back(const Entry& entry, const Ledger::Order& order, Ledger::Or
     require(state.status == "cancelled" ? entry.returned.empty()
                                         : state.status == "completed" || entry.booking,
             entry, "does not fit the order's status");
-    for (const shop::Line& line : entry.returned) {
+    for (const shop::ReturnedLine& line : entry.returned) {
         require(line.quantity <= order.left(state)[line.item], entry, "takes back more copies than are left");
         state.returned[line.item] += line.quantity;
     }
@@ -96,6 +96,7 @@ void undo_last_step(const Entry& entry, const Ledger::Order& order, Ledger::Orde
     if (state.status == "open") state.tracking.clear();
     state.returned = former.returned;
     state.unsupplied = former.unsupplied;
+    state.surplus = former.surplus;
     state.named = former.named;
     state.discounts = former.discounts;
     state.written_off = former.written_off;
@@ -155,6 +156,11 @@ std::vector<std::int64_t> tax_added_by(const Entry& made) {
     return made.taxed ? made.taxed->added_tax : std::vector<std::int64_t>();
 }
 
+bool is_counter_sale(const Entry& entry) {
+    return entry.type == entry_type::order_placed && entry.checkout && entry.checkout->sale &&
+           entry.checkout->sale->counter;
+}
+
 std::string_view Ledger::Hold::status_at(std::uint64_t entry) const {
     const auto has = [entry](const Entry* step) { return step != nullptr && number(step->number) <= entry; };
     return has(ordered) ? "ordered" : has(released) ? "expired" : has(made) ? "open" : "";
@@ -181,6 +187,9 @@ const Ledger::Step* Ledger::OrderState::last_step() const {
 
 bool Ledger::Order::is_final(const Step& step, const OrderState& state) const {
     if (step.first->type == entry_type::order_shipped) return false;
+    // A surplus that Stripe has sent back was not kept after all.
+    if (step.first->adjustment && step.first->adjustment->surplus > 0 && state.refunded() > state.received())
+        return false;
     const auto other_refunds = [&](const OrderState& one) {
         std::int64_t sum = 0;
         for (const auto& [id, amount] : one.refunds)
@@ -194,10 +203,10 @@ bool Ledger::Order::is_final(const Step& step, const OrderState& state) const {
     const OrderState& then = *states.at(number(step.first->number));
     // A payment may have been taken back since, unless the former charges have depended on it.
     const std::optional<shop::Purposes>& former = step.first->step->purposes;
-    const bool may_have_less = former && std::ranges::none_of(former->kept, std::identity()) &&
-                               other_refunds(state) == 0 &&
-                               (step.first->step->kind == shop::step_kind::write_off ||
-                                std::ranges::none_of(state.written_off, std::identity()));
+    const bool may_have_less =
+        former && std::ranges::none_of(former->kept, std::identity()) && other_refunds(state) == 0 &&
+        (step.first->step->kind == shop::step_kind::write_off ||
+         (std::ranges::none_of(state.written_off, std::identity()) && state.surplus == 0));
     const std::int64_t more = state.money() + state.refunded() - then.money() - then.refunded();
     return step.at_stripe || facts(state) != facts(then) || more > 0 || (more < 0 && !may_have_less);
 }
@@ -262,9 +271,9 @@ bool Ledger::needs_count(const Step& step, std::uint64_t entry) const {
     const bool was_shipped = orders.at(number(first.order)).before(first).status == "completed";
     return std::ranges::any_of(shelf_work_, [&](const auto& book) {
         const ShelfWork* last = book.second.at(entry);
-        const bool is_lost = was_shipped
-                                 ? std::ranges::count(first.returned, book.first, &shop::Line::item) > 0
-                                 : copies_of(step.shelf, book.first) < 0;
+        const bool is_lost =
+            was_shipped ? std::ranges::count(first.returned, book.first, &shop::ReturnedLine::item) > 0
+                        : copies_of(step.shelf, book.first) < 0;
         return is_lost && last != nullptr && last->restocked > first.number && last->counted < first.number;
     });
 }
@@ -438,7 +447,7 @@ Ledger::ByItem Ledger::move_copies(const Entry& entry, const Order& order, const
             "takes no copy");
     ByItem expected;
     if (state.status == "completed")
-        for (const shop::Line& back : entry.returned)
+        for (const shop::ReturnedLine& back : entry.returned)
             expected[back.item] = back.quantity;
     // A count after the step has corrected the shelf already, but not the number of sold copies.
     for (const auto& [item, added] : entry.undone ? before.steps.at(state.steps.size()).shelf : ByItem()) {

@@ -66,6 +66,7 @@ struct Ledger {
         std::vector<std::int64_t> charges; ///< of the lines and the shipping; empty: only their sum is known
         std::int64_t charged = 0, charged_back = 0, unexplained = 0, invoiced = 0;
         std::vector<std::int64_t> payments;
+        std::int64_t surplus = 0;        ///< the part of them that the shop keeps for nothing
         std::size_t paid_in_full_by = 0; ///< so many of the payments; 0: none has ended the debt
         bool is_corrected_after_payment = false;
         std::vector<std::string> invoices; ///< their numbers
@@ -94,7 +95,9 @@ struct Ledger {
         std::int64_t corrections = 0;     ///< of the customer's data
 
         std::int64_t refunded() const;
-        /// The money that the shop has received and still has.
+        /// The payments without `surplus`.
+        std::int64_t received() const;
+        /// The part of that which the shop still has.
         std::int64_t money() const;
         std::int64_t balance() const;
         bool waits() const;
@@ -107,6 +110,8 @@ struct Ledger {
 
         /// The price of the copies that were not returned, and of the shipping.
         std::int64_t price_left(const OrderState& state) const;
+        /// The money that stays charged for returned copies. Needs `charges`.
+        std::int64_t kept(const OrderState& state) const;
         /// The copies that were not returned.
         ByItem left(const OrderState& state) const;
         /// Its copies on the shop's shelf.
@@ -192,6 +197,8 @@ Ledger::ByItem net_deltas(const shop::Entry& entry);
 std::int64_t copies_of(const Ledger::ByItem& copies, shop::ItemId item);
 /// The tax on top of each line and of the shipping, for a new order or reservation; may be empty.
 std::vector<std::int64_t> tax_added_by(const shop::Entry& made);
+/// Whether it places the order of a sale at the counter. The ledger does not know such orders.
+bool is_counter_sale(const shop::Entry& entry);
 
 /// Throws sim::Failure with `problem` unless `holds`.
 void require(bool holds, const shop::Entry& entry, std::string_view problem);

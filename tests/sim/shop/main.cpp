@@ -9,6 +9,7 @@
 #include <bookstore/base/log.hpp>
 
 #include "sim/mutants.hpp"
+#include "sim/shop/counter.hpp"
 #include "sim/shop/simulation.hpp"
 #include "sim/simulator.hpp"
 
@@ -25,13 +26,14 @@ struct Arguments {
     bool resizing = false;
     bool wrong_clock = false;
     bool preorders = false;
+    bool counter = false;             ///< skips the seeds of other shops
     std::string_view lasting_fault{}; ///< one of shopsim::lasting_faults, or "any"
     std::string_view mutant{};
 };
 
 constexpr auto usage =
     "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] "
-    "[--payments | --preorders] [--resizing | --wrong-clock | --lasting-fault NAME|any] [--trace]"
+    "[--payments | --preorders | --counter] [--resizing | --wrong-clock | --lasting-fault NAME|any] [--trace]"
     " [--mutant NAME | --list-mutants]"
     "\n";
 
@@ -47,6 +49,10 @@ std::optional<Arguments> parse(int argc, char** argv) {
         }
         if (option == "--wrong-clock" || option == "--preorders") {
             (option == "--preorders" ? arguments.preorders : arguments.wrong_clock) = true;
+            continue;
+        }
+        if (option == "--counter") {
+            arguments.counter = true;
             continue;
         }
         if (option == "--list-mutants") sim::list_mutants("shop");
@@ -87,8 +93,9 @@ std::optional<shopsim::LastingFault> lasting_fault_of(std::string_view name, std
 
 int run(const Arguments& arguments) {
     shopsim::Stats total;
-    for (std::uint64_t i = 0; i < arguments.seeds; ++i) {
-        const auto seed = arguments.first + i;
+    for (std::uint64_t i = 0, seed = arguments.first; i < arguments.seeds; ++i, ++seed) {
+        while (arguments.counter && !shopsim::is_counter_seed(seed))
+            ++seed;
         sim::current_seed = seed;
         shopsim::Options setup{.seed = seed,
                                .fault_time = std::chrono::seconds(arguments.virtual_seconds),

@@ -156,6 +156,12 @@ struct Observations {
         bool refused = false; ///< for its total, or for an unlisted book
     };
 
+    /// What the clerks' answered requests must have left.
+    struct Till {
+        std::map<std::uint64_t, std::int64_t> stock;  ///< by id
+        std::map<std::string, std::int64_t> accounts; ///< of the ledger
+    };
+
     /// Entries may be lost that readers have seen: neither group has had all of them.
     bool may_have_gap() const { return short_retention || (catalog_recovered && orders_recovered); }
     /// The shop may lose changes that it has answered, or their keys.
@@ -192,6 +198,8 @@ struct Observations {
     std::uint64_t reads = 0;
     std::uint64_t corrections = 0; ///< successful corrections, stock changes and imports
     std::uint64_t unknown = 0;     ///< operations with an unknown outcome
+
+    std::optional<Till> till; ///< of a shop with a counter
 
     // Shops with a lasting fault.
     std::deque<Visit> visits;

@@ -307,7 +307,10 @@ private:
         const auto left = order.left(*order.states.at(number(entry.number))) | std::views::values;
         const bool has_lines =
             body.contains("lines")
-                ? entry.returned == lines_in(body)
+                ? std::ranges::equal(entry.returned, lines_in(body),
+                                     [](const shop::ReturnedLine& back, const shop::Line& sent) {
+                                         return back == shop::ReturnedLine{sent.item, sent.quantity};
+                                     })
                 : std::ranges::all_of(left, [](std::int64_t copies) { return copies == 0; });
         const bool restocks = body.at("restock").as_bool() && !entry.returned.empty();
         require(has_lines &&

@@ -260,7 +260,7 @@ private:
 void check_prepayments(const Entries& entries, const Ledger& ledger, const Observations& seen) {
     struct Account {
         shop::OrderView view;
-        std::int64_t earned = 0, prepaid = 0;
+        std::int64_t earned = 0, prepaid = 0, surplus = 0;
         bool was_complete = false;
     };
     std::map<shop::OrderNumber, Account> accounts;
@@ -272,11 +272,14 @@ void check_prepayments(const Entries& entries, const Ledger& ledger, const Obser
             account = {.view = shop::OrderView::of(entry.placed()),
                        .was_complete = seen.has_upgrade && number(entry.reservation) < ledger.level_12_from};
         for (const shop::Posting& posting : shop::postings(account.view, entry, false)) {
-            if (posting.account.starts_with("income") || posting.account.starts_with("liabilities:tax"))
+            if (posting.account == "income:surplus")
+                account.surplus -= posting.amount;
+            else if (posting.account.starts_with("income") || posting.account.starts_with("liabilities:tax"))
                 account.earned -= posting.amount;
             if (posting.account == "liabilities:prepayments") account.prepaid -= posting.amount;
         }
         shop::advance(account.view, entry);
+        require(account.surplus == state.surplus, entry, "posts a wrong surplus");
         const bool is_complete = state.status != "cancelled" && !state.waits();
         account.was_complete = account.was_complete || is_complete;
         if (is_complete)
@@ -284,6 +287,26 @@ void check_prepayments(const Entries& entries, const Ledger& ledger, const Obser
         if (!account.was_complete)
             require(account.earned == 0 && (account.prepaid == state.money() || state.money() < 0), entry,
                     "posts a wrong prepayment");
+    }
+}
+
+/// Feature level 13: by itself, the shop sends back all that it owes a customer of Stripe, and no money that
+/// it has kept for returned copies.
+void check_unasked_refunds(const Entries& entries, const Ledger& ledger) {
+    for (const auto& [id, entry] : entries) {
+        if (entry.order == shop::OrderNumber{} ||
+            (entry.reason != "unavailable" && entry.reason != "withdrawn"))
+            continue;
+        const Ledger::Order& order = ledger.orders.at(number(entry.order));
+        const Ledger::OrderState &before = order.before(entry), &state = *order.states.at(id);
+        if (order.placed->payment_id.empty() || !state.staff_money.empty() || state.charged_back > 0 ||
+            state.has_failed_refund)
+            continue;
+        const std::int64_t kept = std::min(order.kept(before), before.money());
+        const std::int64_t stays = state.status == "cancelled" ? state.money() : order.kept(state);
+        const std::int64_t rounding = std::ssize(tax_added_by(*order.placed)); // a cent for each charge
+        require(std::abs(stays - kept) <= rounding && (state.status == "cancelled" || state.balance() == 0),
+                entry, "sends other money back than the shop owes");
     }
 }
 
@@ -332,6 +355,7 @@ Stats Simulation::check_preorders() {
         const Ledger ledger(entries);
         check_shelves(entries, ledger, seen_, replica_checker_.books());
         check_prepayments(entries, ledger, seen_);
+        if (!seen_.has_upgrade && !seen_.may_forget()) check_unasked_refunds(entries, ledger);
         replica_checker_.compare_copies(ledger);
         stats.count_steps(entries);
         replica_checker_.audit(stripe_.get());

@@ -7,6 +7,7 @@
 
 #include <bookstore/shop/book.hpp>
 
+#include "sim/shop/counter.hpp"
 #include "sim/simulator.hpp"
 
 namespace bookstore::shopsim {
@@ -28,11 +29,29 @@ bool matches_pattern(std::string_view pattern, std::string_view path) {
     return pattern == path;
 }
 
+bool has_counter(const Options& options) {
+    return is_counter_seed(options.seed) && !options.payments && !options.preorders && !options.resizing &&
+           !options.wrong_clock && !options.lasting_fault;
+}
+
+/// Clerks repeat a request until it is answered, so their shop keeps its keys and has no quotas.
+Scenario counter_scenario(base::Random& random) {
+    Scenario s = Scenario::draw(random, true, false);
+    s.payments = Payments{};
+    s.config.sale_retention = seconds(86'400);
+    s.config.settings.open_per_client_max = s.config.settings.unpaid_per_client_max = 0;
+    if (s.upgrade) s.upgrade->from_level = 12;
+    return s;
+}
+
 Scenario scenario_for(const Options& options, base::Random& random) {
     if (options.lasting_fault) return Scenario::with(*options.lasting_fault, random);
-    return Scenario::draw(
+    if (has_counter(options)) return counter_scenario(random);
+    Scenario s = Scenario::draw(
         random, options.preorders || options.payments || options.wrong_clock || options.seed % 5 == 0,
         !options.wrong_clock && (options.resizing || options.seed % 10 == 9));
+    if (s.upgrade && s.upgrade->from_level == 11 && options.seed % 2 == 0) s.upgrade->from_level = 12;
+    return s;
 }
 
 } // namespace
@@ -64,8 +83,13 @@ Stats& Stats::operator+=(const Stats& other) {
 void Stats::count_steps(const Entries& entries) {
     using namespace shop::entry_type;
     for (const auto& [id, entry] : entries) {
-        if (entry.type == order_allocated || entry.type == order_deallocated || entry.type == order_reopened)
+        if (entry.type == order_allocated || entry.type == order_deallocated ||
+            entry.type == order_reopened || entry.type == withdrawal_settled ||
+            entry.type == supplier_ordered)
             ++steps[entry.type];
+        if (is_counter_sale(entry)) ++steps["sale at the counter"];
+        if (entry.type == order_returned && !entry.reason.empty()) ++steps["returned as " + entry.reason];
+        if (entry.adjustment && entry.adjustment->surplus > 0) ++steps["kept surplus"];
         if (entry.type == order_cancelled && !entry.reason.empty()) ++steps["cancelled as " + entry.reason];
         if (entry.type == order_placed && !tax_added_by(entry).empty()) ++steps["tax on top"];
         if (entry.undone) ++steps["undone " + entry.undone->step];
@@ -100,6 +124,7 @@ Simulation::Simulation(const Options& options)
     const bool may_have_wrong_clock = !scenario_.resizing && !scenario_.lasting_fault;
     if (options.wrong_clock || (options.seed % 20 == 10 && may_have_wrong_clock)) plan_wrong_clock();
     if (scenario_.payments) add_stripe();
+    if (has_counter(options)) seen_.till.emplace();
     add_hosts();
     if (seen_.wrong_host && one_in(2)) set_wrong_clock();
     choose_former_hosts();
@@ -169,6 +194,25 @@ Stats Simulation::run() {
     const bool changed_among_faults = finished_a_change();
     end_faults();
     if (options_.preorders) return check_preorders();
+    if (seen_.till) {
+        spawn_client([this] { return close_till(*client_context_); });
+        run_until([this] { return clients_running_ == 0; }, recovery_timeout, "the count of the drawer");
+        wait_until_converged();
+        replica_checker_.check(seen_);
+        stats = {.upgraded = scenario_.upgrade.has_value(),
+                 .recovered = seen_.catalog_recovered || seen_.orders_recovered,
+                 .gaps = seen_.may_have_gap() && replica_checker_.was_restored()};
+        if (stats.gaps == 0) {
+            check_sales(replica_checker_.entries(), seen_);
+            replica_checker_.audit(stripe_.get());
+            stats.count_steps(replica_checker_.entries());
+        }
+        if (failure_) throw_failure();
+        for (const SentChange& sent : seen_.changes)
+            if (sent.body.contains("tendered") && sent.call != sent.last_call) ++stats.steps["repeated sale"];
+        count_routes(stats);
+        return stats;
+    }
     read_everything();
     check_shop_id();
     const auto [orders, journal] = replica_checker_.check(seen_);
@@ -232,6 +276,9 @@ void Simulation::open_shop() {
 void Simulation::run_with_faults(Stats& stats) {
     if (options_.preorders) {
         start_preorder_clients();
+    } else if (seen_.till) {
+        for (std::uint64_t number = 1; number <= clerk_count; ++number)
+            spawn_client([this, number] { return run_clerk(*client_context_, number, clients_stopped_); });
     } else if (scenario_.lasting_fault != LastingFault::distant_hosts) { // too slow for the staff's requests
         for (const auto& client : clients_)
             spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
@@ -311,7 +358,7 @@ void Simulation::end_faults() {
     clients_stopped_ = true;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout,
               "the last responses to the clients");
-    stripe_ && !options_.preorders ? settle_payments() : wait_until_converged();
+    stripe_ && !options_.preorders && !seen_.till ? settle_payments() : wait_until_converged();
 }
 
 void Simulation::finish_upgrade() {
@@ -325,7 +372,8 @@ void Simulation::wait_until_converged() {
     const auto all_reported = schedule_.now() + seconds(1); // replicas report their versions periodically
     run_until(
         [this, all_reported] { return schedule_.now() >= all_reported && replica_checker_.converged(); },
-        (options_.preorders ? 5 : 1) * recovery_timeout, // their many mails are tried again, one by one
+        (options_.preorders || seen_.till ? 5 : 1) *
+            recovery_timeout, // their many mails are tried again, one by one
         "all replicas to store the same version of a journal that is all confirmed");
 }
 

@@ -1,0 +1,416 @@
+#include "sim/shop/counter.hpp"
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "sim/shop/catalog_model.hpp"
+
+namespace bookstore::shopsim {
+namespace {
+
+namespace json = boost::json;
+using boost::asio::awaitable;
+using sim::one_in;
+using std::to_string;
+
+class Clerk : private Caller {
+public:
+    Clerk(ClientContext& context, std::uint64_t number)
+        : Caller(context, number), item_(shared_item + number), till_(context.seen.till.value()) {
+        for (const shop::Book& book : shop::default_catalog()) {
+            list_costs_[shop::number(book.id)] = book.cost;
+            till_.stock.emplace(shop::number(book.id), book.stock);
+        }
+    }
+
+    awaitable<void> run(const bool& stopped) {
+        constexpr sim::DurationRange think_time{base::milliseconds(5), base::milliseconds(150)};
+        co_await open_till();
+        while (!stopped) {
+            auto work = random_work();
+            co_await std::move(work);
+            co_await pause(think_time);
+        }
+    }
+
+    awaitable<void> close() {
+        std::map<std::string, std::int64_t> posted;
+        for (std::string after; !context_.seen.may_forget();) {
+            http::Request wanted = make_request(http::Verb::get, "/v1/ledger");
+            if (!after.empty()) wanted.query.emplace_back("after", after);
+            const SentChange page = co_await send(std::move(wanted));
+            for (const json::value& transaction : page.answer.at("transactions").as_array())
+                for (const json::value& posting : transaction.at("postings").as_array())
+                    posted[std::string(posting.at("account").as_string())] += posting.at("amount").as_int64();
+            if (page.answer.at("next").is_null()) break;
+            after = json::serialize(page.answer.at("next"));
+        }
+        for (const auto& [account, amount] : till_.accounts)
+            expect(posted[account] == amount,
+                   account + " has " + to_string(posted[account]) + " instead of " + to_string(amount));
+        for (std::uint64_t item = shared_item; item <= shared_item + clerk_count; ++item) {
+            const SentChange book = co_await read("/v1/books/" + to_string(item));
+            shows(book, 200, members(R"({"/stock":$})", till_.stock[item]));
+        }
+    }
+
+private:
+    static constexpr std::uint64_t shared_item = 1; ///< all clerks sell it
+    static constexpr std::int64_t note = 5'000;     ///< every customer hands it over
+
+    awaitable<void> open_till() {
+        const SentChange saved = co_await change(
+            "/v1/settings", members(R"({"staff_payments":["bank","cash","voucher"]})"), http::Verb::patch);
+        shows(saved, 200);
+        const SentChange card = co_await change(
+            "/v1/books",
+            members(
+                R"({"title":"Card $","topic":"goods","cost":$,"stock":0,"tax_class":"gifts","untracked":true})",
+                number_, note));
+        if (shows(card, 201)) card_ = card.answer.at("id").to_number<std::uint64_t>();
+        list_costs_[card_] = note;
+    }
+
+    awaitable<void> random_work() {
+        const std::int64_t percent = random_number(0, 99);
+        if (percent < 60) return sell();
+        if (percent < 70) return serve_web_order();
+        return percent < 85 ? reorder() : receive_copies();
+    }
+
+    // ---- Sales ----
+
+    /// Notes the copies of each item, and the price of all.
+    json::object random_sale(std::map<std::uint64_t, std::int64_t>& copies, std::int64_t& price) {
+        auto& random = context_.random;
+        json::array lines;
+        const auto scan = [&](std::uint64_t item, std::int64_t quantity, std::optional<std::int64_t> cost) {
+            json::object line = members(R"({"item":$,"quantity":$})", item, quantity);
+            if (cost) line["cost"] = *cost;
+            lines.push_back(std::move(line));
+            if (item != card_) copies[item] += quantity;
+            price += quantity * cost.value_or(list_costs_.at(item));
+        };
+        scan(item_, random_number(1, 3), std::nullopt);
+        if (one_in(random, 3)) scan(item_, 1, random_number(50, 600));
+        if (one_in(random, 2)) scan(shared_item, 1, std::nullopt);
+        if (one_in(random, 2) && card_ != 0) scan(card_, 1, random_number(100, 400));
+        const std::int64_t off = one_in(random, 2) ? random_number(1, 50) : 0;
+        price -= off;
+        json::object sale = members(
+            R"({"discount":{"amount":$},"payments":[{"method":"voucher","amount":$},{"method":"cash"}],"tendered":$})",
+            off, random_number(0, 100), note);
+        sale["lines"] = std::move(lines);
+        return sale;
+    }
+
+    /// The total of an order's lines. `first_is_gift`: the first line has the tax class of the card.
+    std::int64_t total_of_lines(const json::object& order, bool with_tax, bool first_is_gift = false) const {
+        std::int64_t books = 0, gifts = 0;
+        for (const json::value& line : order.at("lines").as_array())
+            (line.at("item") == card_ || (first_is_gift && line.at("line") == 1) ? gifts : books) +=
+                line.at("quantity").as_int64() * line.at("cost").as_int64();
+        return with_tax && context_.seen.tax_on_top ? total_with_tax(books, gifts, 0) : books + gifts;
+    }
+
+    void check_receipt(const SentChange& sale, std::int64_t price, std::int64_t cash) {
+        expect(total_of_lines(sale.answer, false) == price, "a sale has other prices than its request");
+        shows(sale, 201,
+              members(R"({"/status":"completed","/balance":0,"/clerk":"staff","/total":$,"/change":$})",
+                      total_of_lines(sale.answer, true), note - cash));
+        for (std::size_t i = 0; const json::value& line : sale.answer.at("lines").as_array()) {
+            const std::int64_t list_cost = list_costs_[line.at("item").to_number<std::uint64_t>()];
+            const std::string shown = line.at("cost") == list_cost ? "null" : to_string(list_cost);
+            shows(sale, 201,
+                  members(R"({"/lines/$/line":$,"/lines/$/list_cost":)" + shown + "}", i, i + 1, i));
+            ++i;
+        }
+    }
+
+    awaitable<void> sell() {
+        std::map<std::uint64_t, std::int64_t> copies;
+        std::int64_t price = 0;
+        json::object body = random_sale(copies, price);
+        const std::int64_t voucher = body.at("payments").at(0).at("amount").as_int64();
+        const bool lacks_copies = copies[item_] > till_.stock[item_];
+        const SentChange sale = co_await change("/v1/sales", std::move(body));
+        if (lacks_copies || (sale.status == 409 && copies.contains(shared_item))) {
+            const std::uint64_t item = lacks_copies ? item_ : shared_item;
+            shows(sale, 409, members(R"({"/short/0/item":$})", item));
+            const SentChange added =
+                co_await change("/v1/stock-changes", members(R"({"changes":[{"item":$,"delta":9}]})", item));
+            if (shows(added, 200)) till_.stock[item] += 9;
+            co_return;
+        }
+        if (!shows(sale, 201)) co_return;
+        ++context_.seen.corrections; // the shop uses today's level
+        const auto order = sale.answer.at("order").to_number<std::uint64_t>();
+        const std::int64_t total = sale.answer.at("total").as_int64();
+        check_receipt(sale, price, total - voucher);
+        const auto note_sale = [&](std::int64_t sign) {
+            for (const auto& [item, quantity] : copies)
+                till_.stock[item] -= sign * quantity;
+            till_.accounts["assets:voucher"] += sign * voucher;
+            till_.accounts["assets:cash"] += sign * (total - voucher);
+        };
+        note_sale(1);
+        if (one_in(context_.random, 4)) { // a reload
+            const SentChange again = co_await send(request_with_key("/v1/sales", sale));
+            shows(again, 201, members(R"({"/order":$})", order));
+        }
+        const std::string path = "/v1/orders/" + to_string(order);
+        co_await find_elsewhere(path, members(R"({"/status":"completed","/paid":$})", total));
+
+        const std::int64_t percent = random_number(0, 99);
+        if (percent < 30) {
+            const bool is_void = co_await void_sale(path);
+            if (is_void) note_sale(-1);
+        } else if (percent < 60) {
+            co_await take_copy_back(path, sale.answer.at("lines").at(0).at("cost").as_int64());
+        } else if (percent < 75) {
+            const json::object corrected = members(R"({"/lines/0/tax_rate":"19","/balance":$})",
+                                                   total_of_lines(sale.answer, true, true) - total);
+            co_await change_order(path, "/tax-class", members(R"({"line":1,"tax_class":"gifts"})"), 200,
+                                  corrected);
+        }
+    }
+
+    awaitable<bool> void_sale(std::string path) {
+        if (one_in(context_.random, 3)) {
+            const std::uint64_t version = co_await read_version();
+            co_await count(version, true);
+            const SentChange refused = co_await change(path + "/undo", members("{}"));
+            shows(refused, 409);
+            co_return false;
+        }
+        co_await change_order(path, "/undo", members("{}"), 200,
+                              members(R"({"/status":"cancelled","/paid":0,"/balance":0})"));
+        co_return true;
+    }
+
+    /// The shop owes the copy's price, and then pays it or keeps it.
+    awaitable<void> take_copy_back(std::string path, std::int64_t cost) {
+        const SentChange back =
+            co_await change(path + "/returns", members(R"({"lines":[{"line":1}],"refund":"later"})"));
+        if (!shows(back, 201, members(R"({"/lines/0/returned":1,"/flags":["refund_due"]})"))) co_return;
+        ++till_.stock[item_];
+        const std::int64_t owed = -back.answer.at("balance").as_int64();
+        // The lines of one rate share one rounded tax, and the copies of a line its part.
+        expect(context_.seen.tax_on_top ? std::abs(owed - total_with_tax(cost, 0, 0)) <= 2 : owed == cost,
+               "a copy for " + to_string(cost) + " leaves a debt of " + to_string(owed));
+        co_await find_elsewhere(path, members(R"({"/balance":$})", -owed));
+        const json::object settled = members(R"({"/balance":0,"/flags/0":null})");
+        const bool keeps = one_in(context_.random, 2);
+        till_.accounts[keeps ? "income:surplus" : "assets:cash"] -= owed;
+        if (keeps)
+            co_await change_order(path, "/adjustments", members(R"({"write_off":true})"), 201, settled);
+        else
+            co_await change_order(path, "/returns",
+                                  members(R"({"lines":[],"method":"cash","refund":$})", owed), 201, settled);
+    }
+
+    /// A parcel leaves during a count, and its customer withdraws.
+    awaitable<void> serve_web_order() {
+        if (till_.stock[item_] == 0) co_return;
+        const SentChange made = co_await change(
+            "/v1/checkouts", members(R"({"lines":[{"item":$}],"delivery":"pickup","payment":"later",)"
+                                     R"("customer":{"name":"A Reader","email":"reader@mail.example"}})",
+                                     item_));
+        if (!shows(made, 201) || !made.answer.contains("order")) co_return;
+        const std::string path = "/v1/orders/" + json::serialize(made.answer.at("order"));
+        const std::uint64_t version = co_await read_version();
+        const SentChange shipped = co_await change(path + "/shipment", members("{}"));
+        if (shipped.status == 409 && context_.seen.clocks_jump) co_return; // the unpaid order has lapsed
+        shows(shipped, 200);
+        --till_.stock[item_];
+        co_await count(version, false);
+        co_await change_order(path, "/withdrawal", members("{}"), 201,
+                              members(R"({"/flags":["withdrawn"]})"));
+        co_await change_order(path, "/withdrawal/settlement", members("{}"), 200,
+                              members(R"({"/flags/0":null})"));
+    }
+
+    // ---- Stock and supplies ----
+
+    std::string book_path() const { return "/v1/books/" + to_string(item_); }
+
+    awaitable<std::uint64_t> read_version() {
+        const SentChange book = co_await read(book_path());
+        co_return shows(book, 200) ? book.answer.at("version").to_number<std::uint64_t>() : 1;
+    }
+
+    /// `is_current`: no copy has moved since `version`.
+    awaitable<void> count(std::uint64_t version, bool is_current) {
+        const std::int64_t copies = random_number(2, 9);
+        const SentChange counted = co_await change(
+            "/v1/stock-changes",
+            members(R"({"changes":[{"item":$,"counted":$,"version":$}]})", item_, copies, version));
+        if (!is_current) shows(counted, 409, members(R"({"/items":[$]})", item_));
+        if (is_current && shows(counted, 200)) till_.stock[item_] = copies;
+        co_await find_elsewhere(book_path(), members(R"({"/stock":$})", till_.stock[item_]));
+    }
+
+    /// Orders copies, or strikes some off.
+    awaitable<void> reorder() {
+        const std::string path = book_path() + "/supply";
+        if (on_order_ == 0 || one_in(context_.random, 2)) {
+            const std::int64_t copies = random_number(1, 9);
+            on_order_ += copies;
+            const SentChange ordered = co_await change(
+                "/v1/supplier-orders",
+                members(R"({"supplier":"Depot","lines":[{"item":$,"quantity":$}]})", item_, copies));
+            shows(ordered, 201);
+        } else {
+            on_order_ = random_number(0, on_order_ - 1);
+            const json::object patch = members(R"({"on_order":$})", on_order_);
+            const SentChange struck = co_await change(path, patch, http::Verb::patch);
+            shows(struck, 200, members(R"({"/on_order":$})", on_order_));
+        }
+        co_await find_elsewhere(path, members(R"({"/on_order":$})", on_order_));
+    }
+
+    /// Copies that were only found lower no order.
+    awaitable<void> receive_copies() {
+        const std::int64_t copies = random_number(1, 6);
+        json::object body = members(R"({"changes":[{"item":$,"delta":$}]})", item_, copies);
+        if (!one_in(context_.random, 4)) {
+            body["delivery"] = true;
+            on_order_ = std::max<std::int64_t>(on_order_ - copies, 0);
+        }
+        till_.stock[item_] += copies;
+        const SentChange booked = co_await change("/v1/stock-changes", std::move(body));
+        shows(booked, 200, members(R"({"/books/0/stock":$})", till_.stock[item_]));
+        co_await find_elsewhere(book_path() + "/supply", members(R"({"/on_order":$})", on_order_));
+    }
+
+    // ---- Requests ----
+
+    /// Parses `text` with the next number in place of each $.
+    static json::object members(std::string text, auto... numbers) {
+        (text.replace(text.find('$'), 1, to_string(numbers)), ...);
+        return json::parse(text).as_object();
+    }
+
+    /// A recovered catalog may have lost what a clerk knows.
+    void expect(bool holds, const std::string& problem) const {
+        if (!holds && !context_.seen.may_forget())
+            context_.fail("clerk " + to_string(number_) + ": " + problem);
+    }
+
+    /// `wanted` has values by JSON pointer; null stands for a missing one.
+    bool shows(const SentChange& sent, int status, const json::object& wanted = {}) const {
+        const json::value answer = sent.answer;
+        const bool fits = sent.status == status && std::ranges::all_of(wanted, [&](const auto& member) {
+                              boost::system::error_code missing;
+                              const json::value* found = answer.find_pointer(member.key(), missing);
+                              return found == nullptr ? member.value().is_null() : *found == member.value();
+                          });
+        if (!fits)
+            expect(false, json::serialize(sent.body) + " got " + to_string(sent.status) + " " +
+                              json::serialize(answer) + " instead of " + to_string(status) + " " +
+                              json::serialize(wanted));
+        return fits;
+    }
+
+    awaitable<void> find_elsewhere(std::string path, json::object wanted) {
+        const auto look = [&](HostId frontend) -> awaitable<void> {
+            http::Request sent = make_request(http::Verb::get, path);
+            const auto response = co_await request(frontend, std::move(sent));
+            if (!response || response->status == 503) co_return;
+            const SentChange shown{.status = response->status,
+                                   .answer = json::parse(response->body).as_object()};
+            shows(shown, 200, wanted);
+        };
+        co_await read_back(look);
+    }
+
+    /// The answer, and a read at another frontend, must show the order as `wanted`.
+    awaitable<void> change_order(std::string path, std::string step, json::object body, int status,
+                                 json::object wanted) {
+        const SentChange made = co_await change(path + step, std::move(body));
+        shows(made, status, wanted);
+        co_await find_elsewhere(std::move(path), std::move(wanted));
+    }
+
+    static http::Request request_with_key(std::string path, const SentChange& sent,
+                                          http::Verb verb = http::Verb::post) {
+        http::Request keyed = make_request(verb, std::move(path), {}, json::serialize(sent.body));
+        keyed.headers.emplace_back("Idempotency-Key", sent.key);
+        return keyed;
+    }
+
+    awaitable<SentChange> change(std::string path, json::object body, http::Verb verb = http::Verb::post) {
+        const SentChange wanted{.body = std::move(body),
+                                .key = "key-of-the-clerk-" + to_string(number_) + "-" + to_string(++keys_)};
+        SentChange sent = co_await send(request_with_key(std::move(path), wanted, verb));
+        sent.body = wanted.body;
+        sent.key = wanted.key;
+        context_.seen.changes.push_back(sent);
+        co_return sent;
+    }
+
+    awaitable<SentChange> read(std::string path) {
+        return send(make_request(http::Verb::get, std::move(path)));
+    }
+
+    /// After a gap in the journal, the shop may never tell the outcome of a sale.
+    awaitable<SentChange> send(http::Request wanted) {
+        SentChange sent{.call = now()};
+        for (unsigned attempts = 0; attempts < 5 || !context_.seen.may_have_gap(); ++attempts) {
+            sent.last_call = now();
+            const auto response = co_await request(random_frontend(), wanted);
+            if (response && response->status != 503) {
+                if (response->status >= 500) context_.fail(wanted.path + " got " + response->body);
+                sent.returned = now();
+                sent.status = response->status;
+                sent.answer = json::parse(response->body).as_object();
+                break;
+            }
+            co_await pause(retry_pause);
+        }
+        co_return sent;
+    }
+
+    std::uint64_t item_, card_ = 0; ///< its own book, and its untracked item
+    Observations::Till& till_;
+    std::map<std::uint64_t, std::int64_t> list_costs_;
+    std::int64_t on_order_ = 0; ///< of its own book
+};
+
+} // namespace
+
+awaitable<void> run_clerk(ClientContext& context, std::uint64_t number, const bool& stopped) {
+    Clerk clerk(context, number);
+    co_await clerk.run(stopped);
+}
+
+awaitable<void> close_till(ClientContext& context) {
+    Clerk clerk(context, 0);
+    co_await clerk.close();
+}
+
+void check_sales(const Entries& entries, const Observations& seen) {
+    std::set<std::string> keys;
+    for (auto next = entries.begin(); next != entries.end();) {
+        const shop::Entry& placed = (next++)->second;
+        if (!is_counter_sale(placed)) continue;
+        const auto follows = [&](std::string_view type) {
+            return next != entries.end() && next->second.order == placed.order && next->second.type == type;
+        };
+        std::int64_t paid = 0;
+        for (; follows(shop::entry_type::order_paid); ++next)
+            paid += next->second.total.value_or(0);
+        require(paid == placed.total && follows(shop::entry_type::order_shipped), placed,
+                "begins a sale that is not whole");
+        require(keys.insert(placed.key).second, placed, "uses a key again");
+        const auto sent = std::ranges::find(seen.changes, placed.key, &SentChange::key);
+        require(sent != seen.changes.end() && (sent->status == 201 || seen.may_forget()), placed,
+                "belongs to no request, or follows a refusal");
+    }
+    for (const SentChange& sent : seen.changes)
+        if (sent.body.contains("tendered") && sent.status == 201 && !keys.contains(sent.key) &&
+            !seen.may_be_lost(sent.call))
+            throw sim::Failure("the sale with the key " + sent.key + " was answered, and is lost");
+}
+
+} // namespace bookstore::shopsim
