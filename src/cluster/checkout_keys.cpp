@@ -221,6 +221,11 @@ void set_ping_url(Config& config, const std::string& text) {
     config.ping_url = text;
 }
 
+template <std::string Config::* member>
+void set_book_data_url(Config& config, const std::string& text) {
+    if (!text.empty()) config.*member = base_url(text);
+}
+
 constexpr std::string_view link_allowed = "an address that begins with https:// or http://";
 constexpr std::string_view mailbox_allowed = "one address without a name, e.g. shop@books.example";
 using Checkout = CheckoutSettings;
@@ -320,6 +325,13 @@ const std::array checkout_table{
     Key{"webhook", "endpoint", "LINE", "", "", {}, "URL SECRET-FILE, e.g. https://erp.example/hook /etc/bookstored/erp-secret",
         "URL SECRET-FILE: gets each entry of the journal, signed as Standard Webhooks specifies. May be repeated.",
         &set_webhooks},
+
+    Key{"book-data", "url", "URL", "", "", {}, link_allowed,
+        "Where the staff's look-ups find the details of an ISBN: https://openlibrary.org, or a server that answers like it. "
+        "Without it the shop asks nobody.", &set_book_data_url<&Config::book_data_url>},
+    Key{"book-data", "covers-url", "URL", "", "", {}, link_allowed,
+        "Where look-ups find covers, such as https://covers.openlibrary.org. Without it they copy none.",
+        &set_book_data_url<&Config::covers_url>},
 
     Key{"monitor", "ping-url", "URL", "", "", {}, "https://HOST/PATH or http://HOST/PATH, e.g. https://monitor.example/ping/TOKEN",
         "The shop fetches this address about once a minute while it can sell. An outside service raises the alarm when the "

@@ -516,6 +516,7 @@ std::string_view title_of(std::string_view section) {
         {"stripe", "Payment through Stripe"},
         {"mail", "Mail to customers and the staff"},
         {"webhook", "Webhooks"},
+        {"book-data", "Look-ups of books"},
         {"monitor", "An outside monitor"},
         {"unsafe", "For measurements only"},
     };

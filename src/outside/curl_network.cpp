@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <atomic>
+#include <cstring>
 #include <list>
 #include <map>
 #include <mutex>
@@ -9,6 +10,7 @@
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/algorithm/string/trim.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <curl/curl.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -19,6 +21,8 @@
 #include <bookstore/net/endpoint.hpp>
 #include <bookstore/net/promise.hpp>
 #include <bookstore/outside/network.hpp>
+
+#include "outside/public_address.hpp"
 
 namespace bookstore::outside {
 namespace {
@@ -103,6 +107,13 @@ public:
         set(CURLOPT_CONNECTTIMEOUT_MS, long{silence_ms_});
         set(CURLOPT_SOCKOPTFUNCTION, &CurlTransfer::on_http_open);
         set(CURLOPT_SOCKOPTDATA, this);
+        if (request.answer_bytes_max > 0) answer_bytes_max_ = request.answer_bytes_max;
+        if (request.public_only) { // a proxy or a used connection would escape the check
+            set(CURLOPT_PROXY, "");
+            set(CURLOPT_FRESH_CONNECT, 1L);
+            set(CURLOPT_OPENSOCKETFUNCTION, &CurlTransfer::open_if_public);
+            set(CURLOPT_OPENSOCKETDATA, this);
+        }
         append("Expect:");
         for (const auto& [name, value] : request.headers) {
             const std::string line = std::string(name).append(": ").append(value);
@@ -199,6 +210,8 @@ public:
         curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &status);
         const std::string error = error_.front() != '\0' ? error_.data() : curl_easy_strerror(code);
         if (code != CURLE_OK && *stage_ != CallStage::connected) {
+            if (has_private_address_)
+                return {.problem = "the address is in a private network", .cannot_connect = true};
             const bool is_accepted = has_tcp_connection() || code == CURLE_SSL_CONNECT_ERROR;
             const char* late = is_accepted ? "no answer in time" : "cannot connect in time";
             return {.problem = (code == CURLE_ABORTED_BY_CALLBACK ? late : error) +
@@ -209,9 +222,12 @@ public:
         if (code != CURLE_OK) return {.problem = problem_.empty() ? error : problem_};
         curl_off_t wait_s = 0;
         curl_easy_getinfo(handle(), CURLINFO_RETRY_AFTER, &wait_s);
+        char* location = nullptr;
+        curl_easy_getinfo(handle(), CURLINFO_REDIRECT_URL, &location);
         return {.status = static_cast<int>(status),
                 .body = std::move(body_),
-                .retry_after = base::seconds(std::clamp<curl_off_t>(wait_s, 0, 86'400))};
+                .retry_after = base::seconds(std::clamp<curl_off_t>(wait_s, 0, 86'400)),
+                .location = location != nullptr ? location : ""};
     }
 
 private:
@@ -326,6 +342,14 @@ private:
         ::setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &self.silence_ms_, sizeof self.silence_ms_);
         return CURL_SOCKOPT_OK;
     }
+    /// Sees each address of the name, so the name cannot change between the check and the connection.
+    static curl_socket_t open_if_public(void* transfer, curlsocktype, curl_sockaddr* to) {
+        boost::asio::ip::tcp::endpoint server;
+        std::memcpy(server.data(), &to->addr, std::min<std::size_t>(to->addrlen, server.capacity()));
+        if (is_public_address(server.address())) return ::socket(to->family, to->socktype, to->protocol);
+        static_cast<CurlTransfer*>(transfer)->has_private_address_ = true;
+        return CURL_SOCKET_BAD;
+    }
     static int on_open(void* sockets, curl_socket_t socket, curlsocktype) {
         static_cast<Sockets*>(sockets)->insert(socket);
         return CURL_SOCKOPT_OK;
@@ -336,7 +360,7 @@ private:
     }
     static std::size_t on_body(char* data, std::size_t /*one*/, std::size_t size, void* transfer) {
         auto& self = *static_cast<CurlTransfer*>(transfer);
-        if (self.body_.size() + size > Network::body_bytes_max) {
+        if (self.body_.size() + size > self.answer_bytes_max_) {
             self.problem_ = "the answer is too long";
             return 0;
         }
@@ -396,10 +420,10 @@ private:
     cluster::MailSettings server_;
     MailConnections* connections_ = nullptr;
     MailQuirks quirks_;
-    bool is_mail_ = false, may_reuse_ = false;
+    bool is_mail_ = false, may_reuse_ = false, has_private_address_ = false;
     bool greets_next_ = false, refuses_greeting_ = false, offers_challenge_ = false;
     std::string upload_, body_, smtp_refusal_, problem_;
-    std::size_t uploaded_ = 0;
+    std::size_t uploaded_ = 0, answer_bytes_max_ = Network::body_bytes_max;
     std::array<char, CURL_ERROR_SIZE> error_{};
     CurlList list_;                                                                ///< headers or recipients
     std::unique_ptr<CURL, CurlDeleter<curl_easy_cleanup>> easy_{curl_easy_init()}; ///< refers to the others

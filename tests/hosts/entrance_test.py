@@ -87,7 +87,7 @@ class DomainTest(GuideTest):
 
     def open_the_shop(self) -> None:
         set_dns('10.0.0.1')
-        self.follow('Install', DOMAIN, 'EUR', *MAIL_ANSWERS, '')
+        self.follow('Install', DOMAIN, 'EUR', *MAIL_ANSWERS, '', 'none')
         self.start_the_outside()
         self.follow('Without a browser')
         # One client places all orders, and pays for none.

@@ -46,7 +46,7 @@ class Offsite(SellingTest):
         run(HOSTS, 'copy', os.environ['MINIO'], OUTSIDE, '/root/minio', check=True)
         self.start_s3()
         self.open_the_shop()
-        self.follow('Take cards', *[''] * 7, 'sk_test_stand_in', 'whsec_test_stand_in')
+        self.follow('Take cards', *[''] * 7, 'sk_test_stand_in', 'whsec_test_stand_in', 'none')
         on(1, f'{AS_STAFF} settings payments=later payments=stripe')
         on(1, f'{KEYS} bookstorectl setup --offsite={REPOSITORY}')
         password, first = on(1, 'cat /etc/bookstored/offsite-password'), self.restic('list snapshots')

@@ -128,7 +128,7 @@ class OpenAShop(GuideTest):
     def test_from_the_packages_to_a_shipped_order_and_to_three_hosts(self):
         self.boot(3)
         caddyfile = on(1, 'cat /etc/caddy/Caddyfile')
-        link, = re.findall(r'https://\S+/join/\w+', self.follow('Install', DOMAIN, 'EUR', *MAIL_ANSWERS, ''))
+        link, = re.findall(r'https://\S+/join/\w+', self.follow('Install', DOMAIN, 'EUR', *MAIL_ANSWERS, '', 'none'))
         self.assertEqual('403', on(1, "curl -s -o /dev/null -w '%{http_code}' -X POST '127.0.0.1:8080/buy?item=1'"))
         self.start_the_outside()
         on(0, f'ip link set lo up && cd {shlex.quote(str(TOP))}/tests && '
@@ -141,7 +141,7 @@ class OpenAShop(GuideTest):
             self.assertEqual(status, on(1, f"curl -s --cacert {CADDYS_AUTHORITY} -o /dev/null -w '%{{http_code}}' "
                                            f'https://shop.localhost{path}'), path)
 
-        self.follow('Take cards', *[''] * 7, 'sk_test_stand_in', 'whsec_test_stand_in')
+        self.follow('Take cards', *[''] * 7, 'sk_test_stand_in', 'whsec_test_stand_in', 'none')
         self.assertEqual(f'{caddyfile}\nimport /etc/bookstored/*Caddyfile', on(1, 'cat /etc/caddy/Caddyfile'))
         self.assertEqual('', on(1, 'find /var/lib/bookstored -name new-shop'))
         on(1, f'{AS_STAFF} settings payments=later payments=stripe')

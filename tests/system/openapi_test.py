@@ -10,6 +10,7 @@ import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
 from support import http
+from support.open_library import OpenLibrary
 from support.shop import TOP, Shop, wait_until
 from support.stripe import WEBHOOK_SECRET, StripeStandIn, events_of
 
@@ -34,7 +35,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'saveSettings': {'notice': 'Hello'}, 'inviteStaff': {'name': 'packer'}, 'signIn': {'code': 'none'},
           'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}},
           'previewSignIn': {'code': 'none'}, 'mailSignInLink': {'email': 'nobody@books.example'},
-          'quoteSample': {'notice': 'Hello'},
+          'quoteSample': {'notice': 'Hello'}, 'lookUpBook': {'isbn': '9786000000011'},
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'report': 'daily', 'file': ICON,
@@ -85,6 +86,8 @@ REFUSALS = [
     ('getPage', 412, {'If-Match': '"999999"'}),
     ('savePage', 413, dict(body=LARGE * 8)),
     ('savePage', 415, dict(body='a=1', headers=FORM)),
+    *(('lookUpBook', status, dict(body={'isbn': isbn})) for status, isbn in ((404, '9786000000028'), (502, '9786000000035'), (413, LARGE))),
+    ('lookUpBook', 415, dict(body='a=1', headers=FORM)),
     ('getImage', 304, {'If-None-Match': '*'}),
     ('getImage', 404, dict(hash='0' * 64)),
     ('uploadImage', 412, dict(headers={'If-Match': '"1"'})),
@@ -174,6 +177,7 @@ REFUSALS = [
 # The findings need a token only on the public listener (tests/unit/api/staff_test.cpp).
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
            ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
+           ('lookUpBook', 501),     # lookups_test.py
            ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422)}
 
 
@@ -329,6 +333,10 @@ class OpenApi(unittest.TestCase):
         with Shop(catalogs=2, orders=2, frontends=1, settings=SETTINGS, books=BOOKS, credentials=True) as self.shop:
             self.stripe = self.enterContext(StripeStandIn(events=events_of(self.shop)))
             self.shop.arguments += self.stripe.options(self.shop.folder)
+            source = self.enterContext(OpenLibrary())
+            source.add('9786000000011', 'Tides', publishers=['Quay'], publish_date='1999', description='Ebb.')
+            source.answers['/isbn/9786000000035.json'] = 500, b'', {}
+            self.shop.arguments.append(f'--book-data.url={source.url}')
             mail = self.enterContext(socket.socket())     # it refuses connections, so mails stay in the outbox
             mail.bind(('127.0.0.1', 0))
             self.shop.arguments += [f'--mail.server=smtp://127.0.0.1:{mail.getsockname()[1]}', '--mail.from=shop@books.example']

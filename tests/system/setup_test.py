@@ -41,15 +41,17 @@ class Setup(unittest.TestCase):
         self.answer('books.example', status=2)
         self.assertEqual({}, self.files())
         said = self.answer('books.example', 'euro', 'smtp://127.0.0.1:2525', 'shop@books.example', 'shop', 'pass #1',
-                           '', 'sk_test_1', 'whsec_1', '', 'EUR', *[''] * 7)
+                           '', 'sk_test_1', 'whsec_1', 'none', '', 'EUR', *[''] * 8)
         self.assertIn('\nshop.currency = euro: allowed is', said)
         self.assertNotRegex(said, 'pass #1|sk_test_1|whsec_1')
+        self.assertIn('[https://openlibrary.org]: ', said)
         before = self.files()
+        self.assertNotIn('openlibrary', before['bookstored.conf'])
         self.assertEqual('pass #1\n', before['mail-password'])
         self.assertEqual(0o640, (self.folder / 'stripe-key').stat().st_mode & 0o777)
         for line in ('currency = EUR', 'copies-max = 50', 'new-shop-needs-permit = yes'):
             self.assertIn(f'\n{line}\n', before['bookstored.conf'])
-        self.assertIn('Nothing has changed', self.answer(*[''] * 9))
+        self.assertIn('Nothing has changed', self.answer(*[''] * 10))
         self.assertEqual(before, self.files())
 
     def test_it_keeps_a_change_that_was_made_during_its_questions(self) -> None:
@@ -62,7 +64,7 @@ class Setup(unittest.TestCase):
         self.assertEqual(b'Domain', asking.stderr.read(6))
         ctl(*self.command, *MAIL)
         before = self.files()
-        os.write(keyboard, b'\nGBP\n\n\n\x04')
+        os.write(keyboard, b'\nGBP\n\n\n\n\x04')
         self.assertIn(b'has changed meanwhile', asking.stderr.read())
         self.assertEqual(before, self.files())
 
@@ -84,6 +86,14 @@ class Setup(unittest.TestCase):
         ctl(*self.command, '--prices=with-tax', '--withdrawal=yes')
         self.assertIn('Nothing has changed', ctl(*self.command, '--currency=USD'))
         self.assertIn('\nprices = with-tax\nwithdrawal = yes\n', self.config.read_text())
+
+    def test_only_a_new_shop_is_proposed_open_library(self) -> None:
+        self.assertIn('--book-data=none changes that', ctl(*self.command, *BASICS))
+        self.assertIn('\nurl = https://openlibrary.org\ncovers-url = https://covers.openlibrary.org\n',
+                      self.config.read_text())
+        ctl(*self.command, '--book-data=none')
+        ctl(*self.command, *MAIL)
+        self.assertNotIn('openlibrary', self.config.read_text())
 
     def test_a_refusal_changes_nothing(self) -> None:
         self.assertIn('--currency is missing', ctl(*self.command, BASICS[0], status=2))

@@ -46,12 +46,27 @@ constexpr SetupQuestion setup_questions[] = {
     {"stripe-key-file", "stripe.secret-key-file", "Secret key of Stripe, for card payments"},
     {"stripe-webhook-secret-file", "stripe.webhook-secret-file", "Signing secret of the webhook endpoint",
      "stripe.secret-key-file", true},
+    {"book-data", "book-data.url",
+     "Source that fills in books from their ISBNs, such as https://openlibrary.org"},
 };
+
+constexpr std::string_view open_library = "https://openlibrary.org",
+                           open_library_covers = "https://covers.openlibrary.org";
+
+/// Open Library's covers come and go with Open Library.
+void set_book_data_source(SetupFiles& files, std::string_view url) {
+    files.set("book-data.url", url);
+    const std::string covers = files.value("book-data.covers-url");
+    const bool is_open_library = url.substr(0, url.find_last_not_of('/') + 1) == open_library;
+    if (covers.empty() || covers == open_library_covers)
+        files.set("book-data.covers-url", is_open_library ? open_library_covers : "");
+}
 
 void take_setup_answer(SetupFiles& files, const SetupQuestion& question, const std::string& answer) {
     const std::string option(question.option);
     if (answer.empty()) throw UsageError("--" + option + ": must not be empty");
     if (option == "domain") return files.set_domain(answer);
+    if (option == "book-data") return set_book_data_source(files, answer == "none" ? "" : answer);
     if (answer == "none" && !question.is_required) return files.set(question.key, "");
     if (!question.is_secret()) return files.set(question.key, answer);
     files.set_secret(question.key, option.substr(0, option.rfind('-')), answer);
@@ -134,6 +149,12 @@ cluster::Config complete_setup_files(Context& context, SetupFiles& files) {
         });
     const bool lacks_basics = files.is_new() && !(options.has("domain") && options.has("currency"));
     const bool asks = isatty(STDIN_FILENO) != 0 && (lacks_basics || !has_options);
+    if (files.is_new() && !options.has("book-data")) {
+        set_book_data_source(files, open_library);
+        if (!asks)
+            context.err
+                << "The shop asks Open Library for the ISBNs of new books. --book-data=none changes that.\n";
+    }
     for (;;) {
         try {
             take_setup_answers(context, files, asks);
@@ -282,6 +303,7 @@ constexpr CommandOption setup_options[] = {
     {"mail-staff", "ADDRESS", "Gets a note of each order, or none."},
     {"stripe-key-file", "FILE", "Holds Stripe's secret key, or none."},
     {"stripe-webhook-secret-file", "FILE", "Holds the signing secret of Stripe's events."},
+    {"book-data", "URL", "Fills in new books; Open Library in a new shop, or none."},
     {"owner", "NAME", "Prints a link for this owner, also in a later run."},
     {"owner-email", "ADDRESS", "Lets that owner ask for a new link by mail."},
     {"offsite", "REPOSITORY", "Alone: sends the daily backups to this restic\nrepository, or none."},

@@ -135,7 +135,7 @@ std::vector<http::Route> FrontendNode::routes() {
     purchase_routes(routes);
     for (AddRoutes* add : {book_routes, reservation_routes, checkout_routes, order_change_routes,
                            order_list_routes, customer_routes, settings_routes, staff_routes, paper_routes,
-                           mail_routes, image_routes, page_routes, sale_routes, supply_routes})
+                           mail_routes, image_routes, page_routes, sale_routes, supply_routes, lookup_routes})
         add(routes, routes_);
     original_routes(routes, monitor_, cache_);
     pages_.add_routes(routes);
