@@ -267,8 +267,8 @@ class Day(unittest.TestCase):
         folder = self.shop.folder / 'downloads'
         self.office.driver.execute_cdp_cmd('Browser.setDownloadBehavior',
                                            {'behavior': 'allow', 'downloadPath': str(folder)})
-        self.office.go('Back orders')
-        self.office.click('button', 'Download as CSV')
+        self.office.go('Reorder')
+        self.office.click('.reorder .main:not([aria-disabled=true])', 'Ordered')
         text = wait_until(lambda: ''.join(file.read_text('utf-8-sig') for file in folder.glob('*.csv')))
         return [(row['isbn'].replace('-', ''), row['quantity']) for row in csv.DictReader(text.splitlines())]
 

@@ -14,9 +14,9 @@ SIZES = '''return document.fonts.ready.then(() => [document.querySelector('main'
     Math.min(999, ...[...document.querySelectorAll('td:first-child:has(a)')].map(cell => cell.offsetWidth))])'''
 NAME = 'Fördergemeinschaft der Universitätsbibliotheksbenutzenden'
 # The query of each page, and an element that it shows when it has loaded.
-PAGES = {'': '.tiles', 'orders': '.order-list li', 'order=2': '.history li', 'books': '.books', 'waiting': '.awaited',
+PAGES = {'': '.tiles', 'orders': '.order-list li', 'order=2': '.history li', 'books': '.books', 'reorder': '.reorder',
          'book=7': '.movements td'}
-FURTHER_PAGES = {'book=2': '.movements td', 'book=3': '.movements td', 'low': '.books', 'takings': '.best-sellers',
+FURTHER_PAGES = {'book=2': '.movements td', 'book=3': '.movements td', 'takings': '.best-sellers',
                  'invoices': '.empty', 'payments': '.checkouts', 'upload=delivery': '.drop', 'covers': '.drop',
                  **{f'settings={name}': 'fieldset .card' for name in
                     ('details', 'window', 'pages', 'delivery', 'tax', 'payments', 'limits', 'moving', 'staff')}}

@@ -115,7 +115,8 @@ class BackOffice(unittest.TestCase):
         office.click(BOOK, 'Save the count')
         office.find('.notice', 'The count is saved: 3 copies of 2 books.')
 
-        office.go('Running out')
+        office.go('Books')
+        office.type('[type=search]', codes[0])
         office.click('.books a', 'Almanac 1')
         office.find('.movements tbody tr', 'Count')
         movements = [[cell.text.split('\n')[0] for cell in row.find_elements('css selector', 'td')]

@@ -58,13 +58,21 @@ bool passes_filters(const Query& query, const StoredBook& book) {
            (query.author.empty() || has_author(book, query.author));
 }
 
+/// Also with the two or five digits of the second barcode, which some scanners append.
+std::optional<std::string> scanned_isbn(std::string_view text) {
+    std::string code(text);
+    std::erase_if(code, [](char c) { return c == '-' || c == ' '; });
+    if ((code.size() == 15 || code.size() == 18) && base::parse_unsigned(code)) code.resize(13);
+    return shop::parse_isbn(code);
+}
+
 /// "ISBN-13: 978-0-14-143958-7", or an ISBN among other words.
 std::optional<std::string> isbn_among(std::string_view words) {
     for (std::size_t at = 0; at < words.size(); ++at) {
         if (at > 0 && words[at - 1] >= '0' && words[at - 1] <= '9') continue;
         const std::string_view rest = words.substr(at);
         for (const std::string_view part : {rest, rest.substr(0, rest.find_first_not_of("0123456789-xX"))})
-            if (auto isbn = shop::parse_isbn(part)) return isbn;
+            if (auto isbn = scanned_isbn(part)) return isbn;
     }
     return std::nullopt;
 }
@@ -191,7 +199,7 @@ private:
         if (!query_.words) return found;
         // The SKU of a used copy often contains its ISBN.
         const bool has_other_words = query_.sort == Sort::relevance && book_with_sku() == nullptr;
-        if (const auto isbn = has_other_words ? isbn_among(*query_.words) : shop::parse_isbn(*query_.words))
+        if (const auto isbn = has_other_words ? isbn_among(*query_.words) : scanned_isbn(*query_.words))
             for (const StoredBook* book : state_.with_isbn(*isbn))
                 if (book->unlisted == query_.unlisted) found.push_back({book});
         return found;

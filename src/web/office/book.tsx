@@ -1,22 +1,25 @@
 /** The page of one book, and that of a new one. */
-import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
+import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
 import {Cover, is_uploaded} from '../common/cover';
 import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
 import {DraftId, begin_with_isbn, change_draft,  change_stock, discard, edited_fields, give_up, save, set_listed, set_report, type_into, useDraft} from './drafts';
-import {FieldName, is_day, shown_value, text_of} from './fields';
+import {FieldName, Texts, is_day, shown_value, text_of} from './fields';
 import {ImageButtons} from './images';
+import {detail_names, look_up, useLookups} from './lookups';
 import {Movements} from './movements';
-import {count_text, parse_copies} from './numbers';
+import {LookupNews} from './new_books';
+import {count_text, parse_copies, parse_isbn} from './numbers';
 import {Confirm} from './order_parts';
-import {Card, Explained, Field, HiddenCovers, PageHead, TopicList} from './parts';
+import {Card, Explained, Field, HiddenCovers, PageHead, Switch, TopicList, focus_scanner} from './parts';
+import {SupplyCard} from './reorder';
 import {has_adjustments, useShop} from './shop';
 import {t} from './texts';
 import {PutAside, TakeQuestion} from './waiting';
 
-const input_modes = {cost: 'decimal', stock: 'numeric', orderable: 'numeric', cover: 'url'} as const;
+const input_modes = {cost: 'decimal', stock: 'numeric', orderable: 'numeric', minimum: 'numeric', cover: 'url'} as const;
 
 /** A scanner ends an ISBN or a SKU with Enter, which must not save the form. */
 const ignore_enter = (event: KeyboardEvent) => { if (event.key === 'Enter') event.preventDefault(); };
@@ -51,25 +54,74 @@ function Arrival({text, problem, locked, change}: {text: string; problem?: strin
     );
 }
 
-function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; with_stock?: boolean}) {
+/** Looks the form's ISBN up, and fills the empty fields. A look-up of another ISBN replaces what the former one has filled in. */
+function useCompletion(id: DraftId, book: Book | undefined, text: (name: FieldName) => string, locked: boolean) {
+    const [asked, setAsked] = useState<{isbn: string; is_pressed: boolean}>(), filled = useRef<Texts>({});
+    const lookups = useLookups(), lookup = asked && asked.isbn === parse_isbn(text('isbn')) ? lookups(asked.isbn) : {};
+    useEffect(() => {
+        if (locked || lookup.state === 'asking' || (!lookup.details && !lookup.state)) return;
+        for (const name of detail_names.filter(one => ['', filled.current[one]].includes(text(one).trim())))
+            type_into(id, book, name, filled.current[name] = text_of(lookup.details, name));
+    }, [asked, lookup.details, lookup.state]);
+    const ask = (typed: string, is_pressed: boolean) => {
+        const isbn = parse_isbn(typed);
+        if (!isbn) return;
+        look_up(isbn, is_pressed);
+        setAsked({isbn, is_pressed});
+    };
+    const has_nothing = lookup.details && !lookup.state && !Object.values(filled.current).some(Boolean) && !detail_names.some(name => !text(name) && lookup.details![name]);
+    const news = lookup.state === 'no_source' ? asked?.is_pressed && <p class="small" role="status">{t.lookups.no_source}</p>
+        : has_nothing && !lookup.details!.incomplete ? <p class="small" role="status">{t.lookups.nothing_new}</p> : <LookupNews lookup={lookup} again={() => ask(text('isbn'), true)} />;
+    return {ask, news};
+}
+
+function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: Book; with_stock?: boolean; scanned?: string | null}) {
     const {draft, report} = useDraft(id);
     const text = (name: FieldName) => draft.typed[name] ?? text_of(draft.base ?? book, name);
     const shop = useShop(), classes = shop?.checkout?.tax_classes ?? [];
     const is_class_unknown = classes.length > 0 && !['', ...classes].some(known => known.toLowerCase() === text('tax_class').trim().toLowerCase());
     const is_edited = edited_fields(draft).length > 0;
     useEffect(() => { if (report.invalid) document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(); }, [report.invalid]);
+    const is_new = id === 'new', locked = Boolean(draft.sent), is_untracked = Boolean(text('untracked'));
+    const {ask, news} = useCompletion(id, book, text, locked);
+    useEffect(() => { if (scanned) ask(scanned, false); }, []);
+    const on_isbn_key = (event: KeyboardEvent) => {
+        ignore_enter(event);
+        if (event.key !== 'Enter' || !is_new) return;
+        const input = event.currentTarget as HTMLInputElement;
+        ask(input.value, false);
+        input.select(); // the next scan replaces it
+    };
+    const completion = (
+        <>
+            {parse_isbn(text('isbn')) && detail_names.some(name => !text(name).trim()) && (
+                <p><button type="button" class="button" disabled={locked} onClick={() => ask(text('isbn'), true)}>{t.lookups.complete}</button></p>
+            )}
+            {news}
+        </>
+    );
+    const tick = (name: 'counter_only' | 'untracked', on: boolean) => {
+        if (locked) return;
+        type_into(id, book, name, on ? 'true' : '');
+        // An untracked item is always for the counter only, and has no copies.
+        if (on === (name === 'untracked')) type_into(id, book, on ? 'counter_only' : 'untracked', on ? 'true' : '');
+        if (on && name === 'untracked' && is_new) for (const copies of ['stock', 'minimum', 'orderable'] as const) type_into(id, book, copies, '');
+    };
     const field = (name: FieldName) => (
         <Field name={name} label={t.fields[name]} value={text(name)} change={typed => type_into(id, book, name, typed)}
             hint={t.hints[name]} problem={report.invalid?.[name]} locked={Boolean(draft.sent)}
             lines={name === 'description' ? 5 : undefined} list={name === 'topic' ? 'topics' : name === 'tax_class' ? 'tax-classes' : undefined}
-            inputMode={input_modes[name as keyof typeof input_modes]} onKeyDown={name === 'isbn' || name === 'sku' ? ignore_enter : undefined} />
+            inputMode={input_modes[name as keyof typeof input_modes]} onKeyDown={name === 'isbn' ? on_isbn_key : name === 'sku' ? ignore_enter : undefined}
+            data-scanner={name === 'isbn' && is_new ? '' : undefined} />
     );
     return (
         <form class="stack book-form" onSubmit={event => { event.preventDefault(); save(id); }}>
             <Card>
+                {is_new && field('isbn')}
+                {completion}
                 {field('title')}
                 {field('authors')}
-                <div class="row">{field('topic')}{field('cost')}{with_stock && field('stock')}</div>
+                <div class="row">{field('topic')}{field('cost')}{with_stock && !is_untracked && field('stock')}</div>
                 {field('description')}
             </Card>
             <Card>
@@ -82,7 +134,7 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
                 </div>
                 <HiddenCovers covers={[text('cover')]} />
             </Card>
-            {has_adjustments(shop) && (
+            {has_adjustments(shop) && !is_untracked && (
                 <Card title={t.waiting.offer}>
                     {field('orderable')}
                     <Arrival text={text('arrives')} problem={report.invalid?.arrives} locked={Boolean(draft.sent)} change={typed => type_into(id, book, 'arrives', typed)} />
@@ -90,12 +142,18 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
                 </Card>
             )}
             <Card title={t.edition}>
-                <div class="row">{field('isbn')}{field('variant')}</div>
+                <div class="row">{!is_new && field('isbn')}{field('variant')}</div>
                 <div class="row">{field('sku')}{field('condition')}</div>
                 <div class="row">{field('publisher')}{field('published')}</div>
                 {field('tax_class')}
                 <datalist id="tax-classes">{classes.map(name => <option key={name} value={name} />)}</datalist>
                 {is_class_unknown && <Notice kind="warn">{t.unknown_tax_class(classes.join(', '))}</Notice>}
+            </Card>
+            {is_new && !is_untracked && <Card title={t.reorder.title}><div class="row">{field('supplier')}{field('minimum')}</div></Card>}
+            <Card>
+                {(['counter_only', 'untracked'] as const).map(name => (
+                    <Switch key={name} name={name} label={t.fields[name]} hint={t.hints[name]!} checked={Boolean(text(name))} change={on => tick(name, on)} />
+                ))}
             </Card>
             <TopicList />
             <div class={is_edited || report.action === 'save' ? 'save-bar floating' : 'save-bar'}>
@@ -162,7 +220,7 @@ function Listing({book}: {book: Book}) {
                 <Cover {...book} />
                 <div role="status">
                     <p><span class={is_listed ? 'pill good' : 'pill warn'}>{is_listed ? t.listed : t.unlisted}</span></p>
-                    <p class="soft small">{is_listed ? t.listed_hint : t.unlisted_hint}</p>
+                    <p class="soft small">{!is_listed ? t.unlisted_hint : book.counter_only ? t.hints['counter_only'] : t.listed_hint}</p>
                 </div>
             </div>
             <button type="button" class="button" aria-disabled={Boolean(draft.sent)} onClick={() => set_listed(book.id, !is_listed)}>{is_listed ? t.unlist : t.relist}</button>
@@ -180,12 +238,15 @@ export function BookPage({id}: {id: number}) {
     if (!book) return trouble ? <Notice kind="warn">{t.trouble}</Notice> : null;
     return (
         <>
-            <PageHead title={book.title} hint={`${t.book_number(book.id)} · ${t.copies(book.stock, count_text(book.stock))}`}>
-                <a class="button" href={`./${link({book: book.id})}`} target="_blank">{t.view_in_shop}</a>
+            <PageHead title={book.title} hint={`${t.book_number(book.id)} · ${book.untracked ? t.fields.untracked : t.copies(book.stock, count_text(book.stock))}`}>
+                {!book.counter_only && <a class="button" href={`./${link({book: book.id})}`} target="_blank">{t.view_in_shop}</a>}
             </PageHead>
             <div class="columns">
                 <BookForm id={id} book={book} />
-                <div class="stack"><Listing book={book} /><Awaited book={book} /><Stock book={book} />{report.action === 'stock' && <PutAside />}</div>
+                <div class="stack">
+                    <Listing book={book} /><Awaited book={book} />
+                    {!book.untracked && <><Stock book={book} />{report.action === 'stock' && <PutAside />}<SupplyCard book={book} /></>}
+                </div>
                 <Movements book={book} />
             </div>
         </>
@@ -198,6 +259,7 @@ export function NewBookPage({isbn, from}: {isbn: string | null; from?: string}) 
     const [earlier] = useState(report); // of a book that was added while another page was shown
     useLayoutEffect(() => {
         if (isbn) begin_with_isbn(isbn);
+        else focus_scanner();
         if (from) type_into('new', undefined, 'stock', '');
         set_report('new', {});
     }, []);
@@ -208,5 +270,5 @@ export function NewBookPage({isbn, from}: {isbn: string | null; from?: string}) 
         go(from ? `?${from}` : link({book: report.book.id}), {replace: true});
         scrollTo(0, 0);
     }, [report]);
-    return <div class="narrow"><PageHead title={t.add_book} hint={t.add_hint} /><BookForm id="new" with_stock={!from} /></div>;
+    return <div class="narrow"><PageHead title={t.add_book} hint={t.add_hint} /><BookForm id="new" with_stock={!from} scanned={isbn} /></div>;
 }

@@ -1,4 +1,4 @@
-/** Lists of books: all, those that a search finds, and those that are running out. */
+/** Lists of books: all, and those that a search finds. */
 import {ComponentChildren} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import type {Book} from '../common/api';
@@ -13,7 +13,6 @@ import {t} from './texts';
 
 const page_books = 50;
 const search_pause_ms = 150;
-const stock_limits = [0, 1, 2, 5, 10, 20];
 const usual_stock_limit = 2;
 
 /** A look-up by ISBN finds unlisted books, too. It takes no other parameter. */
@@ -44,7 +43,8 @@ function BookTable({filter, empty}: {filter: Record<string, string>; empty: Comp
                                 <td class="wide soft">{book.topic}</td>
                                 <td class="amount">{price(book.cost)}</td>
                                 <td class="amount">
-                                    <span class={book.stock === 0 ? 'pill bad' : book.stock <= usual_stock_limit ? 'pill warn' : 'plain'}>{count_text(book.stock)}</span>
+                                    {book.untracked ? <span class="plain">–</span>
+                                        : <span class={book.stock === 0 ? 'pill bad' : book.stock <= usual_stock_limit ? 'pill warn' : 'plain'}>{count_text(book.stock)}</span>}
                                     {book.waiting ? <p class="soft small wide">{t.waiting.awaited(count_text(book.waiting))}</p> : null}
                                 </td>
                             </tr>
@@ -92,25 +92,11 @@ export function BooksPage({words, unlisted}: {words: string; unlisted: boolean})
                     <Search words={words} unlisted={unlisted} />
                     <div class="tabs">
                         <a href={list_link(words, false)} aria-current={!unlisted}>{t.listed}</a>
-                        <a href={list_link(words, true)} aria-current={unlisted}>{t.unlisted}</a>
+                        <a href={list_link(words, true)} aria-current={unlisted}>{t.not_online}</a>
                     </div>
                 </div>
                 <BookTable filter={isbn ? {isbn} : {...order, ...unlisted && {listed: 'false'}}} empty={empty} />
             </section>
-        </>
-    );
-}
-
-export function RunningOutPage({chosen}: {chosen: string}) {
-    const limit = stock_limits.find(count => String(count) === chosen) ?? usual_stock_limit;
-    return (
-        <>
-            <PageHead title={t.running_out} hint={t.running_out_hint}>
-                <select class="field" aria-label={t.fields.stock} value={limit} onChange={event => go(link({low: event.currentTarget.value}), {replace: true})}>
-                    {stock_limits.map(count => <option key={count} value={count}>{t.at_most(count)}</option>)}
-                </select>
-            </PageHead>
-            <section class="card"><BookTable filter={{stock_max: String(limit), sort: 'title'}} empty={<p>{t.none_running_out}</p>} /></section>
         </>
     );
 }

@@ -6,20 +6,21 @@ import {parse_copies, parse_isbn, parse_price, price_text} from './numbers';
 import {day_text, today} from './shop';
 import {t} from './texts';
 
-export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'condition', 'sku', 'publisher', 'published', 'description', 'cover', 'tax_class', 'orderable', 'arrives'] as const;
+export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'condition', 'sku', 'publisher', 'published', 'description', 'cover', 'tax_class', 'orderable', 'arrives',
+    'supplier', 'minimum', 'counter_only', 'untracked'] as const;
 export type FieldName = typeof field_names[number];
 export type Texts = Partial<Record<FieldName, string>>;
 
 /** The shop's limits, in bytes of UTF-8. */
 export const sku_bytes_max = 64;
 const bytes_max: Partial<Record<FieldName, number>> =
-    {title: 500, authors: 2000, topic: 100, variant: 100, condition: 100, sku: sku_bytes_max, publisher: 200, description: 20_000, cover: 500, tax_class: 50};
+    {title: 500, authors: 2000, topic: 100, variant: 100, condition: 100, sku: sku_bytes_max, publisher: 200, description: 20_000, cover: 500, tax_class: 50, supplier: 200};
 const required: FieldName[] = ['title', 'topic', 'cost'];
 
 export const byte_count = (text: string) => new TextEncoder().encode(text).length;
 
 /** Semicolons separate the authors, because a name may have a comma. */
-export function text_of(book: Partial<Book> | undefined, name: FieldName): string {
+export function text_of(book: Partial<Book & {supplier: string; minimum: number}> | undefined, name: FieldName): string {
     if (name === 'cost') return book?.cost === undefined ? '' : price_text(book.cost);
     return name === 'authors' ? book?.authors?.join('; ') ?? '' : String(book?.[name] ?? '');
 }
@@ -53,6 +54,7 @@ function parse_arrival(text: string) {
 /** A member for reading, e.g. in a comparison. */
 export function shown_value(book: Partial<Book>, member: string) {
     if (member === 'listed') return book.listed === false ? t.no : t.yes;
+    if (member === 'counter_only' || member === 'untracked') return book[member] ? t.yes : t.no;
     if (member === 'cost' && book.cost !== undefined) return price(book.cost);
     if (member === 'arrives') return arrival_text(book.arrives);
     const text = text_of(book, member as FieldName);
@@ -67,11 +69,12 @@ export function parse_field(name: FieldName, typed: string): {value?: unknown; p
     if (byte_count(text) > (bytes_max[name] ?? Infinity)) return {problem: t.too_long};
     switch (name) {
         case 'cost': return checked(parse_price(text), t.bad_price(text, price_text(1250)));
-        case 'stock': case 'orderable': return checked(parse_copies(text), t.bad_copies(text));
+        case 'stock': case 'orderable': case 'minimum': return checked(parse_copies(text), t.bad_copies(text));
         case 'arrives': return checked(parse_arrival(text), t.waiting.bad_arrival);
         case 'isbn': return checked(parse_isbn(text), t.bad_isbn);
         case 'published': return checked(/^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.exec(text)?.[0], t.bad_date);
         case 'cover': return checked(is_uploaded(text) ? text : /^https?:\/\/\S+$/.exec(text)?.[0], t.bad_address);
+        case 'counter_only': case 'untracked': return {value: true};
         case 'authors': return {value: text.split(';').map(author => author.trim()).filter(Boolean)};
         default: return {value: text};
     }

@@ -8,6 +8,7 @@ import {Options, Refusal} from '../common/request';
 import {go, link} from '../common/route';
 import {prices_in} from '../common/settings';
 import {stored} from '../common/signal';
+import {with_embargoes} from './embargo';
 import {OrderLinks, Pills, Trouble, delivery_text, is_plain, sums_text, useFresh} from './order_parts';
 import {More, PageHead} from './parts';
 import {usePlace, useSteps} from './place';
@@ -21,6 +22,7 @@ const page_orders = 50;
 const step_requests_max = 10;
 /** The shop answers with at most so many payments at a time. */
 const page_payments = 1000;
+const held_links_max = 10;
 const refresh_ms = 30_000;
 
 /** The shop has an index for each of these. */
@@ -47,16 +49,18 @@ const flagged: Filter = {flagged: 'true', sort: 'newest'};
 /** A mail server that is down flags every new order, so the others are looked for further back. */
 const flagged_steps = 10, mail_rows_max = 3;
 
-export interface Found { orders: Order[]; has_more: boolean }
+/** `held`: the orders that are left out of a list for packing, because one of their books is not out yet. */
+export interface Found { orders: Order[]; has_more: boolean; held?: Order[] }
 
 /** Reads `steps` times as much as a list shows at first. A page of the shop may be short or empty although more follow. */
 async function read_orders(query: Filter, steps: number, options: Options): Promise<Found> {
-    const orders: Order[] = [];
+    const orders: Order[] = [], held: Order[] = [];
     const parameters = new URLSearchParams({...query, limit: String(page_orders)});
     for (let requests = 1; ; ++requests) {
         const page = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${parameters}`, options);
-        orders.push(...page.orders);
-        if (page.next === null || orders.length >= steps * page_orders || requests >= steps * step_requests_max) return {orders, has_more: page.next !== null};
+        if (query !== tabs.pack) orders.push(...page.orders);
+        else for (const order of await with_embargoes(page.orders)) (order.out_on ? held : orders).push(order);
+        if (page.next === null || orders.length >= steps * page_orders || requests >= steps * step_requests_max) return {orders, held, has_more: page.next !== null};
         parameters.set('after', String(page.next));
     }
 }
@@ -161,6 +165,7 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
     return (
         <>
             <Trouble {...answer} />
+            {found?.held?.length ? <Notice kind="info"><p>{t.embargo.held(found.held.length)} <OrderLinks orders={found.held.slice(0, held_links_max).map(({order}) => order)} />{found.held.length > held_links_max && ', …'}</p></Notice> : null}
             {found && selects && <SelectionBar found={found} />}
             {found?.orders.length === 0 && <div class="empty"><p>{found.has_more ? t.orders.none_yet : words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
             {found && <Rows orders={found.orders} shop={shop} debts={debts} selects={selects} />}
@@ -229,7 +234,7 @@ export function OrdersPage({chosen, words, shop}: {chosen: string; words: string
         <>
             <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
                 {(shop.checkout?.payments.includes('stripe') || shop.checkout?.payments.length === 0) && <a class="button" href="?payments">{t.payments.title}</a>}
-                {tab === 'books' && <a class="button" href="?waiting">{t.waiting.for_supplier}</a>}
+                {tab === 'books' && <a class="button" href="?reorder">{t.reorder.title}</a>}
                 {tab === 'pack' && <a class="button" href={link({orders: tab, print: 'slips'})}>{t.papers.all_slips}</a>}
                 {shop.checkout?.accounts && <a class="button main" href={link({order: 'new'})}>{t.orders.entering.title}</a>}
             </PageHead>

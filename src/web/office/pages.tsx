@@ -2,7 +2,7 @@
 import {useEffect} from 'preact/hooks';
 import {Notice} from '../common/parts';
 import {signal} from '../common/signal';
-import {BooksPage, RunningOutPage} from './books';
+import {BooksPage} from './books';
 import {CounterPage} from './counter';
 import {Health} from './findings';
 import {Guide} from './guide';
@@ -10,9 +10,9 @@ import {OrdersPage} from './orders';
 import {scan_lists} from './scans';
 import type {Shop} from './shop';
 import {StockPage} from './stock_page';
+import './supplier_order';
 import {t} from './texts';
 import {LockOutWarning, TodayPage} from './today';
-import {WaitingPage} from './waiting';
 
 /** `shop` is undefined until it has loaded. `person` is the name of the person who has signed in. */
 interface Visit { query: URLSearchParams; shop?: Shop; is_owner: boolean; person?: string }
@@ -65,6 +65,8 @@ function show_new_book({query}: Visit) {
 
 const show_books = ({query}: Visit) => <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')} />;
 
+const show_reorder = () => rare(({ReorderPage}) => <ReorderPage />);
+
 /** In the order of the menu. */
 export const pages: Page[] = [
     {parameter: '', menu: {label: t.today.title, icon: 'M4 11l8-7 8 7v9h-5v-6H9v6H4z'}, show: show_today},
@@ -82,11 +84,10 @@ export const pages: Page[] = [
     {parameter: 'new', under: 'books', show: show_new_book},
     {parameter: 'delivery', menu: {label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
         show: () => <StockPage key="delivery" list={scan_lists.delivery} />},
-    {parameter: 'waiting', menu: {label: t.waiting.title, icon: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18M12 7v5l3 2'}, show: () => <WaitingPage />},
+    {parameter: 'reorder', menu: {label: t.reorder.title, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'}, show: show_reorder},
+    ...['low', 'waiting'].map(parameter => ({parameter, under: 'reorder', show: show_reorder})), // the addresses of earlier releases
     {parameter: 'count', menu: {label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
         show: () => <StockPage key="count" list={scan_lists.count} />},
-    {parameter: 'low', menu: {label: t.running_out, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'},
-        show: ({query}) => <RunningOutPage chosen={query.get('low')!} />},
     {parameter: 'upload', menu: {label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
         show: ({query}) => rare(({UploadPage}) => <UploadPage chosen={query.get('upload')!} />)},
     {parameter: 'covers', under: 'upload', show: ({is_owner}) => rare(({CoversPage}) => <CoversPage is_owner={is_owner} />)},

@@ -8,6 +8,7 @@ export {OrderPage} from './order';
 export {PackingPage, PackingPapers} from './packing_page';
 export {PaperPage, SlipsPage} from './papers';
 export {PaymentsPage} from './payments';
+export {ReorderPage} from './reorder';
 export {SettingsPage} from './settings';
 export {TakingsPage} from './takings';
 export {UploadPage} from './uploading';

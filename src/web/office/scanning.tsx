@@ -9,6 +9,7 @@ import {Notice} from '../common/parts';
 import {link} from '../common/route';
 import {price} from '../common/settings';
 import {is_special_copy} from './codes';
+import {NewBook, NewBooks} from './new_books';
 import {parse_copies, parse_isbn, split_scan} from './numbers';
 import {BookName, Explained, focus_scanner} from './parts';
 import {Line, ScanList, StockList, book_of, is_mistyped, scan_lists} from './scans';
@@ -19,6 +20,8 @@ import {t} from './texts';
 const typing_pause_ms = 300;
 /** Shorter numbers are titles, such as 1984. */
 const is_barcode = (text: string) => /^[\d -]{8,}x?$/i.test(text);
+
+const adds_books = (list: ScanList) => list === scan_lists.delivery || list === scan_lists.order;
 
 /** The shop lacks this barcode, which is no misread ISBN. */
 const is_addable = ({code, books}: Line) => books?.length === 0 && (parse_isbn(code) !== undefined || /^(?!\d{10}$|97[89]\d{10})\d{8,18}$/.test(code));
@@ -124,7 +127,7 @@ function Question({list, line, adding}: ListProps & {line: Line}) {
     return (
         <div class="question">
             <p><strong class="number">{code}</strong><br />{parse_isbn(code) ? t.unknown_isbn : t.bad_scan}</p>
-            {parse_isbn(code) && add_book}
+            {parse_isbn(code) && (adds_books(list) ? <NewBook isbn={code} from={list.kind} /> : add_book)}
         </div>
     );
 }
@@ -170,7 +173,7 @@ export function ScannedBooks({list, children, ...drawn}: ListProps & {children?:
         addEventListener('keydown', listener);
         return () => removeEventListener('keydown', listener);
     }, []);
-    return <><div class="card padded"><Scanner list={list} /></div><Explained problem={list.report.use().problem} />{children}<Lines list={list} {...drawn} /></>;
+    return <><div class="card padded"><Scanner list={list} /></div><Explained problem={list.report.use().problem} />{children}{adds_books(list) && <NewBooks list={list} />}<Lines list={list} {...drawn} /></>;
 }
 
 export function ClearButton({list, label = t.clear, question = t.really_clear}: {list: ScanList; label?: string; question?: string}) {

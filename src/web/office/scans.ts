@@ -179,6 +179,7 @@ export class StockList extends ScanList {
         const change = stock_change({
             reason: [t[this.kind].reason, sent.note.trim()].filter(Boolean).join(' '),
             changes: sent.lines.map(line => ({item: book_of(line)!.id, [member]: line.copies})),
+            ...this.kind === 'delivery' && {delivery: true},
         }, sent.takes);
         const outcome = await book_change(change, this.kind === 'count' ? sent.lines : [], key, sent_before);
         this.followed_key = '';

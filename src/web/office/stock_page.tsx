@@ -2,6 +2,7 @@
 import {useEffect} from 'preact/hooks';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
+import {add_new_books, usePricedLines} from './new_books';
 import {count_text} from './numbers';
 import {BookName, Field, PageHead, focus_scanner} from './parts';
 import {ClearButton, ScannedBooks} from './scanning';
@@ -13,10 +14,15 @@ const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(cop
 
 function Summary({list}: {list: StockList}) {
     const {lines, note, sent} = list.state.use();
-    const ready = ready_lines(lines), texts = t[list.kind];
+    const priced = usePricedLines(list), adds_books = list.kind === 'delivery' && priced.length > 0;
+    const ready = [...ready_lines(lines), ...adds_books ? priced : []], texts = t[list.kind];
     const is_looking_up = lines.some(line => !line.books), mistyped = lines.find(is_mistyped);
     // Moving the focus commits a number of copies that is still being typed, and keeps a scanner's Enter off the button.
-    const book = () => { focus_scanner(); list.book(); };
+    const book = () => {
+        focus_scanner();
+        if (adds_books) void add_new_books(list).then(is_added => { if (is_added) list.book(); });
+        else list.book();
+    };
     return (
         <section class="card padded summary">
             <div><p class="figure number">{copies_text(ready)}</p><p class="soft">{t.of_books(ready.length)}</p></div>

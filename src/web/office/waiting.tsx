@@ -1,18 +1,15 @@
-/** Books that customers wait for: the list for the supplier, and the copies that orders get or give up. */
+/** Books that customers wait for: the copies that orders get or give up. */
 import {is_loading, useAnswer} from '../common/answer';
 import type {Book, Order, Problem} from '../common/api';
-import {read_list} from '../common/list';
-import {edition_label, full_title} from '../common/order';
+import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
 import {stored} from '../common/signal';
-import {save_csv} from './csv';
-import {arrival_text} from './fields';
 import {count_text} from './numbers';
-import {Confirm, Trouble, is_waiting, sum} from './order_parts';
+import {Confirm, is_waiting, sum} from './order_parts';
 import {read_tab} from './orders';
-import {BookName, PageHead, Paged} from './parts';
+import {BookName, Paged} from './parts';
 import {Change, staff_request} from './session';
 import {t} from './texts';
 
@@ -109,33 +106,3 @@ export const MovedCopies = (served: Served) => ([[words.taken, served.taken_from
     <Paged key={title} title={title} kind="put-aside" all={rows} heads={[t.book, t.customer]}
         draw={page => page.map(row => <PutAsideRow {...row} key={`${row.order} ${row.item}`} />)} />
 ));
-
-function download(books: Book[]) {
-    save_csv(words.file, [
-        ['isbn', 'sku', 'title', 'variant', 'authors', 'publisher', 'arrives', 'quantity'],
-        ...books.map(book => [book.isbn?.replace(/^.../, '$&-'), book.sku, book.title, edition_label(book), book.authors?.join('; '), book.publisher, book.arrives && `'${book.arrives}`, book.waiting]),
-    ]);
-}
-
-export function WaitingPage() {
-    const answer = useAnswer(`v1/books?waiting=true&limit=${Infinity}`, (path, options) => read_list<Book>('books', path, options, staff_request));
-    const books = answer.value?.items ?? [];
-    const row = (book: Book) => (
-        <tr key={book.id}>
-            <td><BookName book={book} /></td>
-            <td class="soft">{arrival_text(book.arrives)}</td>
-            <td class="amount"><strong>{count_text(book.waiting ?? 0)}</strong></td>
-        </tr>
-    );
-    return (
-        <>
-            <PageHead title={words.title} hint={words.hint}>
-                {books.length > 0 && <a class="button" href="?orders=books">{words.to_orders}</a>}
-                {books.length > 0 && <button type="button" class="button main" onClick={() => download(books)}>{words.download}</button>}
-            </PageHead>
-            <Trouble {...answer} />
-            {answer.value && books.length === 0 && <p class="card empty">{words.empty}</p>}
-            <Paged title={words.for_supplier} kind="awaited" all={books} heads={[t.book, t.fields.arrives, t.how_many]} draw={page => page.map(row)} />
-        </>
-    );
-}

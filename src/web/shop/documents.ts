@@ -18,5 +18,6 @@ export async function complete_document(): Promise<void> {
     if (page.documentElement.dataset['partial']) throw new Error('The catalog does not answer yet.');
     document.querySelector('footer')?.replaceWith(...page.querySelectorAll('footer'));
     document.querySelector('.menu nav')?.replaceWith(...page.querySelectorAll('.menu nav'));
+    document.querySelector('.top-topics')?.replaceWith(...page.querySelectorAll('.top-topics'));
     Object.assign(dataset, page.documentElement.dataset, {partial: ''});
 }

@@ -27,13 +27,21 @@ export function StillBuying({attempts}: {attempts: number}) {
         : <Notice kind="info">{t.still_buying}</Notice>;
 }
 
-/** − 2 +. Pressing + at the last copy says why there is no more. */
+/** − 2 +, with a number that can be typed. Asking for more than the last copy says why there is no more. */
 export function Stepper({title, quantity, most, change}: {title: string; quantity: number; most: number; change: (quantity: number) => void}) {
-    const [is_refused, setRefused] = useState(false), is_last = quantity >= most;
+    const [is_refused, setRefused] = useState(false), is_last = quantity >= most, [typed, setTyped] = useState<string>();
+    const commit = (text: string) => {
+        const wanted = /^\d+$/.test(text.trim()) ? Number(text) : quantity, possible = Math.min(wanted, Math.max(most, 1));
+        setTyped(undefined);
+        setRefused(wanted > most);
+        if (wanted !== quantity) change(possible);
+    };
     return (
         <div class="stepper" role="group" aria-label={`${t.copies}: ${title}`}>
             <button type="button" aria-label={quantity === 1 ? t.remove : t.fewer} onClick={() => change(quantity - 1)}>−</button>
-            <output class="number">{quantity}</output>
+            <input class="number" inputMode="numeric" autocomplete="off" maxLength={4} aria-label={t.copies} value={typed ?? quantity} onFocus={event => event.currentTarget.select()}
+                onInput={event => setTyped(event.currentTarget.value)} onChange={event => commit(event.currentTarget.value)} />
+            <span class="unseen" aria-live="polite">{quantity}</span>
             <button type="button" aria-label={t.another} aria-disabled={is_last} onBlur={() => setRefused(false)}
                 onClick={() => { setRefused(is_last); if (!is_last) change(quantity + 1); }}>+</button>
             <span class="stock low" aria-live="polite">{is_refused && is_last && (most > 0 ? t.few_left(most) : t.sold_out)}</span>
@@ -57,9 +65,14 @@ export function LineCover({item, title}: Pick<Line, 'item' | 'title'>) {
     return <Cover id={item} title={title} cover={useAnswer<Book>(`v1/books/${item}`).value?.cover} />;
 }
 
+/** Reads a book for a line of a quote or an order, which names neither its picture nor its day of publication. */
+const WithBook = ({item, draw}: {item: number; draw: (book?: Book) => preact.JSX.Element}) => draw(useAnswer<Book>(`v1/books/${item}`).value);
+
+const today_in = (timeZone = 'UTC') => new Date().toLocaleDateString('sv', {timeZone}); // Swedish writes 2027-04-15
+
 /** In the words of the book's page. */
-function arrival_text(arrives: string, timeZone = 'UTC') {
-    const [least, most] = arrives.split('-'), today = new Date().toLocaleDateString('sv', {timeZone}); // Swedish writes 2027-04-15
+function arrival_text(arrives: string, time_zone?: string) {
+    const [least, most] = arrives.split('-'), today = today_in(time_zone);
     if (/^\d+(-\d+)?$/.test(arrives)) return most && most !== least ? t.to_order_within(least!, most) : t.to_order_in(least!);
     return /^\d/.test(arrives) && arrives >= today ? t.preorder(new Date(arrives).toLocaleDateString(locale, {dateStyle: 'long', timeZone: 'UTC'})) : t.on_order;
 }
@@ -67,9 +80,10 @@ function arrival_text(arrives: string, timeZone = 'UTC') {
 interface WaitingLine { quantity: number; waiting?: number; arrives?: string }
 export const waits = (lines: WaitingLine[] = []) => lines.some(line => line.waiting);
 
-/** Says when the copies come that a line waits for. */
-export function Arrival({quantity, waiting = 0, arrives = ''}: WaitingLine) {
-    const {time_zone} = about.use();
+/** Says when the copies come that a line waits for, or when its book is out. */
+export function Arrival({quantity, waiting = 0, arrives = '', published = ''}: WaitingLine & {published?: string}) {
+    const {time_zone} = about.use(), comes_later = waiting > 0 && arrives.length === 10 && arrives > published;
+    if (published.length === 10 && published > today_in(time_zone) && !comes_later) return <p class="stock coming">{arrival_text(published, time_zone)}</p>;
     return waiting > 0 ? <p class="stock coming">{arrival_text(arrives, time_zone)}{waiting < quantity && ` (${t.some_of(waiting, quantity)})`}</p> : null;
 }
 
@@ -101,18 +115,19 @@ export function Bill(amounts: Amounts) {
             <ul>
                 {lines.map(({item, title, variant, cost, quantity, waiting, arrives, returned = 0}) => {
                     const seen = before.find(line => line.item === item), former = seen?.cost ?? cost;
-                    return (
-                        <li key={item}>
-                            <LineCover item={item} title={title} />
+                    const draw = (book?: Book) => (
+                        <li>
+                            <Cover id={item} title={title} cover={book?.cover} />
                             <div>
                                 <p dir="auto">{full_title({title, variant: variant ?? seen?.variant})}</p>
                                 <p class="soft small number">{quantity} × {price(cost)}{returned > 0 && ` · ${(status === 'completed' ? t.returned : t.removed)(returned)}`}</p>
-                                {status !== 'cancelled' && <Arrival quantity={quantity - returned} waiting={waiting} arrives={arrives} />}
+                                {status !== 'cancelled' && <Arrival quantity={quantity - returned} waiting={waiting} arrives={arrives} published={status === 'completed' ? '' : book?.published} />}
                                 {former !== cost && <p class="stock low number">{t.former_price(price(former))}</p>}
                             </div>
                             <span class="number">{price(quantity * cost)}</span>
                         </li>
                     );
+                    return <WithBook key={item} item={item} draw={draw} />;
                 })}
             </ul>
             <dl aria-live="polite">

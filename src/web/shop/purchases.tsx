@@ -22,7 +22,7 @@ function CartLine({line}: {line: Line}) {
     // Only when the book was read: a refused purchase or another tab may know a newer price.
     useEffect(() => { if (book && book.cost !== line.cost) set_cost(line.item, book.cost); }, [book]);
     const [first_cost] = useState(line.cost);
-    const is_unlisted = book?.listed === false;
+    const is_unlisted = book?.listed === false || book?.counter_only === true;
     const stock = is_unlisted ? 0 : book ? available(book) : Infinity;
     const title = full_title({...book ?? line, title: line.title});
     return (
@@ -32,7 +32,7 @@ function CartLine({line}: {line: Line}) {
                 <h2 class="line-title" dir="auto"><a href={link({book: line.item})}>{title}</a></h2>
                 <p class="soft number">{price(line.cost)}</p>
                 {line.cost !== first_cost && <p class="stock low number">{t.former_price(price(first_cost))}</p>}
-                {book && stock >= line.quantity && <Arrival quantity={line.quantity} waiting={line.quantity - available({...book, orderable: 0})} arrives={book.arrives} />}
+                {book && stock >= line.quantity && <Arrival quantity={line.quantity} waiting={line.quantity - available({...book, orderable: 0})} arrives={book.arrives} published={book.published} />}
                 {stock < line.quantity && <p class="stock none">{is_unlisted ? t.not_for_sale : stock === 0 ? t.sold_out : t.few_left(stock)}</p>}
             </div>
             <Stepper title={title} quantity={line.quantity} most={stock} change={quantity => set_quantity(line.item, quantity)} />

@@ -11,6 +11,7 @@
 
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/papers/papers.hpp>
 #include <bookstore/shop/images.hpp>
@@ -114,8 +115,18 @@ struct PageViewBuilder {
         return selling == Selling::checkout ? book.orderable : 0;
     }
 
+    /// The day of publication, if that is still to come.
+    std::string embargo(const shop::Book& book) const {
+        return book.published.size() == today.size() && book.published > today ? book.published : "";
+    }
+
     /// Null unless a buyer of one copy has to wait for it.
     boost::json::value arrival(const shop::Book& book) const {
+        if (!embargo(book).empty() && book.stock + orderable(book) > 0) {
+            const bool comes_later =
+                book.stock == 0 && base::parse_day(book.arrives) && book.arrives > book.published;
+            return papers::arrival_values(comes_later ? book.arrives : book.published, today);
+        }
         if (book.stock > 0 || orderable(book) == 0) return nullptr;
         return papers::arrival_values(book.arrives, today);
     }
@@ -123,7 +134,7 @@ struct PageViewBuilder {
     /// A value of schema.org's ItemAvailability.
     std::string availability(const shop::Book& book) const {
         if (is_closed || book.stock + orderable(book) == 0) return "OutOfStock";
-        if (book.stock > 0) return "InStock";
+        if (arrival(book).is_null()) return "InStock";
         return arrival(book).as_object().contains("day") ? "PreOrder" : "BackOrder";
     }
 
@@ -147,6 +158,7 @@ struct PageViewBuilder {
                            {"stock", book.stock},
                            {"orderable", orderable(book)},
                            {"arrival", arrival(book)},
+                           {"embargo", embargo(book)},
                            {"sold_out", book.stock + orderable(book) == 0},
                            {"cover", allowed_image(book.cover)},
                            {"scheme", std::to_string(id % 8)},
@@ -303,6 +315,8 @@ struct PageViewBuilder {
             {{"topic", address.topic},
              {"author", address.author},
              {"q", address.words},
+             {"wanted", http::percent_encode(address.words)},
+             {"is_home", address.query().empty()},
              {"found", found.empty() ? address.words : found},
              {"corrected", used.empty() && !found.empty()},
              {"words_dropped", !used.empty()},
@@ -372,7 +386,8 @@ struct PageViewBuilder {
                                                                    : "https://schema.org/UsedCondition"},
                           {"availability", "https://schema.org/" + availability(book)},
                           {"inventoryLevel", {{"@type", "QuantitativeValue"}, {"value", book.stock}}}};
-        if (availability(book) == "PreOrder") data["offers"].as_object()["availabilityStarts"] = book.arrives;
+        if (availability(book) == "PreOrder")
+            data["offers"].as_object()["availabilityStarts"] = arrival(book).at("day");
         return boost::replace_all_copy(boost::json::serialize(data), "<", "\\u003c");
     }
 
@@ -383,6 +398,8 @@ struct PageViewBuilder {
         ViewObject shown = card(book);
         shown["full_title"] = edition.empty() ? book.title : book.title + " (" + edition + ")";
         shown["topic_href"] = PageAddress{.topic = book.topic}.href();
+        shown["wanted"] =
+            http::percent_encode(book.isbn.empty() ? book.title : book.title + ", " + book.isbn);
         shown["count"] = book.stock;
         shown["few"] = book.stock <= few_max;
         record::for_each_field<shop::Book>([&]<typename F>(F) { // the texts that a card lacks
