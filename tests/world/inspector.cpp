@@ -10,6 +10,7 @@ namespace bookstore::api::world {
 namespace {
 
 constexpr std::array tax_rates{7, 19};
+constexpr std::array money_methods{"bank", "cash", "card", "voucher", "stripe"};
 
 double tax_within(double gross, int rate) {
     return gross - gross / (1 + rate / 100.0);
@@ -70,11 +71,12 @@ std::string Inspector::today() const {
 
 void Inspector::inspect_counter() {
     figures_.clear();
-    for (std::size_t title = 0; title < title_count; ++title) {
+    for (std::size_t title = 0; title < reality_.titles.size(); ++title) {
         const Json book = get(filled("/v1/books/$", title + 1));
         std::int64_t missing = 0;
         for (const Customer& customer : reality_.customers)
-            missing += customer.piles[title].missing;
+            for (const Pile& pile : customer.piles)
+                missing += pile.title == title ? pile.missing : 0;
         const std::string name = filled("book $, ", title + 1);
         compare(name + "on sale", number_in(book, "stock"), reality_.on_sale[title]);
         compare(name + "reserved", number_in(book, "reserved"), reality_.titles[title].reserved);
@@ -90,13 +92,29 @@ void Inspector::inspect_order(const Customer& customer, const Json& order) {
         throw Disagreement(
             name + filled("status: $ in the shop, but really $", order.at("status"), customer.status));
     for (const Json& line : order.at("lines").as_array()) {
-        const auto item = static_cast<std::size_t>(number_in(line, "item"));
-        compare(name + filled("missing copies of book $", item), number_in(line, "waiting"),
-                customer.piles.at(item - 1).missing);
+        const std::int64_t place = number_in(line, customer.is_at_counter ? "line" : "item");
+        const Pile& pile = customer.piles.at(static_cast<std::size_t>(place) - 1);
+        const std::string its = name + filled("pile $, ", place);
+        compare(its + "missing copies", number_in(line, "waiting"), pile.missing);
+        compare(its + "rate", std::stoll(std::string(line.at("tax_rate").as_string())), pile.rate);
+        if (customer.status != "cancelled")
+            compare(its + "copies", number_in(line, "quantity") - number_in(line, "returned"), pile.copies);
     }
     compare(name + "balance", balance(customer), customer.debt(), customer.copies() > 0 ? customer.slack : 0);
     if (customer.waits() && order.as_object().contains("pay_by"))
         throw Disagreement(name + "which waits, has a deadline");
+}
+
+void Inspector::inspect_supplies() {
+    const Json page = get("/v1/reorder?all=true");
+    for (std::size_t title = 0; title < reality_.titles.size(); ++title) {
+        const Json& book = page.at("books").at(title);
+        const std::string name = filled("book $, ", title + 1);
+        const std::int64_t on_order = reality_.titles[title].on_order();
+        compare(name + "on order", number_in(book, "on_order"), on_order);
+        compare(name + "to reorder", number_in(book, "suggested"),
+                std::max<std::int64_t>(figures_.at(name + "awaited") - on_order, 0));
+    }
 }
 
 // Papers, ledger and reports
@@ -109,6 +127,7 @@ void Inspector::inspect_accounts() {
     }
     for (const bool by_supply : {false, true})
         inspect_report(by_supply);
+    inspect_drawer();
 }
 
 void Inspector::inspect_papers(const Customer& customer, const Json& order) {
@@ -162,8 +181,11 @@ void Inspector::inspect_ledger(const Customer& customer) {
     const std::string name = filled("ledger of order $, ", customer.order);
     const bool is_sale = customer.was_complete;
     compare(name + "all accounts", posted(customer, ""), 0);
-    compare(name + "bank", posted(customer, "assets:bank"), customer.by_bank);
-    compare(name + "Stripe", posted(customer, "assets:stripe"), customer.by_card);
+    Figures money = customer.to_staff;
+    money["stripe"] = customer.by_card;
+    for (const std::string method : money_methods)
+        compare(name + method, posted(customer, "assets:" + method), money[method]);
+    compare(name + "surplus", -posted(customer, "income:surplus"), customer.surplus);
     compare(name + "expenses", posted(customer, "expenses"), customer.loss());
     compare(name + "receivable", posted(customer, "assets:receivable"), is_sale ? balance(customer) : 0);
     compare(name + "prepayments", -posted(customer, "liabilities:prepayments"),
@@ -189,7 +211,7 @@ void Inspector::inspect_report(bool by_supply) {
     for (const Json* day : days)
         takings += number_in(day->at("total"), "takings") - number_in(day->at("total"), "refunds");
     for (const Customer& customer : reality_.customers)
-        spent += customer.spent();
+        spent += customer.spent() + customer.surplus;
     if (!by_supply) compare(name + "takings less refunds", takings, spent);
     for (const int rate : tax_rates) {
         double taxable = 0, slack = 0;
@@ -206,9 +228,20 @@ void Inspector::inspect_report(bool by_supply) {
     }
 }
 
+void Inspector::inspect_drawer() {
+    const Json report = get("/v1/reports/sales?by=method&from=" + today() + "&to=" + today());
+    Figures shown = drawer_at_dawn_, real = reality_.drawer();
+    for (const Json& row : report.at("rows").as_array())
+        shown[std::string(row.at("method").as_string())] +=
+            number_in(row, "takings") - number_in(row, "refunds");
+    for (const std::string method : money_methods)
+        compare("drawer, " + method, shown[method], real[method]);
+}
+
 // History
 
 void Inspector::close_day() {
+    drawer_at_dawn_ = reality_.drawer();
     for (const char* basis : {"", "&basis=supply"}) {
         const std::string target = "/v1/reports/sales?by=tax&from=" + today() + "&to=" + today() + basis;
         closed_days_[target] = get(target);
@@ -234,7 +267,9 @@ void Inspector::inspect_history() {
     ctl::StateAudit::Copies ordered, put_back = audit.states().put_back();
     for (const Json& order : page.at("orders").as_array())
         for (const Json& line : order.at("lines").as_array())
-            ordered[line.at("item").to_number<std::uint64_t>()] += number_in(line, "quantity");
+            if (const auto item = line.at("item").to_number<std::uint64_t>();
+                !reality_.titles.at(item - 1).is_untracked)
+                ordered[item] += number_in(line, "quantity");
     const Json books = accepted(shop_.peer.at("catalog-0").get("/resync"));
     for (const Json& book : books.as_array()) {
         const auto item = book.at("id").to_number<std::uint64_t>();

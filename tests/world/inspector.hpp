@@ -29,6 +29,8 @@ public:
     void inspect_counter();
     /// Papers, ledger and reports. Follows inspect_counter().
     void inspect_accounts();
+    /// The copies on order, and those to reorder. Follows inspect_counter().
+    void inspect_supplies();
     /// Today's reports must never change again. Call it before the clock moves on.
     void close_day();
     /// Reads the closed days again, and checks the journal with the rules of `bookstorectl audit`.
@@ -49,6 +51,7 @@ private:
     std::int64_t posted(const Customer& customer, std::string_view account, int rate = 0);
     void inspect_ledger(const Customer& customer);
     void inspect_report(bool by_supply);
+    void inspect_drawer();
 
     Shop& shop_;
     const Reality& reality_;
@@ -58,6 +61,7 @@ private:
     std::int64_t last_posted_ = 0;
     std::map<std::string, Json> papers_;      ///< by number, as first seen
     std::map<std::string, Json> closed_days_; ///< by the report's address
+    Figures drawer_at_dawn_;
 };
 
 } // namespace bookstore::api::world

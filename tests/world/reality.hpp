@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 namespace bookstore::api::world {
 
-constexpr std::size_t title_count = 3;
+constexpr std::size_t title_count = 3; ///< of the web shop; the goods of the counter follow them
+constexpr std::size_t calendar = title_count, greeting_card = title_count + 1;
 using Copies = std::array<std::int64_t, title_count>; ///< of each title
 
 struct Title {
@@ -19,10 +21,22 @@ struct Title {
     std::int64_t shelf = 0;    ///< all copies in the building
     std::int64_t reserved = 0; ///< of those
     bool is_out_of_print = false;
+    bool is_untracked = false;                ///< nobody counts it
+    std::vector<std::int64_t> paperwork = {}; ///< orders to the supplier, and deliveries below 0
+
+    /// A surplus of one delivery counts against no later order.
+    std::int64_t on_order() const {
+        std::int64_t copies = 0;
+        for (const std::int64_t more : paperwork)
+            copies = std::max<std::int64_t>(copies + more, 0);
+        return copies;
+    }
 };
 
-/// The copies of one title that a customer has or awaits. Amounts include their tax.
+/// The copies of one title, at one price, that a customer has or awaits. Amounts include their tax.
 struct Pile {
+    std::size_t title = 0;
+    int rate = 7;
     std::int64_t copies = 0, missing = 0;
     double tag = 0;     ///< the agreed price of one copy
     double postage = 0; ///< the part of the shipping that has this title's rate
@@ -31,12 +45,19 @@ struct Pile {
 
 struct Customer {
     std::int64_t order = 0;
-    std::array<Pile, title_count> piles = {};
+    std::vector<Pile> piles = {}; ///< one for each title; at the counter, one for each line of the receipt
     std::string status = "open";
-    std::string session = {};              ///< at Stripe; empty: pays later
-    std::int64_t by_bank = 0, by_card = 0; ///< has left the purse, and has not come back
+    std::string session = {}; ///< at Stripe; empty: pays the staff
+    // The money that has left the purse, and has not come back.
+    std::int64_t by_card = 0;
+    std::map<std::string, std::int64_t> to_staff = {}; ///< by method
+    std::vector<std::string> methods = {};             ///< of the payments to the staff, the last one first
+    std::int64_t surplus = 0;                          ///< the part that the shop keeps for nothing
     std::int64_t charged_back = 0;
-    bool is_forgiven = false; ///< the shop asks for no more money
+    bool is_at_counter = false;
+    bool has_later_step = false; ///< a return, a refund or an adjustment has followed the sale
+    bool has_other_tax = false;  ///< a correction has changed the tax on top
+    bool is_forgiven = false;    ///< the shop asks for no more money
     bool has_invoice = false, was_complete = false;
     bool is_preorder = false; ///< it has waited from the start, and no copy of it was lost since
     double slack = 0;         ///< the cents by which the shop may have rounded the bill
@@ -50,7 +71,29 @@ struct Customer {
     bool is_open() const { return status == "open"; }
     bool has_parcel() const { return status == "completed"; }
     bool waits() const { return std::ranges::any_of(piles, &Pile::missing); }
-    std::int64_t spent() const { return by_bank + by_card; }
+    bool has_fee() const { return std::ranges::any_of(piles, &Pile::fee); }
+    /// Any number names a pile.
+    Pile& pile(std::size_t which) { return piles[which % piles.size()]; }
+
+    std::int64_t paid_to_staff() const {
+        std::int64_t all = 0;
+        for (const auto& [method, amount] : to_staff)
+            all += amount;
+        return all;
+    }
+    std::int64_t spent() const { return paid_to_staff() + by_card - surplus; }
+    void pay(const std::string& method, std::int64_t amount) {
+        to_staff[method] += amount;
+        methods.insert(methods.begin(), method);
+    }
+    /// The staff gives money back as it came, beginning with the last payment. Stripe has to send the rest.
+    void get_back(std::int64_t amount) {
+        for (const std::string& method : methods) {
+            const std::int64_t part = std::min(to_staff[method], amount);
+            to_staff[method] -= part;
+            amount -= part;
+        }
+    }
 
     double worth(const Pile& pile) const {
         return static_cast<double>(pile.copies) * pile.tag + pile.fee + (copies() > 0 ? pile.postage : 0);
@@ -68,35 +111,51 @@ struct Customer {
 
     void cancel() {
         status = "cancelled";
-        piles = {};
+        for (Pile& pile : piles)
+            pile = {pile.title, pile.rate};
         slack = 0;
     }
 };
 
 struct Reality {
-    std::array<Title, title_count> titles;
+    std::vector<Title> titles;
     bool tax_on_top = false;
     std::vector<Customer> customers = {}; ///< in the order in which they came
-    Copies on_sale = {};
+    std::vector<std::int64_t> on_sale = {};
 
-    double with_tax(std::size_t title, double shown) const {
-        return tax_on_top ? shown * (100 + titles[title].rate) / 100 : shown;
+    double with_tax(int rate, double shown) const { return tax_on_top ? shown * (100 + rate) / 100 : shown; }
+
+    /// Below 0, the copies leave the building.
+    void shelve(std::size_t title, std::int64_t copies) {
+        if (!titles[title].is_untracked) titles[title].shelf += copies;
+    }
+
+    /// All money that has come and stayed, by method.
+    std::map<std::string, std::int64_t> drawer() const {
+        std::map<std::string, std::int64_t> money;
+        for (const Customer& customer : customers) {
+            money["stripe"] += customer.by_card;
+            for (const auto& [method, amount] : customer.to_staff)
+                money[method] += amount;
+        }
+        return money;
     }
 
     /// The part of `money` that pays for the goods of `customer` at `rate`.
     double part_at(int rate, const Customer& customer, double money) const {
         double goods = 0;
-        for (std::size_t title = 0; title < title_count; ++title)
-            if (titles[title].rate == rate) goods += customer.worth(customer.piles[title]);
+        for (const Pile& pile : customer.piles)
+            if (pile.rate == rate) goods += customer.worth(pile);
         return goods > 0 ? money * goods / customer.worth() : 0;
     }
 
     /// Clears the shelves, and hands their copies out again one by one.
     void sort_shelves() {
-        for (std::size_t title = 0; title < title_count; ++title) {
+        on_sale.resize(titles.size());
+        for (std::size_t title = 0; title < titles.size(); ++title) {
             on_sale[title] = titles[title].shelf - titles[title].reserved;
             for (Customer& customer : customers) {
-                if (!customer.is_open()) continue;
+                if (!customer.is_open() || title >= title_count) continue;
                 Pile& pile = customer.piles[title];
                 for (pile.missing = pile.copies; pile.missing > 0 && on_sale[title] > 0; --pile.missing)
                     --on_sale[title];

@@ -25,6 +25,11 @@ std::string catalogue_of(const Reality& reality) {
     return books;
 }
 
+std::string settings_for(const Stage& stage) {
+    return checkout_settings +
+           (stage.level < 13 ? filled("[consensus]\nfeature-level-max = $\n", stage.level) : "");
+}
+
 std::string one_line(std::size_t title, std::int64_t copies) {
     return filled(R"([{"item": $, "quantity": $}])", title + 1, copies);
 }
@@ -34,7 +39,7 @@ std::string one_line(std::size_t title, std::int64_t copies) {
 Story::Story(const Stage& stage)
     : stage_(stage),
       reality_(stage.reality),
-      shop_({.settings = checkout_settings + stage.settings, .books = catalogue_of(reality_)}),
+      shop_({.settings = settings_for(stage), .books = catalogue_of(reality_)}),
       text_(catalogue_of(reality_)) {
     send("PATCH", "/v1/settings",
          filled(R"({"prices": $, "invoices": $, "deliveries": [{"name": "pickup", "price": 0}, )"
@@ -43,6 +48,7 @@ Story::Story(const Stage& stage)
                 stage.invoices_all ? "always" : "on-request", stage.shipping));
     for (std::size_t item = 1; item <= title_count; ++item)
         accepted(shop_.staff.patch(filled("/v1/books/$", item), R"({"orderable": 1000})"));
+    if (stage.level >= 13) open_counter();
     check();
 }
 
@@ -66,7 +72,8 @@ bool Story::check() {
     }
     reality_.sort_shelves();
     inspector_.inspect_counter();
-    if (stage_.inspects_accounts) inspector_.inspect_accounts();
+    if (stage_.level >= 12) inspector_.inspect_accounts();
+    if (stage_.level >= 13) inspector_.inspect_supplies();
     return true;
 }
 
@@ -78,6 +85,13 @@ bool Story::deliver(std::size_t title, std::int64_t copies) {
              filled(R"({"purpose": "delivery", "books": [{"id": $, "stock": $}]})", title + 1, copies));
     last_delivery_ = number_in(booked, "import");
     reality_.titles[title].shelf += copies;
+    reality_.titles[title].paperwork.push_back(-copies);
+    return check();
+}
+
+bool Story::order_from_supplier(std::size_t title, std::int64_t copies) {
+    send("POST", "/v1/supplier-orders", R"({"supplier": "Depot", "lines": )" + one_line(title, copies) + "}");
+    reality_.titles[title].paperwork.push_back(copies);
     return check();
 }
 
@@ -88,6 +102,7 @@ bool Story::lose(std::size_t title, std::int64_t copies, bool by_count) {
     send("POST", "/v1/stock-changes",
          filled(R"({"take_from_orders": true, "changes": [{"item": $, $: $}]})", title + 1,
                 by_count ? "counted" : "delta", by_count ? book.shelf : -copies));
+    if (by_count) note_count(title);
     return check();
 }
 
@@ -102,6 +117,18 @@ bool Story::go_out_of_print(std::size_t title) {
     if (std::ranges::any_of(reality_.titles, &Title::is_out_of_print)) return false;
     send("PATCH", filled("/v1/books/$", title + 1), R"({"arrives": "never"})");
     reality_.titles[title].is_out_of_print = true;
+    const std::vector<Customer> before = reality_.customers;
+    check();
+    // Stripe sends back what the shop owes, but no money that was kept for other copies.
+    for (std::size_t who = 0; who < before.size(); ++who) {
+        const Customer &was = before[who], &is = reality_.customers[who];
+        if (!was.is_open() || was.piles[title].missing == 0 || was.paid_to_staff() > 0) continue;
+        double stays = is.worth();
+        for (const Pile& pile : was.piles)
+            stays += is.is_open() ? 0 : pile.fee;
+        inspector_.compare(filled("order $, money left at Stripe", is.order), is.spent(),
+                           std::min(stays, static_cast<double>(was.spent())), was.slack);
+    }
     return check();
 }
 
@@ -122,11 +149,12 @@ bool Story::order(const Copies& wanted, bool by_post, bool by_card) {
     double goods = 0;
     for (std::size_t title = 0; title < title_count; ++title) {
         const Title& book = reality_.titles[title];
+        Pile& pile = customer.piles.emplace_back(Pile{title, book.rate});
         if (wanted[title] == 0 || book.is_out_of_print) continue;
         lines.push_back(
             parse(filled(R"({"item": $, "quantity": $, "wait": true})", title + 1, wanted[title])));
-        customer.piles[title] = {.copies = wanted[title],
-                                 .tag = reality_.with_tax(title, static_cast<double>(book.price))};
+        pile.copies = wanted[title];
+        pile.tag = reality_.with_tax(book.rate, static_cast<double>(book.price));
         goods += static_cast<double>(wanted[title] * book.price);
     }
     if (lines.empty()) return false;
@@ -164,7 +192,7 @@ bool Story::cancel(std::size_t who) {
     const bool pays_at_once = who % 2 == 1;
     post(customer, "cancellation", pays_at_once ? "{}" : R"({"refund": "later"})");
     customer.cancel();
-    if (pays_at_once) customer.by_bank = 0;
+    if (pays_at_once) customer.get_back(customer.spent());
     return check();
 }
 
@@ -176,47 +204,74 @@ bool Story::invoice(std::size_t who) {
     return check();
 }
 
-std::int64_t Story::suggested_refund(const Customer& customer, const std::string& lines) {
-    const Answer answer =
-        shop_.staff.get(filled("/v1/orders/$/suggested-refund?lines=", customer.order) + lines);
-    return number_in(accepted(answer), "refund");
+std::string Story::name_of(const Customer& customer, const Pile& pile) {
+    return customer.is_at_counter ? filled(R"("line": $)", &pile - customer.piles.data() + 1)
+                                  : filled(R"("item": $)", pile.title + 1);
 }
 
-/// The staff sends back the money that came by transfer. Stripe has to send the rest.
+std::int64_t Story::suggested_refund(const Customer& customer, const Pile& pile, std::int64_t copies) {
+    const std::string query = customer.is_at_counter
+                                  ? filled("line=$:$", &pile - customer.piles.data() + 1, copies)
+                                  : filled("lines=$:$", pile.title + 1, copies);
+    return number_in(
+        accepted(shop_.staff.get(filled("/v1/orders/$/suggested-refund?", customer.order) + query)),
+        "refund");
+}
+
+/// Some customers of the counter get cash, however they have paid.
 void Story::refund(Customer& customer, const std::string& lines, std::int64_t amount) {
-    post(customer, "returns", R"({"lines": )" + lines + filled(R"(, "refund": $})", amount));
-    customer.by_bank -= std::min(customer.by_bank, amount);
+    const bool in_cash = customer.is_at_counter && customer.order % 2 == 0 && amount > 0;
+    post(customer, "returns",
+         R"({"lines": )" + lines + filled(R"(, "refund": $)", amount) +
+             (in_cash ? R"(, "method": "cash"})" : "}"));
+    if (in_cash)
+        customer.to_staff["cash"] -= amount;
+    else
+        customer.get_back(amount);
+    customer.has_later_step = true;
 }
 
-bool Story::bring_back(std::size_t who, std::size_t title, std::int64_t copies, bool later,
+bool Story::bring_back(std::size_t who, std::size_t which, std::int64_t copies, Money money,
                        std::int64_t fee) {
     Customer& customer = reality_.customers.at(who);
-    Pile& pile = customer.piles[title];
-    if (!customer.has_parcel() || copies > pile.copies || customer.charged_back > 0) return false;
-    const bool is_settled = inspector_.balance(customer) == 0 && !customer.is_forgiven &&
-                            std::ranges::none_of(customer.piles, [](const Pile& any) { return any.fee > 0; });
-    if (fee > 0 && (!is_settled || copies == customer.copies())) return false;
+    Pile& pile = customer.pile(which);
+    const bool are_last = copies == customer.copies(), keeps = fee > 0 || money == Money::kept;
+    const bool exchanges = customer.is_open() && money == Money::kept && pile.missing == 0 && !are_last;
+    if (!(customer.has_parcel() || exchanges) || copies > pile.copies || customer.charged_back > 0)
+        return false;
+    if (keeps && (inspector_.balance(customer) != 0 || customer.is_forgiven)) return false;
+    if (money == Money::in_two_steps && customer.has_fee()) return false; // the second step names no copies
+    // For a whole parcel, the staff gives all money back, with the postage and earlier fees.
+    const bool is_whole_parcel = are_last && std::ranges::any_of(customer.piles, &Pile::postage);
+    if (is_whole_parcel && (keeps || money == Money::owed)) return false;
+
     pile.copies -= copies;
-    reality_.titles[title].shelf += copies;
-    // The staff follows the shop's suggestion, which gives earlier fees back, too.
-    for (Pile& any : customer.piles)
-        any.fee = 0;
+    if (!exchanges) reality_.shelve(pile.title, copies);
     std::int64_t amount = customer.spent();
-    if (customer.copies() > 0) {
-        amount = suggested_refund(customer, filled("$:$", title + 1, copies));
-        inspector_.compare(filled("order $, refund for $ of book $", customer.order, copies, title + 1),
+    if (is_whole_parcel) {
+        for (Pile& any : customer.piles)
+            any.fee = 0;
+    } else {
+        amount = suggested_refund(customer, pile, copies);
+        inspector_.compare(filled("order $, refund for $ of book $", customer.order, copies, pile.title + 1),
                            amount, std::max(-customer.debt(), 0.0), customer.slack);
     }
+    if (money == Money::kept) fee = amount;
     amount -= fee;
-    pile.fee = static_cast<double>(fee);
-    refund(customer, one_line(title, copies), later ? 0 : amount);
-    if (later && amount > 0) refund(customer, "[]", amount);
+    pile.fee += static_cast<double>(fee);
+    const std::string lines = "[{" + name_of(customer, pile) + filled(R"(, "quantity": $}])", copies);
+    if (money == Money::owed)
+        post(customer, "returns", R"({"refund": "later", "lines": )" + lines + "}");
+    else
+        refund(customer, lines, money == Money::in_two_steps ? 0 : amount);
+    if (money == Money::in_two_steps && amount > 0) refund(customer, "[]", amount);
+    customer.has_later_step = true;
     return check();
 }
 
 bool Story::stop_waiting(std::size_t who, std::size_t title) {
     Customer& customer = reality_.customers.at(who);
-    if (customer.piles[title].missing == 0 || customer.copies() == 1) return false;
+    if (!customer.is_open() || customer.piles[title].missing == 0 || customer.copies() == 1) return false;
     refund(customer, one_line(title, 1), 0);
     --customer.piles[title].copies;
     return check();
@@ -228,7 +283,7 @@ bool Story::transfer(std::size_t who, std::int64_t amount) {
     Customer& customer = reality_.customers.at(who);
     if (amount <= 0 || customer.charged_back > 0) return false;
     post(customer, "payment", filled(R"({"amount": $})", amount));
-    customer.by_bank += amount;
+    customer.pay("bank", amount);
     return check();
 }
 
@@ -239,14 +294,15 @@ bool Story::pay_back(std::size_t who) {
     return check();
 }
 
-bool Story::lower(std::size_t who, std::size_t title, std::int64_t amount) {
+bool Story::lower(std::size_t who, std::size_t which, std::int64_t amount) {
     Customer& customer = reality_.customers.at(who);
-    Pile& pile = customer.piles[title];
+    Pile& pile = customer.pile(which);
     if (pile.copies == 0 || customer.charged_back > 0) return false;
     const double off =
-        reality_.with_tax(title, static_cast<double>(amount)) / static_cast<double>(pile.copies);
+        reality_.with_tax(pile.rate, static_cast<double>(amount)) / static_cast<double>(pile.copies);
     if (pile.tag - off < 100) return false; // a copy is always worth more than a fee
-    post(customer, "adjustments", filled(R"({"item": $, "amount": $})", title + 1, -amount));
+    post(customer, "adjustments", "{" + name_of(customer, pile) + filled(R"(, "amount": $})", -amount));
+    customer.has_later_step = true;
     pile.tag -= off;
     ++customer.slack;
     return check();
@@ -255,8 +311,8 @@ bool Story::lower(std::size_t who, std::size_t title, std::int64_t amount) {
 bool Story::lower_shipping(std::size_t who, std::int64_t amount) {
     Customer& customer = reality_.customers.at(who);
     double shown = 0;
-    for (std::size_t title = 0; title < title_count; ++title)
-        shown += customer.piles[title].postage / reality_.with_tax(title, 1);
+    for (const Pile& pile : customer.piles)
+        shown += pile.postage / reality_.with_tax(pile.rate, 1);
     if (customer.copies() == 0 || customer.charged_back > 0 || amount >= std::llround(shown)) return false;
     post(customer, "adjustments", filled(R"({"shipping": true, "amount": $})", -amount));
     for (Pile& pile : customer.piles)
@@ -268,14 +324,24 @@ bool Story::write_off(std::size_t who) {
     Customer& customer = reality_.customers.at(who);
     if (!customer.has_parcel() || inspector_.balance(customer) <= 0) return false;
     post(customer, "adjustments", R"({"write_off": true})");
-    customer.is_forgiven = true;
+    customer.is_forgiven = customer.has_later_step = true;
+    return check();
+}
+
+bool Story::keep_surplus(std::size_t who) {
+    Customer& customer = reality_.customers.at(who);
+    if (inspector_.balance(customer) >= 0) return false;
+    post(customer, "adjustments", R"({"write_off": true})");
+    customer.surplus -= inspector_.balance(customer);
+    customer.has_later_step = true;
     return check();
 }
 
 bool Story::dispute(std::size_t who, bool is_lost) {
     Customer& customer = reality_.customers.at(who);
-    if (customer.by_card == 0 || customer.by_bank > 0 || inspector_.balance(customer) != 0) return false;
-    if (!customer.has_parcel() && !customer.waits()) return false;
+    if (customer.by_card == 0 || customer.paid_to_staff() > 0 || inspector_.balance(customer) != 0)
+        return false;
+    if (customer.surplus > 0 || (!customer.has_parcel() && !customer.waits())) return false;
     text_ += filled("order $ has a dispute that is $\n", customer.order, is_lost ? "lost" : "won");
     shop_.outside.stripe.dispute(customer.session, "needs_response", shop_.now(), customer.by_card);
     check();
@@ -289,7 +355,8 @@ bool Story::dispute(std::size_t who, bool is_lost) {
 bool Story::refund_in_dashboard(std::size_t who) {
     Customer& customer = reality_.customers.at(who);
     const std::int64_t amount = customer.waits() ? customer.by_card : -inspector_.balance(customer);
-    if (amount <= 0 || customer.by_bank > 0) return false;
+    if (amount <= 0 || customer.paid_to_staff() > 0 || (customer.waits() && customer.surplus > 0))
+        return false;
     text_ += filled("order $ gets $ back in Stripe's dashboard\n", customer.order, amount);
     shop_.outside.stripe.refund(customer.session, amount, shop_.now());
     if (customer.waits()) customer.cancel();
@@ -371,8 +438,8 @@ bool Story::count_after_wrong_shipment(std::size_t who) {
 
 bool Story::restock_after_wrong_loss(std::size_t who, std::size_t title, bool further) {
     const Customer& customer = reality_.customers.at(who);
-    const std::int64_t copies = customer.piles[title].copies;
-    if (!customer.is_open() || customer.waits() || customer.by_card > 0 || copies == 0) return false;
+    const std::int64_t copies = customer.is_open() ? customer.piles[title].copies : 0;
+    if (customer.waits() || customer.by_card > 0 || copies == 0) return false;
     const auto book = [&](const char* member, std::int64_t number) {
         send("POST", "/v1/stock-changes",
              filled(R"({"changes": [{"item": $, $: $}]})", title + 1, member, number));
@@ -382,6 +449,7 @@ bool Story::restock_after_wrong_loss(std::size_t who, std::size_t title, bool fu
     if (further) reality_.titles[title].shelf += copies;
     if (shop_.staff.post(filled("/v1/orders/$/undo", customer.order), "{}").status() == 409) {
         book("counted", reality_.titles[title].shelf);
+        note_count(title);
         post(customer, "undo");
     }
     return check();
@@ -390,6 +458,7 @@ bool Story::restock_after_wrong_loss(std::size_t who, std::size_t title, bool fu
 bool Story::misread_delivery(std::size_t title, std::int64_t read, std::int64_t real,
                              const Event& meanwhile) {
     deliver(title, read);
+    const std::size_t note = reality_.titles[title].paperwork.size() - 1;
     meanwhile();
     Title& book = reality_.titles[title];
     real = std::max(real, read - book.shelf + book.reserved); // a copy that has left has existed
@@ -400,6 +469,7 @@ bool Story::misread_delivery(std::size_t title, std::int64_t read, std::int64_t 
             R"("matches": [{"row": 0, "item": $, "booked": $}]})",
             last_delivery_, title + 1, real, title + 1, read));
     book.shelf += real - read;
+    book.paperwork[note] = -real;
     reality_.forget_completions();
     return check();
 }

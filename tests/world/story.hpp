@@ -1,6 +1,8 @@
 #pragma once
 /// \file
 /// Events that happen in reality, and that the staff enters into a shop. After each, both must agree.
+#include <set>
+
 #include "world/inspector.hpp"
 
 namespace bookstore::api::world {
@@ -9,12 +11,31 @@ struct Stage {
     Reality reality;
     std::int64_t shipping = 390;
     bool invoices_all = false;
-    bool inspects_accounts = true;
-    std::string settings = {}; ///< further sections of the configuration
+    int level = 13; ///< of the shop's features. Below 13 it has no counter, and below 12 no prepayments.
 };
 
+/// A sale at the counter, as the clerk types it.
+struct Sale {
+    struct Discount {
+        std::int64_t percent = 0, amount = 0; ///< at most one of them
+    };
+    struct Scan {
+        std::size_t title = 0;
+        std::int64_t copies = 1, price = 0; ///< 0: the list price
+        Discount discount = {};
+    };
+
+    std::vector<Scan> scans;
+    Discount discount = {};
+    std::int64_t voucher = 0;
+    std::string method = "cash"; ///< pays the rest
+};
+
+/// What becomes of the price of returned copies.
+enum class Money { refunded, in_two_steps, owed, kept };
+
 /// An event returns false, and does nothing, if it cannot happen now. It throws Disagreement. `who` and
-/// `title` are positions in Reality.
+/// `title` are positions in Reality, and `which` names a Customer::pile().
 class Story {
 public:
     using Event = std::function<bool()>;
@@ -31,14 +52,21 @@ public:
     bool reserve(std::size_t title);
     bool go_out_of_print(std::size_t title);
     bool pass_month();
+    bool order_from_supplier(std::size_t title, std::int64_t copies);
+
+    // The counter: counter.cpp. The shop must refuse a sale without copies, and a void after a count.
+    bool sell(const Sale& sale);
+    bool void_sale(std::size_t who);
+    /// Gives the pile the other rate.
+    bool correct_tax_class(std::size_t who, std::size_t which);
 
     // Orders
     bool order(const Copies& wanted, bool by_post = false, bool by_card = false);
     bool ship(std::size_t who);
     bool cancel(std::size_t who);
     bool invoice(std::size_t who);
-    /// The shop pays back all that it then owes, less `fee`. `later`: in a second step.
-    bool bring_back(std::size_t who, std::size_t title, std::int64_t copies, bool later = false,
+    /// A refund has all that the shop then owes, less `fee`. An open order can exchange a copy: Money::kept.
+    bool bring_back(std::size_t who, std::size_t which, std::int64_t copies, Money money = Money::refunded,
                     std::int64_t fee = 0);
     bool stop_waiting(std::size_t who, std::size_t title);
 
@@ -46,9 +74,10 @@ public:
     bool transfer(std::size_t who, std::int64_t amount);
     bool pay(std::size_t who) { return transfer(who, inspector_.balance(reality_.customers.at(who))); }
     bool pay_back(std::size_t who);
-    bool lower(std::size_t who, std::size_t title, std::int64_t amount);
+    bool lower(std::size_t who, std::size_t which, std::int64_t amount);
     bool lower_shipping(std::size_t who, std::int64_t amount);
     bool write_off(std::size_t who);
+    bool keep_surplus(std::size_t who);
     bool dispute(std::size_t who, bool is_lost);
     bool refund_in_dashboard(std::size_t who);
 
@@ -67,7 +96,13 @@ public:
 private:
     Json send(std::string_view method, const std::string& target, const std::string& body);
     Json post(const Customer& customer, const std::string& step, const std::string& body = "{}");
-    std::int64_t suggested_refund(const Customer& customer, const std::string& lines);
+    void open_counter();
+    /// Compares the lines of a sale with its scans, and gives the customer their piles.
+    void read_receipt(Customer& customer, const Sale& sale, const Json& order);
+    void note_count(std::size_t title);
+    /// The member by which a request names the pile, such as `"line": 2`.
+    static std::string name_of(const Customer& customer, const Pile& pile);
+    std::int64_t suggested_refund(const Customer& customer, const Pile& pile, std::int64_t copies);
     void refund(Customer& customer, const std::string& lines, std::int64_t amount);
     bool take_back(const Event& wrong, const Event& undo);
     /// Lets the shop finish its work, and compares it with reality. Returns true.
@@ -79,6 +114,7 @@ private:
     Inspector inspector_{shop_, reality_};
     std::string text_; ///< all events so far
     std::int64_t last_delivery_ = 0;
+    std::set<std::int64_t> counted_sales_; ///< orders, one of whose titles was counted since
 };
 
 } // namespace bookstore::api::world

@@ -1,6 +1,6 @@
 /// \file
 /// The shop against real shelves and purses. WORLD_SEED is the first random story, WORLD_STORIES their
-/// number.
+/// number. Odd seeds have tax on top.
 #include <catch2/catch.hpp>
 
 #include <bookstore/base/random.hpp>
@@ -24,15 +24,15 @@ std::string disagreement_in(const Stage& stage, const std::function<void(Story&)
 // Known stories
 
 constexpr std::size_t book = 0, map = 1, novel = 2;
-const Stage bookshop{.reality = {.titles = {{{1070, 7, 30}, {1190, 19, 5}, {2140, 7, 0}}}},
+const Stage bookshop{.reality = {.titles = {{1070, 7, 30}, {1190, 19, 5}, {2140, 7, 0}}},
                      .invoices_all = true};
 
-/// A shop at feature level 11 has the rules of release 0.3.0, in which the comparison must find `fault`.
-void check_mended(const std::string& fault, const std::function<void(Story&)>& plot) {
+/// A shop at a lower feature level has the rules of an earlier release, in which the comparison must find
+/// `fault`.
+void check_mended(const std::string& fault, const std::function<void(Story&)>& plot, int level = 11) {
     CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
     Stage released = bookshop;
-    released.settings = "[consensus]\nfeature-level-max = 11\n";
-    released.inspects_accounts = false; // its ledger has no prepayments
+    released.level = level;
     CHECK_THAT(disagreement_in(released, plot), Catch::StartsWith(fault));
 }
 
@@ -100,16 +100,46 @@ TEST_CASE("money that comes after a write-off pays for the books", "[world]") {
     });
 }
 
+TEST_CASE("a suggested refund leaves out the money that was kept for another copy", "[world]") {
+    const auto plot = [](Story& story) {
+        story.order({1, 1, 0});
+        story.pay(0);
+        story.ship(0);
+        REQUIRE(story.bring_back(0, book, 1, Money::refunded, 300));
+        story.bring_back(0, map, 1);
+    };
+    check_mended("order 1, refund for 1 of book 2: 1490 in the shop, but really 1190", plot, 12);
+}
+
+TEST_CASE("Stripe does not send the money of an exchanged copy unasked", "[world]") {
+    const auto plot = [](Story& story) {
+        story.order({0, 1, 1}, false, true);
+        REQUIRE(story.bring_back(0, map, 1, Money::kept));
+        story.go_out_of_print(novel);
+    };
+    check_mended("order 1, money left at Stripe: 0 in the shop, but really 1190", plot, 12);
+}
+
+TEST_CASE("a mistaken payment can be taken back after the shop has kept an earlier surplus", "[world]") {
+    const auto plot = [](Story& story) {
+        story.order({1, 0, 0});
+        story.transfer(0, 1100);
+        REQUIRE(story.keep_surplus(0));
+        story.mistaken_transfer(0, 500);
+    };
+    CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
+}
+
 // Random stories
 
 class Author {
 public:
     using Counts = std::map<std::string, int>; ///< of the events that have happened, by name
 
-    explicit Author(std::uint64_t seed) : random_(seed) {}
+    explicit Author(std::uint64_t seed) : random_(seed), tax_on_top_(seed % 2 == 1) {}
 
     Stage stage() {
-        return {.reality = {.titles = {{title_at(7), title_at(19), title_at(7)}}, .tax_on_top = one_in(2)},
+        return {.reality = {.titles = {title_at(7), title_at(19), title_at(7)}, .tax_on_top = tax_on_top_},
                 .shipping = between(201, 699),
                 .invoices_all = one_in(2)};
     }
@@ -117,6 +147,7 @@ public:
     void write(Story& story, Counts& counts) {
         constexpr int events_max = 30;
         story.order({between(1, 4), between(1, 2), 0}, true, one_in(2));
+        story.sell(sale(story.reality(), true));
         for (int events = 0; events < events_max;) {
             const std::vector<Choice> all = choices(story);
             const Choice& chosen = all[random_.below(all.size())];
@@ -140,27 +171,60 @@ private:
     }
     Title title_at(int rate) { return {between(499, 3999), rate, one_in(3) ? 0 : between(2, 9)}; }
 
+    Sale::Discount discount() {
+        if (one_in(2)) return {};
+        return one_in(2) ? Sale::Discount{.percent = between(1, 30)}
+                         : Sale::Discount{.amount = between(1, 99)};
+    }
+
+    /// `is_in_stock`: the clerk scans a greeting card in place of a copy that is not on sale.
+    Sale sale(const Reality& reality, bool is_in_stock) {
+        Sale made{.scans = {}, .discount = discount()};
+        std::vector<std::int64_t> left = reality.on_sale;
+        for (std::int64_t scans = between(1, 4); scans > 0; --scans) {
+            const bool is_same = !made.scans.empty() && one_in(3);
+            std::size_t title = is_same ? made.scans.front().title : random_.below(left.size());
+            const std::int64_t copies = between(1, 3);
+            if ((left[title] -= copies) < 0 && is_in_stock) title = greeting_card;
+            made.scans.push_back({title, copies, one_in(3) ? between(300, 4500) : 0, discount()});
+        }
+        if (one_in(2)) made.voucher = 500 * between(1, 5);
+        if (one_in(3)) made.method = "card";
+        return made;
+    }
+
     std::vector<Choice> choices(Story& story) {
         const std::size_t customers = story.reality().customers.size();
         const std::size_t who = random_.below(customers), title = random_.below(title_count);
         const std::int64_t few = between(1, 2), some = between(1, 6), cents = between(20, 700);
         const Copies cart{between(0, 5), between(0, 2), between(0, 3)};
         const bool heads = one_in(2), by_card = one_in(2);
+        const std::size_t pile = random_.below(12);
+        const auto sales = std::ranges::count(story.reality().customers, true, &Customer::is_at_counter);
+        const auto orders = std::ssize(story.reality().customers) - sales;
+        const Sale at_counter = sale(story.reality(), !one_in(4));
         // Binds an event of the story to its arguments.
         const auto event = [&story](auto member, const auto&... values) -> Story::Event {
             return [=, &story] { return (story.*member)(values...); };
         };
-        const Story::Event order = [=, &story] { return customers < 4 && story.order(cart, heads, by_card); };
-        const Story::Event meanwhile = one_in(2) ? order : event(&Story::ship, customers - 1);
-        std::vector<Choice> all{{"shipment", 1, event(&Story::ship, who)},
-                                {"cancellation", 12, event(&Story::cancel, who)},
-                                {"return", 1, event(&Story::bring_back, who, title, few, false, 0)},
-                                {"return with a fee", 1, event(&Story::bring_back, who, title, 1, false, 77)},
-                                {"end of waiting", 2, event(&Story::stop_waiting, who, title)},
-                                {"refund", 1, event(&Story::pay_back, who)},
-                                {"discount", 3, event(&Story::lower, who, title, cents)},
-                                {"cheaper shipping", 4, event(&Story::lower_shipping, who, cents / 3)},
-                                {"write-off", 1, event(&Story::write_off, who)}};
+        const Story::Event order = [=, &story] { return orders < 4 && story.order(cart, heads, by_card); };
+        const Story::Event reorder = event(&Story::order_from_supplier, title, between(1, 8));
+        const Story::Event meanwhile = one_in(4)   ? reorder
+                                       : one_in(2) ? order
+                                                   : event(&Story::ship, customers - 1);
+        std::vector<Choice> all{
+            {"shipment", 1, event(&Story::ship, who)},
+            {"cancellation", 12, event(&Story::cancel, who)},
+            {"return", 2, event(&Story::bring_back, who, pile, few, Money::refunded, 0)},
+            {"return with a fee", 2, event(&Story::bring_back, who, pile, 1, Money::refunded, 77)},
+            {"owed return", 2, event(&Story::bring_back, who, pile, few, Money::owed, 0)},
+            {"kept return", 2, event(&Story::bring_back, who, pile, 1, Money::kept, 0)},
+            {"kept surplus", 2, event(&Story::keep_surplus, who)},
+            {"end of waiting", 2, event(&Story::stop_waiting, who, title)},
+            {"refund", 1, event(&Story::pay_back, who)},
+            {"discount", 3, event(&Story::lower, who, pile, cents)},
+            {"cheaper shipping", 4, event(&Story::lower_shipping, who, cents / 3)},
+            {"write-off", 1, event(&Story::write_off, who)}};
         const Story::Event second = event(&Story::mistake, who, all[random_.below(all.size())].event);
         for (const Choice& step : std::vector(all)) {
             const Story::Event steps = [=] {
@@ -174,6 +238,10 @@ private:
         all.insert(
             all.end(),
             {{"order", 3, order},
+             {"sale", 4, [=, &story] { return sales < 3 && story.sell(at_counter); }},
+             {"void", 2, event(&Story::void_sale, who)},
+             {"tax class", 4, event(&Story::correct_tax_class, who, pile)},
+             {"order to the supplier", 6, reorder},
              {"delivery", 4, event(&Story::deliver, title, some)},
              {"damage", 8, event(&Story::lose, title, few, false)},
              {"count", 8, event(&Story::lose, title, some / 2, true)},
@@ -181,12 +249,12 @@ private:
              {"out of print", 20, event(&Story::go_out_of_print, title)},
              {"month", 10, event(&Story::pass_month)},
              {"invoice", 10, event(&Story::invoice, who)},
-             {"return in two steps", 2, event(&Story::bring_back, who, title, few, true, 0)},
+             {"return in two steps", 2, event(&Story::bring_back, who, pile, few, Money::in_two_steps, 0)},
              {"payment", 3, event(&Story::pay, who)},
              {"transfer", 5, event(&Story::transfer, who, cents * some * few)},
-             {"won dispute", 6, event(&Story::dispute, who, false)},
-             {"lost dispute", 5, event(&Story::dispute, who, true)},
-             {"dashboard", 4, event(&Story::refund_in_dashboard, who)},
+             {"won dispute", 2, event(&Story::dispute, who, false)},
+             {"lost dispute", 2, event(&Story::dispute, who, true)},
+             {"dashboard", 2, event(&Story::refund_in_dashboard, who)},
              {"mistaken transfer", 10, event(&Story::mistaken_transfer, who, cents * some * some)},
              {"mistaken delivery", 8, event(&Story::mistaken_delivery, title, some)},
              {"misread delivery", 10, event(&Story::misread_delivery, title, some, few, meanwhile)},
@@ -200,6 +268,7 @@ private:
     }
 
     base::Random random_;
+    bool tax_on_top_;
 };
 
 std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
