@@ -12,6 +12,9 @@ import {fileURLToPath} from 'node:url';
 
 const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab']};
 const languages = '../papers/languages';
+/** These groups of the back office's texts load with office/rare_pages.ts, so no other page may use them. */
+const rareTexts = ['asks', 'cell_problems', 'choices', 'columns', 'counts', 'delivery_counts', 'encodings', 'file_errors', 'file_notes', 'hints',
+    'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'row_reasons', 'surprises', 'which', 'window'];
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));
 const option = process.argv.find(argument => argument.startsWith('--out='));
@@ -42,9 +45,14 @@ async function writeTranslations(folder, pages) {
     for (const file of (await readdir(languages)).filter(name => name.endsWith('.json')).sort()) {
         const sections = JSON.parse(await readFile(path.join(languages, file), 'utf8'));
         for (const page of pages.filter(name => name in sections && (file !== 'en.json' || name === 'office'))) {
-            const name = `${page}-${path.basename(file, '.json')}`, script = `export default ${JSON.stringify(completed(english[page], sections[page]))};\n`;
-            scripts[name] = `${name}-${createHash('sha256').update(script).digest('hex').slice(0, 8).toUpperCase()}.js`;
-            await writeFile(path.join(folder, scripts[name]), script);
+            const partOf = ([key]) => page === 'office' && rareTexts.includes(key) ? 'rare' : page;
+            const texts = Object.entries(completed(english[page], sections[page]));
+            for (const part of new Set(texts.map(partOf))) {
+                const name = `${part}-${path.basename(file, '.json')}`;
+                const script = `export default ${JSON.stringify(Object.fromEntries(texts.filter(text => partOf(text) === part)))};\n`;
+                scripts[name] = `${name}-${createHash('sha256').update(script).digest('hex').slice(0, 8).toUpperCase()}.js`;
+                await writeFile(path.join(folder, scripts[name]), script);
+            }
         }
     }
     return scripts;

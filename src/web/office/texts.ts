@@ -6,7 +6,12 @@ import {locale} from '../common/settings';
 declare const TRANSLATIONS: Record<string, string>;
 type Section = typeof english.office;
 
-const load = (language: string): Promise<{default: Section}> => import(new URL(TRANSLATIONS[`office-${language}`] ?? TRANSLATIONS['office-en']!, import.meta.url).href);
-const loaded = await load(locale.split('-')[0]!).catch(() => load('en'));
+async function texts_of(part: 'office' | 'rare') {
+    const load = (language: string): Promise<{default: Section}> => import(new URL(TRANSLATIONS[`${part}-${language}`] ?? TRANSLATIONS[`${part}-en`]!, import.meta.url).href);
+    return load_texts(part, (await load(locale.split('-')[0]!).catch(() => load('en'))).default);
+}
 
-export const t = await load_texts('office', loaded.default) as Texts<Section, 'problems' | 'hints' | 'entries' | 'order_entries' | 'states' | 'reasons' | 'flags' | 'disputes'>;
+export const t = await texts_of('office') as Texts<Section, 'problems' | 'hints' | 'entries' | 'order_entries' | 'states' | 'reasons' | 'flags' | 'disputes'>;
+
+/** Adds the groups that build.mjs lists in `rareTexts`. */
+export const load_rare_texts = async () => Object.assign(t, await texts_of('rare'));
