@@ -377,16 +377,21 @@ private:
     std::int64_t on_order_ = 0; ///< of its own book
 };
 
+/// GCC 12 warns if the frame of a public coroutine has a Clerk. Without `stopped`, the clerk closes the till.
+awaitable<void> employ_clerk(ClientContext& context, std::uint64_t number, const bool* stopped) {
+    Clerk clerk(context, number);
+    auto work = stopped != nullptr ? clerk.run(*stopped) : clerk.close();
+    co_await std::move(work);
+}
+
 } // namespace
 
 awaitable<void> run_clerk(ClientContext& context, std::uint64_t number, const bool& stopped) {
-    Clerk clerk(context, number);
-    co_await clerk.run(stopped);
+    return employ_clerk(context, number, &stopped);
 }
 
 awaitable<void> close_till(ClientContext& context) {
-    Clerk clerk(context, 0);
-    co_await clerk.close();
+    return employ_clerk(context, 0, nullptr);
 }
 
 void check_sales(const Entries& entries, const Observations& seen) {
