@@ -33,7 +33,15 @@ Handling edit_book(const RouteContext& context, http::Request& request, BookQuer
 }
 
 Handling change_stock(const RouteContext& context, http::Request& request, shop::ChangeStock change) {
-    return propose_change(context.changes, request, std::move(change));
+    // Below level 13 a delivery lowers nothing. Another frontend may have heard of that level sooner.
+    if (change.delivery && context.link.feature_level() < 13) {
+        const bool is_certain = co_await context.levels.wait_until_certain(13, request.deadline);
+        if (!is_certain)
+            co_return http::problem_from(base::Errc::not_ready,
+                                         "No leader has answered; nothing was changed.");
+    }
+    shop::CatalogCommand command = std::move(change);
+    co_return co_await propose_change(context.changes, request, std::move(command));
 }
 
 // ---- Imports ----
