@@ -24,7 +24,7 @@ Commands shop_commands() {
         CommandGroup{"to work on orders", order_commands()},
         CommandGroup{"to keep the catalogue",
                      {&import_command, &export_command, &set_command, &price_command, &unlist_command,
-                      &restock_command, &count_command, &images_command, &journal_command}},
+                      &restock_command, &count_command, &reorder_command, &images_command, &journal_command}},
         CommandGroup{"to set up and watch a shop",
                      {&setup_command, &settings_command, &staff_command, &init_command, &host_command,
                       &status_command, &doctor_command, &audit_command, &member_command}},

@@ -29,8 +29,10 @@ std::string show_shortages(const Shortages& shortages) {
 }
 
 /// Yellow when few copies are left, red when none.
-std::string show_stock(std::int64_t stock, const Style& style) {
+std::string show_stock(const Book& book, const Style& style) {
     constexpr std::int64_t few = 2;
+    if (book.untracked) return "untracked";
+    const std::int64_t stock = book.stock;
     const std::string text = std::to_string(stock);
     if (stock == 0) return style.red(text);
     return stock <= few ? style.yellow(text) : text;
@@ -49,11 +51,12 @@ std::string show_book(const Book& book, int decimals, const Style& style) {
         {"topic", printable(book.topic)},
         {"price", amount(book.cost, decimals)},
         {"tax_class", printable(book.tax_class)},
-        {"stock", show_stock(book.stock, style)},
+        {"stock", show_stock(book, style)},
         {"orderable", book.orderable > 0 ? std::to_string(book.orderable) : ""},
         {"waiting", book.waiting > 0 ? std::to_string(book.waiting) : ""},
         {"arrives", printable(book.arrives)},
         {"listed", book.listed ? "" : style.red("no")},
+        {"counter_only", book.counter_only ? "yes" : ""},
         {"cover", printable(book.cover)},
     };
     std::erase_if(lines, [](const auto& line) { return line.second.empty(); });
@@ -159,7 +162,7 @@ std::string show_books(const std::vector<Book>& books, int decimals, const Style
             book.id == ItemId{} ? "new" : decimal(book.id),
             printable(edition_label(book).empty() ? book.title
                                                   : book.title + " (" + edition_label(book) + ")"),
-            printable(book.topic), amount(book.cost, decimals), show_stock(book.stock, style)};
+            printable(book.topic), amount(book.cost, decimals), show_stock(book, style)};
         if (with_authors) cells.insert(cells.begin() + authors_column, show_authors(book));
         table.add(std::move(cells));
     }

@@ -7,6 +7,7 @@
 #include <bookstore/import/catalog_file.hpp>
 
 #include "import/cells.hpp"
+#include "import/later_fields.hpp"
 #include "import/raw_book.hpp"
 
 namespace bookstore::shop {
@@ -81,16 +82,28 @@ std::string csv_cell(const Book& book, int decimals) {
 
 } // namespace
 
-std::string book_csv_header() {
+std::string book_csv_header(bool with_supply) {
     std::string line(csv_byte_order_mark);
-    files::for_each_column([&]<typename F>(F) { (line += F::name == "cost" ? "price" : F::name) += ','; });
+    files::for_each_column([&]<typename F>(F) {
+        if (with_supply || !is_supply_field(F::name)) (line += F::name == "cost" ? "price" : F::name) += ',';
+    });
     return line += "version\r\n";
 }
 
-std::string book_csv_line(const Book& book, int decimals) {
+std::string book_csv_line(const Book& book, int decimals, bool with_supply) {
     std::string line;
-    files::for_each_column([&]<typename F>(F) { (line += csv_cell<F>(book, decimals)) += ','; });
+    files::for_each_column([&]<typename F>(F) {
+        if (with_supply || !is_supply_field(F::name)) (line += csv_cell<F>(book, decimals)) += ',';
+    });
     return (line += book.change_number == 0 ? "" : std::to_string(book.change_number)) += "\r\n";
+}
+
+std::string book_csv_header() {
+    return book_csv_header(true);
+}
+
+std::string book_csv_line(const Book& book, int decimals) {
+    return book_csv_line(book, decimals, true);
 }
 
 } // namespace bookstore::shop

@@ -11,6 +11,7 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
+#include "import/later_fields.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -377,7 +378,8 @@ Meaning meaning_of(System system, const ColumnName& name, std::string_view whole
     if (!usual && kind_of(name) == "price") // the plainest name comes first
         return {"price", remark_penalty + static_cast<std::size_t>(name.sense.tags) + name.remark.size(),
                 (name.sense.has(Sense::selling) ? 1 : 0) + (name.sense.has(Sense::gross) ? 1 : 0)};
-    if (!usual) return {field_named(folded(whole_name))}; // id and cost are never guessed
+    if (is_field_of_level_13(folded(whole_name))) return {}; // see for_purpose()
+    if (!usual) return {field_named(folded(whole_name))};    // id and cost are never guessed
     const bool is_numbering = has_any_part(whole_name, "# № °") || is_among(key_of(name.remark), "no nr id");
     if (is_numbering && is_among(name.key, "stock inventory lager book title")) return {}; // "Stock #"
     if (!name.remark.empty()) usual->rank += remark_penalty;
@@ -604,6 +606,9 @@ Meaning for_purpose(Meaning meaning, const ColumnName& name, std::string_view te
                     bool has_words) {
     using enum Sense::Tag;
     constexpr std::size_t quantity_rank = 30'000;
+    // In other files these names are the supplier's own.
+    if (purpose == Purpose::catalogue && is_field_of_level_13(folded(text)))
+        return {field_named(folded(text))};
     const Field kind = kind_of(name);
     if (purpose == Purpose::prices && is_among(meaning.field, "stock location available status shelf"))
         return {};
@@ -636,6 +641,7 @@ Field group_of(Field field) {
 
 /// Whether all columns of the field count, and not only the best one.
 bool takes_several(System system, Field field) {
+    if (is_field_of_level_13(field)) return true; // the first value counts
     if (is_among(field, "isbn barcode sku option attribute status location condition volume shelf binding"))
         return true;
     return system != System::unknown && system != System::own &&
@@ -1021,7 +1027,8 @@ const Rival* Columns::open_rival(std::vector<Rival>& so_far, const TextRecord& r
 std::size_t Columns::score() const {
     std::set<Field> fields;
     for (const Column& column : taken)
-        fields.insert(field_named(group_of(column.field)));
+        if (!is_field_of_level_13(column.field) || identify_books()) // not "Supplier" above the header
+            fields.insert(field_named(group_of(column.field)));
     fields.erase("");
     return fields.size();
 }

@@ -467,7 +467,7 @@ void take_offered(RawBook& book, bool updates_stock, Notes& notes) {
 bool is_detail(Field field, const CatalogFileOptions& options) {
     if (field == "topic") return options.partial || options.defaults.contains("topic");
     return is_among(field, "description authors coauthors publisher published cover sku shelf binding "
-                           "orderable arrives") ||
+                           "orderable arrives supplier minimum on_order untracked") ||
            (options.purpose != Purpose::catalogue && is_among(field, "title tax_class listed")) ||
            (lists_quantities(options.purpose) && is_among(field, "price cost currency sale"));
 }

@@ -144,8 +144,8 @@ private:
             for (shop::OrderView& order : page.orders) {
                 if (order.status.empty()) order.status = shop::order_status::completed;
                 contents.add_order(number(order.number), record::to_json(order));
-                for (const shop::SoldLine& line : order.lines)
-                    contents.copies[number(line.item)] += line.quantity;
+                for (const shop::OrderLine& line : order.lines)
+                    if (!line.untracked) contents.copies[number(line.item)] += line.quantity;
                 while (journal.wants_entries(order.number) && more_entries)
                     more_entries = co_await read_entries(replica, into, journal);
                 journal.add_order(order);
@@ -375,6 +375,7 @@ const Command audit_command{
         "numbers have no gap and never recur, and no refund is paid again after a restore. A shortfall "
         "takes\n"
         "copies from the newest orders, and an undone step leaves its order as it was.\n"
+        "A sale at the counter is paid in full with the right change, and its void leaves no payment.\n"
         "\nExit status: 0 all agrees, 1 something disagrees, 3 not conclusive: the shop was too busy, or a\n"
         "replica or Stripe could not be read.\n",
     .options = audit_options,

@@ -102,9 +102,12 @@ std::string_view broken_return_rule(const shop::OrderView& order, const shop::En
         return "the returned lines keep their charges and their tax";
     const std::vector<std::int64_t> prices = shop::ordered_prices(order);
     // Waiting copies leave the bill without a refund, as do those of an order that no payment has paid in
-    // full, or whose debt is forgiven.
-    const bool keeps_rest = !entry.queue && shop::forgiven_debt(order).value_or(0) == 0 &&
-                            !order.payments.empty() && order.payments.front().amount >= order.total &&
+    // full, or whose debt is forgiven, and those whose refund is owed.
+    const bool was_paid = order.at_counter
+                              ? order.received() >= order.total
+                              : !order.payments.empty() && order.payments.front().amount >= order.total;
+    const bool keeps_rest = !entry.queue && entry.reason != shop::entry_reason::owed &&
+                            shop::forgiven_debt(order).value_or(0) == 0 && was_paid &&
                             std::reduce(prices.begin(), prices.end()) <= order.total;
     return keeps_rest && charged_sum(order) - charged_sum(after) > money(order) - money(after)
                ? "the charges fall by more than the refund"
@@ -124,26 +127,49 @@ std::int64_t waivable_tax(const shop::OrderView& order, const shop::Entry& entry
     return most;
 }
 
+/// The adjustments of each line and of the shipping, without write-offs. One for an item fills its lines in
+/// their order.
+std::vector<std::int64_t> named_discounts(const shop::OrderView& order) {
+    std::vector<std::int64_t> sums(order.lines.size() + 1);
+    for (const shop::Adjustment& one : order.adjustments) {
+        std::size_t i = order.index_of(one.item, one.line);
+        sums[i] -= one.write_off ? 0 : one.amount;
+        for (; one.line == 0 && order.next_of_item(i) < order.lines.size(); i = order.next_of_item(i)) {
+            const std::int64_t beyond =
+                std::max<std::int64_t>(sums[i] - order.lines[i].quantity * order.lines[i].cost, 0);
+            sums[i] -= beyond;
+            sums[order.next_of_item(i)] += beyond;
+        }
+    }
+    return sums;
+}
+
+/// Level 13: a corrected class changes neither the place of the tax nor the rate of a line without one.
+bool changes_only_classes(const shop::TaxChange& change) {
+    const auto& [from, to] = change;
+    if (to.classes.empty() || to.classes == from.classes) return true;
+    for (std::size_t i = 0; i < std::min({to.classes.size(), to.rates.size(), from.rates.size()}); ++i)
+        if (to.classes[i].empty() && to.rates[i] != from.rates[i]) return false;
+    return to.country == from.country;
+}
+
 /// Level 12: the change of the purposes.
 std::string_view broken_purpose_rule(const shop::OrderView& order, const shop::Entry& entry,
                                      const shop::OrderView& after, const shop::Purposes& purposes) {
     if (purposes.waived_tax >
         (order.purposes ? order.purposes->waived_tax : 0) + waivable_tax(order, entry, after))
         return "it waives a tax that is due";
+    const std::vector<std::int64_t> former = named_discounts(order), named = named_discounts(after);
     for (std::size_t i = 0; i < after.charges.size(); ++i) {
         const bool is_line = i < order.lines.size();
-        const shop::ItemId item = is_line ? order.lines[i].item : shop::ItemId{};
         const std::int64_t had = is_line ? order.lines[i].left() : 1,
                            has = is_line ? after.lines[i].left() : 1;
-        std::int64_t off = order.purposes ? order.purposes->discounts[i] : 0;
-        for (std::size_t n = order.purposes ? order.adjustments.size() : 0; n < after.adjustments.size(); ++n)
-            if (const shop::Adjustment& one = after.adjustments[n]; one.item == item && !one.write_off)
-                off -= one.amount;
+        std::int64_t off = named[i] + (order.purposes ? order.purposes->discounts[i] - former[i] : 0);
         off = std::min(off, had * (is_line ? order.lines[i].cost : order.shipping.value_or(0)));
         if (purposes.discounts[i] != shop::apportion(off, {has, had - has}).front())
             return "a discount is not that of the copies that are left";
-        const bool may_keep_more =
-            has < had || entry.tax_change || entry.type == shop::entry_type::refund_undone;
+        const bool may_keep_more = (has < had && entry.reason != shop::entry_reason::owed) ||
+                                   entry.tax_change || entry.type == shop::entry_type::refund_undone;
         if (order.purposes && purposes.kept[i] > order.purposes->kept[i] && !may_keep_more)
             return "a refund loses its purpose";
     }
@@ -161,6 +187,11 @@ std::string_view broken_account_rule(const shop::OrderView& order, const shop::E
         return "more money is taken back than is left";
     if (entry.type == type::order_returned && entry.refund > 0 && order.unexplained + booking.unexplained > 0)
         return "it pays a refund again that a restore has lost";
+    if (entry.adjustment && entry.adjustment->surplus > 0 &&
+        entry.adjustment->surplus != -shop::balance_of(order))
+        return "it keeps another surplus than the shop owes";
+    if (entry.tax_change && !changes_only_classes(*entry.tax_change))
+        return "it changes more than a tax class";
     if (!after.by_totals) return broken_stepwise_rule(order, entry, booking, after);
     if (after.problem()) return "a charge is below 0 or above its price";
     if (after.is_cancelled()) return charged_sum(after) == 0 ? "" : "charges remain";

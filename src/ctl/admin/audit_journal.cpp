@@ -13,9 +13,11 @@ std::string placing_text(shop::EntryNumber entry, shop::OrderNumber order) {
 
 bool takes_copies_of(const std::vector<shop::StockDelta>& stock, const shop::OrderView& order) {
     std::vector<shop::StockDelta> sold;
-    sold.reserve(order.lines.size());
-    for (const shop::SoldLine& line : order.lines)
-        sold.push_back({line.item, -line.quantity});
+    for (const shop::OrderLine& line : order.lines) {
+        if (line.untracked) continue;
+        const auto same = std::ranges::find(sold, line.item, &shop::StockDelta::item);
+        (same != sold.end() ? *same : sold.emplace_back(shop::StockDelta{line.item})).delta -= line.quantity;
+    }
     return std::ranges::is_permutation(stock, sold);
 }
 
@@ -128,10 +130,14 @@ void JournalAudit::add_placed(const shop::Entry& entry, std::vector<shop::StockD
     for (const shop::QueueDelta& later : entry.queue_deltas())
         for (shop::StockDelta& change : taken)
             change.delta -= change.item == later.item ? later.waiting : 0;
+    // A sale of untracked items takes no copies either.
+    const bool is_new =
+        !taken.empty() || (entry.checkout && entry.checkout->sale && entry.checkout->sale->counter);
     if (entry.order > last_sale_) {
-        if (!taken.empty()) last_sale_ = entry.order;
-        placed_[entry.order] = {entry.number, restored_, entry.total.value_or(0), std::move(taken)};
-    } else if (!taken.empty()) { // a recovered catalog may enter a sale from before the journal late
+        if (is_new) last_sale_ = entry.order;
+        placed_[entry.order] = {entry.number, restored_, entry.total.value_or(0),
+                                is_new ? std::optional(std::move(taken)) : std::nullopt};
+    } else if (is_new) { // a recovered catalog may enter a sale from before the journal late
         mismatches.add(placing_text(entry.number, entry.order) + " after order " +
                        std::to_string(number(last_sale_)));
     }
@@ -149,9 +155,9 @@ void JournalAudit::add_order(const shop::OrderView& order) {
     if (placed.total != order.total)
         mismatches.add(placing_text(placed.entry, order.number) + " with the total " +
                        std::to_string(placed.total) + ", but the order has " + std::to_string(order.total));
-    if (placed.stock.empty()) return;
+    if (!placed.stock) return;
     entered_since_ = placed.restored;
-    if (!takes_copies_of(placed.stock, order))
+    if (!takes_copies_of(*placed.stock, order))
         mismatches.add(placing_text(placed.entry, order.number) + " with other copies than the order has");
 }
 

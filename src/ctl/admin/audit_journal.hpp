@@ -44,7 +44,8 @@ private:
         shop::EntryNumber entry{};
         shop::EntryNumber restored{}; ///< the last shop.restored before it
         std::int64_t total = 0;
-        std::vector<shop::StockDelta> stock; ///< empty for a sale from before the journal
+        /// Nothing for a sale from before the journal.
+        std::optional<std::vector<shop::StockDelta>> stock;
     };
 
     /// An entry of an import.

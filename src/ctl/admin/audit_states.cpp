@@ -21,38 +21,54 @@ shop::Order row_of_order(const shop::OrderView& order) {
                            order.total, order.shipping.value_or(0));
 }
 
-/// Whether `deltas` put back no item that `lines` lack, and no more copies than they have. They put back
-/// fewer when a stock is at its maximum.
-bool puts_back_at_most(const std::vector<shop::StockDelta>& deltas, const auto& lines) {
+using ItemCopies = std::map<shop::ItemId, std::int64_t>;
+
+/// Whether `deltas` put back no item that `copies` lack, and no more than those. They put back fewer when a
+/// stock is at its maximum.
+bool puts_back_at_most(const std::vector<shop::StockDelta>& deltas, ItemCopies copies) {
     return std::ranges::all_of(deltas, [&](const shop::StockDelta& change) {
-        return std::ranges::any_of(lines, [&](const auto& line) {
-            return line.item == change.item && change.delta >= 0 && change.delta <= line.quantity;
-        });
+        return copies.contains(change.item) && change.delta >= 0 &&
+               (copies[change.item] -= change.delta) >= 0;
     });
 }
 
-std::vector<shop::Line> lines_left(const shop::OrderView& order) {
-    std::vector<shop::Line> lines;
-    for (const shop::OrderLine& line : order.lines)
-        if (line.left() > 0) lines.push_back({line.item, line.left()});
-    return lines;
-}
-
-/// The change that an entry makes to the copies of each line that are in the building.
+/// The change that an entry makes to the copies in the building, at the first line of each item.
 std::vector<std::int64_t> shelf_deltas(const shop::OrderView& before, const shop::Entry& entry,
                                        const shop::OrderView& after) {
     std::vector<std::int64_t> deltas(before.lines.size());
     for (std::size_t i = 0; i < deltas.size(); ++i) {
-        deltas[i] = (after.is_open() ? after.lines[i].on_shelf() : 0) -
-                    (before.is_open() ? before.lines[i].on_shelf() : 0);
+        const std::size_t first = before.index_of(before.lines[i].item);
+        deltas[first] += (after.is_open() ? after.lines[i].on_shelf() : 0) -
+                         (before.is_open() ? before.lines[i].on_shelf() : 0);
         for (const auto& [item, delta] : entry.net_stock())
-            deltas[i] += item == before.lines[i].item ? delta : 0;
+            deltas[i] += i == first && item == before.lines[i].item ? delta : 0;
     }
     return deltas;
 }
 
-/// The rule that an entry of `order` breaks; empty: none.
-std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& entry) {
+/// For the handover of a sale at the counter.
+std::string_view broken_counter_rule(const shop::OrderView& order) {
+    std::int64_t cash = 0;
+    for (const shop::Payment& payment : order.payments)
+        cash += payment.method == shop::money_method::cash ? payment.amount.value_or(0) : 0;
+    if (order.received() != order.total) return "the payments do not add up to the total";
+    return order.change.value_or(0) != order.tendered.value_or(cash) - cash || order.change.value_or(0) < 0
+               ? "the change is not the tendered cash less the paid one"
+               : "";
+}
+
+/// The money for returned copies. A cancellation that the staff has not made leaves it to the staff.
+std::int64_t money_left_to_staff(const shop::OrderView& order, const shop::Entry& entry) {
+    if (!order.by_totals || (entry.reason != "withdrawn" && entry.reason != shop::QueueChange::unavailable))
+        return 0;
+    if (order.purposes) return std::reduce(order.purposes->kept.begin(), order.purposes->kept.end());
+    const std::vector<std::int64_t> all = shop::ordered_prices(order), rest = shop::prices_of_rest(order);
+    return std::reduce(all.begin(), all.end()) - std::reduce(rest.begin(), rest.end());
+}
+
+/// The rule that an entry of `order` breaks; empty: none. `untracked`: the items that have no stock now.
+std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& entry,
+                             const std::set<shop::ItemId>& untracked) {
     namespace type = shop::entry_type;
     if (entry.type == type::order_placed) {
         shop::OrderView placed = order;
@@ -78,10 +94,20 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
         return "it is paid or cancelled already";
     if ((entry.type == type::order_shipped || entry.type == type::order_cancelled) && !order.is_open())
         return "it is not open";
+    if (entry.type == type::order_shipped && order.at_counter) return broken_counter_rule(order);
+    if (entry.type == type::withdrawal_settled && (!order.withdrawn_at || order.withdrawal_settled_at))
+        return "it has no open withdrawal";
     if (entry.type == type::order_cancelled) {
-        const std::vector<shop::Line> left = lines_left(order);
-        const bool restocks = !entry.booking || !entry.stock.empty();
-        if (restocks && (entry.stock.size() != left.size() || !puts_back_at_most(entry.stock, left)))
+        if (order.at_counter && !order.payments.empty()) return "a void leaves a payment";
+        ItemCopies left;
+        for (const shop::OrderLine& line : order.lines)
+            if (line.left() > 0 && !line.untracked) left[line.item] += line.left();
+        const auto is_lost = [&](const auto& copies) {
+            return std::ranges::count(entry.stock, copies.first, &shop::StockDelta::item) == 0 &&
+                   !untracked.contains(copies.first);
+        };
+        const bool restocks = !entry.booking || !entry.stock.empty() || order.at_counter;
+        if (restocks && (std::ranges::any_of(left, is_lost) || !puts_back_at_most(entry.stock, left)))
             return "other copies are put back than it has";
         // A lapse leaves a part payment to the staff. A new account counts an earlier lost dispute.
         const bool may_pay_nothing =
@@ -91,8 +117,8 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
         const std::int64_t money = std::max<std::int64_t>(order.refundable(), 0);
         const bool may_pay_less = entry.booking && (order.by_totals || entry.booking->by_totals) &&
                                   (order.payment_id.empty() || order.payments.size() > 1);
-        if (entry.refund != money && !(may_pay_nothing && entry.refund == 0) &&
-            !(may_pay_less && entry.refund < money))
+        const std::int64_t least = may_pay_less ? 0 : money - money_left_to_staff(order, entry);
+        if ((entry.refund < least || entry.refund > money) && !(may_pay_nothing && entry.refund == 0))
             return "the refund is not the money that is left";
     }
     if (entry.type != type::order_returned) return {};
@@ -101,12 +127,15 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
     if (order.status != shop::order_status::completed && !repeats_refund &&
         !(order.is_open() && entry.booking))
         return "it is not completed";
-    const auto is_left = [&](const shop::ReturnedLine& back) {
-        const auto line = std::ranges::find(order.lines, back.item, &shop::SoldLine::item);
-        return line != order.lines.end() && back.quantity <= line->quantity - line->returned.value_or(0);
-    };
-    if (!std::ranges::all_of(entry.returned, is_left)) return "more copies are returned than are left";
-    if (!puts_back_at_most(entry.stock, entry.returned)) return "more copies are put back than are returned";
+    ItemCopies returned;
+    for (const shop::ReturnedLine& back : entry.returned) {
+        const std::size_t i = order.index_of(back.item, back.line);
+        if (i == order.lines.size() || back.quantity > order.lines[i].left())
+            return "more copies are returned than are left";
+        if (back.line != order.line_at(i)) return "it does not say which line of an item is returned";
+        if (!order.lines[i].untracked) returned[back.item] += back.quantity;
+    }
+    if (!puts_back_at_most(entry.stock, returned)) return "more copies are put back than are returned";
     if (entry.refund > 0 && entry.refund > order.refundable()) return "more money is refunded than is left";
     return {};
 }
@@ -147,6 +176,7 @@ std::vector<shop::StockDelta> StateAudit::add_entry(const shop::Entry& entry) {
     if (entry.type == type::reservation_created) reservations_[entry.number] = entry.stock;
     if (entry.type == type::reservation_released) close_reservation(entry);
     note_counts(entry);
+    check_supply(entry);
     if (entry.invoice) add_invoice(entry, entry.invoice->number);
     if (entry.type != type::order_placed) {
         if (entry.order != shop::OrderNumber{}) add_change(entry);
@@ -167,6 +197,29 @@ std::vector<shop::StockDelta> StateAudit::close_reservation(const shop::Entry& e
         faults_.add(entry_label(entry) + " closes reservation " + std::to_string(number(entry.reservation)) +
                     ", which is not open");
     return {};
+}
+
+void StateAudit::check_supply(const shop::Entry& entry) {
+    const auto moves = [&](shop::ItemId item) {
+        return std::ranges::any_of(
+            entry.stock, [&](const shop::StockDelta& one) { return one.item == item && one.delta != 0; });
+    };
+    if (entry.book) {
+        untracked_.erase(entry.book->id);
+        if (entry.book->untracked) untracked_.insert(entry.book->id);
+    }
+    for (const shop::StockDelta& change : entry.stock)
+        if (!entry.book && change.delta != 0 && untracked_.contains(change.item))
+            faults_.add(entry_label(entry) + " moves copies of the untracked item " +
+                        std::to_string(number(change.item)));
+    if (!entry.supply || (entry.import && entry.import->undoes != shop::EntryNumber{})) return;
+    const std::vector<shop::StockDelta> came = entry.net_stock();
+    for (const shop::StockDelta& change : entry.supply->lines)
+        if (entry.type == shop::entry_type::supplier_ordered
+                ? change.delta <= 0 || moves(change.item)
+                : std::ranges::count(came, shop::StockDelta{change.item, -change.delta}) == 0)
+            faults_.add(entry_label(entry) + " does not fit the copies on order of item " +
+                        std::to_string(number(change.item)));
 }
 
 /// The journal's JSON does not tell a count from another change of the stock.
@@ -225,7 +278,7 @@ std::string_view StateAudit::broken_undo_rule(const Step& step, const Step& undo
     // Money may have moved since a shipment. After another step, a payment may have been taken back.
     const bool was_shipment = former.is_open() && undoing.before.status == shop::order_status::completed;
     if (after.status != former.status || after.adjustments != former.adjustments ||
-        lines_left(after) != lines_left(former) ||
+        !std::ranges::equal(after.lines, former.lines, {}, &shop::OrderLine::left, &shop::OrderLine::left) ||
         shop::charges_of(after) != shop::charges_of(was_shipment ? undoing.before : former) ||
         (!was_shipment && (after.received() > former.received() ||
                            after.received() - after.refundable() != former.received() - former.refundable())))
@@ -243,7 +296,7 @@ void StateAudit::apply(Unexplained& order, const shop::Entry& entry) {
     shop::advance(order.explained, entry);
     const shop::OrderView& after = order.explained;
     step.shelf = shelf_deltas(step.before, entry, after);
-    std::string_view rule = broken_rule(step.before, entry);
+    std::string_view rule = broken_rule(step.before, entry, untracked_);
     if (rule.empty() && entry.undone) {
         const auto undone = order.steps.extract(entry.undone->entry);
         rule = undone.empty() ? "the order has no such step"

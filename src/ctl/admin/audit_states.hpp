@@ -59,6 +59,7 @@ private:
     /// True when the entries so far give the shown state. Then it also checks the invoices.
     bool settle(const Unexplained& order);
     void add_change(const shop::Entry& entry);
+    void check_supply(const shop::Entry& entry);
     void note_counts(const shop::Entry& entry);
     std::string_view broken_undo_rule(const Step& step, const Step& undoing, shop::EntryNumber entry,
                                       const shop::OrderView& after) const;
@@ -72,6 +73,7 @@ private:
     std::map<std::string, std::uint64_t> invoices_;                ///< the last number of each series
     std::map<shop::ItemId, shop::EntryNumber> corrected_;          ///< the staff's last change of each stock
     std::set<std::pair<shop::EntryNumber, shop::ItemId>> counted_; ///< undoings that may follow a count
+    std::set<shop::ItemId> untracked_;
     Copies put_back_;
     FirstTexts faults_;
 };

@@ -12,8 +12,9 @@ namespace {
 using boost::asio::awaitable;
 
 /// True when a frontend of an earlier release does not know the route, a parameter or a member.
-bool is_too_new(const http::Response& response, bool is_post) {
-    if (response.status == 404) return is_post && response.body.find("unknown-item") == std::string::npos;
+bool is_too_new(const http::Response& response, bool is_new_route) {
+    if (response.status == 404)
+        return is_new_route && response.body.find("unknown-item") == std::string::npos;
     if (response.status != 400) return response.status == 503; // see ShopClient::wait_for_level()
     const std::string problem = problem_text(response);
     return problem.starts_with("There is no query parameter") || problem.starts_with("there is no member");
@@ -35,10 +36,10 @@ NotUpgraded::NotUpgraded()
                     "again (`bookstorectl doctor` shows their versions)") {}
 
 awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::ClientRequest request) {
-    const bool is_post = request.verb == http::Verb::post;
+    const bool is_new_route = request.verb == http::Verb::post || request.target.starts_with("/v1/reorder");
     try {
         http::Response response = co_await shop.send(std::move(request), Repeat::always);
-        if (is_too_new(response, is_post)) throw NotUpgraded();
+        if (is_too_new(response, is_new_route)) throw NotUpgraded();
         co_return response;
     } catch (const CommandFailed& e) {
         // The client has repeated this 503 until its time was up: the level may rise at any moment.
@@ -52,6 +53,19 @@ awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string targ
     http::Response response = co_await send_to_upgraded(shop, std::move(request));
     require_success(response);
     co_return response;
+}
+
+awaitable<http::Response> send_with_key(Context& context, http::ClientRequest request) {
+    const std::string key = purchase_key(context);
+    request.headers.emplace_back("Idempotency-Key", key);
+    try {
+        http::Response response = co_await send_to_upgraded(context.shop, std::move(request));
+        require_success(response);
+        co_return response;
+    } catch (const OutcomeUnknown& e) {
+        throw OutcomeUnknown(std::string(e.what()) + "; repeat it with --key=" + key +
+                             " to learn the outcome: it will not be done twice");
+    }
 }
 
 awaitable<std::vector<Book>> find_by_code(ShopClient& shop, std::string code) {

@@ -11,13 +11,15 @@
 #include <string_view>
 #include <vector>
 
+#include <bookstore/protocol/supply_protocol.hpp>
 #include <bookstore/shop/outcomes.hpp>
 
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl {
 
-extern const Command set_command, unlist_command, count_command, export_command, images_command;
+extern const Command set_command, unlist_command, count_command, export_command, images_command,
+    reorder_command;
 
 /// Returns the URL of the image. Throws CommandFailed.
 boost::asio::awaitable<std::string> upload_image(ShopClient& shop, std::string bytes);
@@ -53,12 +55,23 @@ boost::asio::awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::
 /// The same for a GET. Throws CommandFailed unless the status is 2xx.
 boost::asio::awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string target);
 
+/// The same for a change under --key, or under a random key. OutcomeUnknown names the key.
+boost::asio::awaitable<http::Response> send_with_key(Context& context, http::ClientRequest request);
+
+/// The books above `after`, by id: those to reorder, or with `last`, all books at least up to that one.
+/// Throws CommandFailed.
+boost::asio::awaitable<roles::ReorderPage> fetch_supplies(ShopClient& shop, ItemId after,
+                                                          std::optional<ItemId> last);
+
 /// The books with this ISBN, or else with this SKU; unlisted ones too. Throws CommandFailed.
 boost::asio::awaitable<std::vector<Book>> find_by_code(ShopClient& shop, std::string code);
 
 /// The book that an argument names: by its number, its ISBN or its SKU. Digits that could be a barcode are a
 /// number if such a book exists. A SKU of fewer digits follows "sku:". Throws UsageError and CommandFailed.
 boost::asio::awaitable<ItemId> find_item(ShopClient& shop, std::string argument);
+
+/// "3", "3x2", or the same with an ISBN or a SKU. Throws UsageError and CommandFailed.
+boost::asio::awaitable<Line> find_line(ShopClient& shop, std::string text);
 
 /// "1 book", "2 books"
 std::string quantity_of(std::uint64_t number, std::string_view one, std::string_view many);

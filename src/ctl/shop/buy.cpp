@@ -3,9 +3,7 @@
 #include "ctl/shop/books.hpp"
 
 namespace bookstore::ctl {
-namespace {
 
-/// "3", "3x2", or the same with an ISBN or a SKU. Throws UsageError and CommandFailed.
 boost::asio::awaitable<Line> find_line(ShopClient& shop, std::string text) {
     std::size_t times = shop::parse_isbn(text) ? std::string::npos : text.rfind('x');
     const bool has_letters = text.find_first_not_of("0123456789+-xX") != std::string::npos;
@@ -25,6 +23,8 @@ boost::asio::awaitable<Line> find_line(ShopClient& shop, std::string text) {
         line.item = co_await find_item(shop, name);
     co_return line;
 }
+
+namespace {
 
 boost::asio::awaitable<int> buy(Context& context) {
     std::vector<Line> lines;
@@ -53,7 +53,7 @@ const Command buy_command{
                "is sent to several frontends. If the outcome cannot be established, the command prints the\n"
                "key: repeating the command with it is always safe. `order NUMBER --key=K` shows the order\n"
                "again. The key gives access to the order: choose one that nobody can guess.\n"
-               "A shop with a checkout needs the admin credential: this is a sale at the counter.\n",
+               "A shop with a checkout needs the admin credential: this sale records no payment.\n",
     .options = buy_options,
     .arguments_min = 1,
     .arguments_max = base::limits::lines_per_order_max,

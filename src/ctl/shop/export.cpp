@@ -13,6 +13,7 @@
 #include "ctl/shop/books.hpp"
 #include "ctl/shop/export_ledger.hpp"
 #include "import/book_csv.hpp"
+#include "import/later_fields.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -133,17 +134,32 @@ awaitable<int> export_waiting(Context& context) {
     }
 }
 
+/// `books` are not empty, and have rising ids.
+awaitable<void> add_supply(ShopClient& shop, std::vector<Book>& books) {
+    const ItemId before{number(books.front().id) - 1};
+    const roles::ReorderPage page = co_await fetch_supplies(shop, before, books.back().id);
+    for (const roles::ReorderedBook& one : page.books) {
+        const auto book = std::ranges::lower_bound(books, one.item, {}, &Book::id);
+        if (book == books.end() || book->id != one.item) continue;
+        book->supplier = one.supplier;
+        book->minimum = one.minimum;
+        book->on_order = one.on_order;
+    }
+}
+
 awaitable<int> export_books(Context& context) {
     const bool csv = wants_csv(context);
+    const bool with_supply = context.options.has("supply");
     const int decimals = co_await fetch_decimals(context.shop);
     Progress progress(context.err, false, context.scheduler.now());
     BookPages pages(context);
     for (std::uint64_t written = 0;;) {
-        const std::vector<Book> books = co_await pages.next();
-        if (csv && written == 0) context.out << shop::book_csv_header();
+        std::vector<Book> books = co_await pages.next();
+        if (with_supply && !books.empty()) co_await add_supply(context.shop, books);
+        if (csv && written == 0) context.out << shop::book_csv_header(with_supply);
         if (books.empty()) co_return 0;
         for (const Book& book : books)
-            context.out << (csv ? shop::book_csv_line(book, decimals)
+            context.out << (csv ? shop::book_csv_line(book, decimals, with_supply)
                                 : boost::json::serialize(new_book_json(book)) + "\n");
         base::finish(context.out);
         written += books.size();
@@ -154,6 +170,8 @@ awaitable<int> export_books(Context& context) {
 
 awaitable<int> export_subject(Context& context) {
     const std::string& subject = context.options.arguments.front();
+    if (subject != "books" && context.options.has("supply"))
+        throw UsageError("--supply: allowed only for books");
     if (subject == "waiting") co_return co_await export_waiting(context);
     if (subject != "books" && subject != "ledger" && subject != "invoices")
         throw UsageError("'" + subject + "': allowed is books, waiting, ledger or invoices");
@@ -166,6 +184,7 @@ awaitable<int> export_subject(Context& context) {
 constexpr CommandOption export_options[] = {
     {"format", "csv|jsonl|hledger",
      "For a spreadsheet, a JSON object on each line, or\nhledger. Default: csv, and for the ledger hledger."},
+    {"supply", "", "Books also have minimum, on_order and supplier."},
     {"from", "DAY", "The first day, such as 2026-12-01."},
     {"to", "DAY", "The last day."},
 };
@@ -180,7 +199,7 @@ const Command export_command{
         "Writes every book with all its details, unlisted ones too, by rising id. `import` reads the\n"
         "output back unchanged. The shop stays open meanwhile, so the books are not all of one moment;\n"
         "`backup` makes such a copy. Needs the admin credential when the shop has one.\n"
-        "\n`export waiting` writes the copies that orders wait for: the list for the supplier.\n"
+        "\n`export waiting` writes the copies that orders wait for; `reorder` also knows what is on order.\n"
         "\n`export ledger` writes the postings of every charge, payment and refund. Days are those of the\n"
         "shop's time zone. The output has no personal data.\n"
         "\n`export invoices` writes invoices and credit notes with their recipients, a line for each rate.\n",

@@ -17,6 +17,7 @@
 #include "ctl/shop/book_file.hpp"
 #include "ctl/shop/books.hpp"
 #include "ctl/shop/import_report.hpp"
+#include "import/later_fields.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -397,7 +398,9 @@ private:
         batch_bytes_ = 0;
     }
 
-    std::string older_json(const BookRow& row) const {
+    std::string older_json(BookRow row) const {
+        shop::fit_below_level_13(row.book, row.members);
+        if (shop_plans_ && !is_below_level_11_) return waiting_for(std::move(row)).json;
         auto patch = shop::to_patch(row);
         shop::fit_below_level_11(patch);
         if (shop_plans_) return record::to_json(patch);
@@ -417,7 +420,7 @@ private:
         request.body = opening_;
         std::vector<shop::ChosenMatch> matches;
         for (std::size_t i = 0; i < batch.size(); ++i) {
-            (request.body += shop_plans_ && !is_below_level_11_ ? batch[i].json : older_json(batch[i].row)) +=
+            (request.body += shop_plans_ && !is_below_level_13_ ? batch[i].json : older_json(batch[i].row)) +=
                 ',';
             if (const auto match = batch[i].match) matches.push_back({i, *match, batch[i].booked});
         }
@@ -429,6 +432,12 @@ private:
         return request;
     }
 
+    static bool has_later_members(std::span<const Waiting> batch) {
+        return std::ranges::any_of(batch, [](const Waiting& one) {
+            return std::ranges::any_of(one.row.members, shop::is_field_of_level_13);
+        });
+    }
+
     /// Returns nothing when a dry run has to go on without the shop.
     awaitable<std::optional<http::Response>> post(std::span<const Waiting> batch) {
         std::string refusal;
@@ -438,8 +447,12 @@ private:
                 co_return response;
             refusal = "it needs the credential that --admin-secret-file names";
         } catch (const NotUpgraded& e) {
-            const bool tries_again =
-                shop_plans_ && purpose_members_.empty() && !std::exchange(is_below_level_11_, true);
+            const bool drops_members = !std::exchange(is_below_level_13_, true) && has_later_members(batch);
+            if (drops_members)
+                context_.warn(
+                    "the shop cannot store supplier, minimum and on_order before its upgrade is finished");
+            const bool tries_again = drops_members || (shop_plans_ && purpose_members_.empty() &&
+                                                       !std::exchange(is_below_level_11_, true));
             if (!tries_again && (!is_dry() || has_answers_)) throw;
             if (!tries_again) refusal = e.what();
         }
@@ -590,7 +603,7 @@ private:
     BookedDelivery replaced_;
     std::vector<Waiting> corrected_; ///< the rows of a corrected note, and then its differences
     bool has_differences_ = false;
-    bool is_below_level_11_ = false, counted_ = false, saving_ = false;
+    bool is_below_level_13_ = false, is_below_level_11_ = false, counted_ = false, saving_ = false;
     bool has_split_group_ = false, groups_rows_ = false;
 };
 

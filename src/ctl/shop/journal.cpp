@@ -29,7 +29,9 @@ constexpr int journal_wait_seconds = 10;
 /// The members of an entry about a reservation, a checkout or money.
 void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std::string>& parts) {
     if (entry.reservation != EntryNumber{}) parts.push_back("reservation " + decimal(entry.reservation));
-    if (entry.checkout)
+    if (entry.checkout && entry.checkout->sale && entry.checkout->sale->counter)
+        parts.emplace_back("at the counter");
+    else if (entry.checkout)
         parts.push_back("payment " + entry.checkout->method + ", " + entry.checkout->delivery);
     if (entry.expires_at) parts.push_back("until " + utc_text(*entry.expires_at));
     for (const auto& [item, quantity, line] : entry.returned)
@@ -39,10 +41,14 @@ void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std:
     if (!entry.payment_id.empty()) parts.push_back(entry.payment_id);
     if (!entry.tracking.empty()) parts.push_back("tracking \"" + entry.tracking + "\"");
     if (entry.booking && !entry.booking->method.empty()) parts.push_back(entry.booking->method);
-    if (entry.adjustment) parts.push_back("by " + amount(entry.adjustment->amount, decimals));
+    if (const auto& one = entry.adjustment)
+        parts.push_back((one->surplus > 0 ? "keeps " : "by ") + amount(one->amount + one->surplus, decimals));
     if (entry.undone) parts.push_back(entry.undone->step + " of entry " + decimal(entry.undone->entry));
     if (entry.invoice) parts.push_back("number " + entry.invoice->number);
-    if (entry.tax_change) parts.push_back("country " + entry.tax_change->to.country);
+    if (const auto& change = entry.tax_change)
+        parts.push_back(change->to.country == change->from.country && !change->to.classes.empty()
+                            ? "rates " + boost::join(change->to.rates, " and ")
+                            : "country " + change->to.country);
     if (!entry.dispute.empty()) parts.push_back("dispute " + entry.dispute);
 }
 
@@ -56,7 +62,13 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
     if (entry.total)
         parts.push_back("total " + amount(*entry.total, decimals) + (currency.empty() ? "" : " " + currency));
     for (const auto& [item, delta] : entry.stock)
-        parts.push_back("item " + decimal(item) + (delta < 0 ? " " : " +") + std::to_string(delta));
+        if (entry.type != shop::entry_type::supplier_ordered)
+            parts.push_back("item " + decimal(item) + (delta < 0 ? " " : " +") + std::to_string(delta));
+    const shop::SupplyChange supply = entry.supply.value_or(shop::SupplyChange());
+    for (const auto& [item, delta] : supply.lines)
+        parts.push_back("item " + decimal(item) + " on order " + (delta < 0 ? "" : "+") +
+                        std::to_string(delta));
+    if (!supply.supplier.empty()) parts.push_back("supplier \"" + supply.supplier + "\"");
     for (const auto& [item, delta] : entry.shortfall_deltas())
         parts.push_back("item " + decimal(item) + " shortfall " + (delta < 0 ? "" : "+") +
                         std::to_string(delta));

@@ -4,6 +4,7 @@
 #include <array>
 
 #include <boost/algorithm/string/join.hpp>
+#include <boost/algorithm/string/split.hpp>
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/base/limits.hpp>
@@ -102,24 +103,18 @@ awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
 
 // ---- Payments and returns ----
 
-/// "3", "3:2", or "3x2" as `buy` takes it.
-boost::json::object wanted_line(const std::string& text) {
+std::int64_t parse_line_number(const std::string& text) {
+    return parse_integer("line", text, 1, shop::line_rules.max);
+}
+
+/// "3", "3:2", or "3x2" as `buy` takes it. `by_line`: 3 is no item, but a line of the order.
+boost::json::object wanted_line(const std::string& text, bool by_line = false) {
     const std::size_t sign = text.find_first_of(":x");
     const auto quantity_max = static_cast<std::int64_t>(base::limits::quantity_max);
     const std::int64_t quantity =
         sign == std::string::npos ? 1 : parse_integer("quantity", text.substr(sign + 1), 1, quantity_max);
+    if (by_line) return {{"line", parse_line_number(text.substr(0, sign))}, {"quantity", quantity}};
     return {{"item", number(parse_item(text.substr(0, sign)))}, {"quantity", quantity}};
-}
-
-/// All decimals are required: `price` takes 500 for 5.00, and a refund of 500.00 cannot be undone.
-std::int64_t parse_money(const std::string& option, const std::string& text, int decimals) {
-    const std::size_t point = text.find_first_of(".,");
-    const std::size_t given = point == std::string::npos ? 0 : text.size() - point - 1;
-    const auto money = base::parse_amount(text, decimals);
-    if (money && !text.starts_with('-') && *money < INT64_MAX && given == static_cast<std::size_t>(decimals))
-        return *money;
-    throw UsageError("--" + option + "=" + text + ": allowed is an amount with " + std::to_string(decimals) +
-                     " decimals, e.g. " + amount(950, decimals));
 }
 
 /// Adds `sign` times the amount in `option`, if it is given, to `body`. It is in the order's currency.
@@ -169,7 +164,7 @@ awaitable<void> suggest_further_refund(Context& context) {
 awaitable<int> take_back(Context& context) {
     const Options& options = context.options;
     if (const auto id = options.setting("undo-refund")) {
-        if (options.arguments.size() > 1 || options.has("refund"))
+        if (options.arguments.size() > 1 || options.has("line") || options.has("refund"))
             throw UsageError("--undo-refund: allowed without items and --refund");
         http::ClientRequest request = order_change(context, Action::undo_refund);
         request.target += http::percent_encode(*id);
@@ -178,9 +173,15 @@ awaitable<int> take_back(Context& context) {
     http::ClientRequest request = order_change(context, Action::take_back);
     boost::json::array lines;
     std::string query;
-    for (const std::string& argument : std::span(options.arguments).subspan(1)) {
-        const boost::json::value& line = lines.emplace_back(wanted_line(argument));
-        query.append(query.empty() ? "?lines=" : ",").append(serialize(line.at("item"))).append(":") +=
+    std::vector<std::string> copies(options.arguments.begin() + 1, options.arguments.end());
+    const bool by_line = options.has("line");
+    if (by_line && !copies.empty()) throw UsageError("--line: allowed in place of items");
+    if (const auto text = options.setting("line"))
+        boost::split(copies, *text, [](char c) { return c == ','; });
+    for (const std::string& argument : copies) {
+        const boost::json::value& line = lines.emplace_back(wanted_line(argument, by_line));
+        query += !query.empty() ? "," : by_line ? "?line=" : "?lines=";
+        query.append(serialize(line.at(by_line ? "line" : "item"))).append(":") +=
             serialize(line.at("quantity"));
     }
     if (options.has("money-only") && (!lines.empty() || !options.has("refund")))
@@ -188,6 +189,7 @@ awaitable<int> take_back(Context& context) {
     if (options.has("money-only")) query = "?lines=";
     boost::json::object body = option_members(options);
     if (!query.empty()) body["lines"] = std::move(lines);
+    if (options.setting("refund") == "later") body["refund"] = "later";
     if (options.setting("refund") == "suggested") {
         if (options.has("key"))
             throw UsageError("--key: allowed with an amount, because the suggestion changes with the return");
@@ -203,16 +205,26 @@ awaitable<int> take_back(Context& context) {
 
 awaitable<int> adjust_charge(Context& context) {
     const Options& options = context.options;
-    const std::string& what = options.arguments.at(1);
-    if ((what == "write-off") == options.has("amount"))
+    const auto line = options.setting("line"), tax_class = options.setting("tax-class");
+    if (line.has_value() == (options.arguments.size() == 2))
+        throw UsageError("adjust: allowed is one of an item, --line, shipping and write-off");
+    const std::string what = line ? "" : options.arguments.at(1);
+    if (tax_class &&
+        (what == "write-off" || what == "shipping" || options.has("amount") || options.has("reason")))
+        throw UsageError("--tax-class: allowed for an item or a line, without --amount and --reason");
+    if (!tax_class && (what == "write-off") == options.has("amount"))
         throw UsageError("adjust: allowed is an item or shipping with --amount, or write-off without it");
     boost::json::object body = option_members(options);
-    if (what == "write-off" || what == "shipping")
+    if (tax_class) body["tax_class"] = *tax_class;
+    if (line)
+        body["line"] = parse_line_number(*line);
+    else if (what == "write-off" || what == "shipping")
         body[what == "shipping" ? "shipping" : "write_off"] = true;
     else
         body["item"] = number(parse_item(what));
     const std::string option = "amount";
-    http::ClientRequest request = order_change(context, Action::adjust);
+    http::ClientRequest request =
+        order_change(context, tax_class ? Action::correct_tax_class : Action::adjust);
     co_await send_with_money(context, std::move(request), std::move(body), option, -1);
     if (!context.json()) co_await suggest_further_refund(context);
     co_return 0;
@@ -367,7 +379,7 @@ constexpr CommandOption sell_options[] = {
 
 constexpr CommandOption paid_options[] = {
     {"amount", "AMOUNT", "The money that came, with all decimals: what is owed."},
-    {"method", "METHOD", "bank, cash, or card for the shop's terminal: bank."},
+    {"method", "METHOD", "bank, cash, voucher, or card for the shop's terminal: bank."},
     {"date", "DAY", "When it came, such as 2026-12-28: today."},
     {"undo", "", "Takes back the last payment that the staff entered."},
     {"key", "K", "The same key again is the same payment."},
@@ -394,6 +406,8 @@ constexpr CommandOption cancel_options[] = {
 constexpr CommandOption adjust_options[] = {
     {"amount", "AMOUNT",
      "The reduction, with all decimals. It is with or without\ntax, like the order's prices."},
+    {"tax-class", "CLASS", "Gives the line this class's rate instead."},
+    {"line", "LINE", "In place of ITEM: a line of the order, from 1."},
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
     {"key", "K", "The same key again is the same adjustment."},
 };
@@ -404,10 +418,12 @@ constexpr CommandOption erase_options[] = {{"keep-invoices", "", "The recipients
 
 constexpr CommandOption return_options[] = {
     {"refund", "AMOUNT",
-     "The money that goes back, with all decimals, or\n`suggested`. Without it, none does."},
+     "The money that goes back, with all decimals, or\n`suggested`. Without it, none does. With "
+     "`later`,\nthe shop owes the price."},
+    {"line", "LINE[:N],...", "In place of items: lines of the order, from 1."},
     {"undo-refund", "ID", "Takes back a refund that the staff entered."},
     {"no-restock", "", "The copies cannot be sold again."},
-    {"method", "METHOD", "You pay the refund yourself: bank, cash or card."},
+    {"method", "METHOD", "You pay the refund yourself: bank, cash, card or voucher."},
     {"money-only", "", "Refunds, and takes no copies back."},
     {"key", "K", "The same key again is the same return."},
 };
@@ -417,7 +433,7 @@ const Command sell_command{
     .synopsis = "ITEM[xN]... [FIELD=VALUE...]",
     .summary = "Enters an order for a customer.",
     .details =
-        "For the telephone and the counter: `sell 3x2 5 name=Ann phone=0123 --delivery=pickup`. The\n"
+        "For the telephone: `sell 3x2 5 name=Ann phone=0123 --delivery=pickup`. The\n"
         "fields are those of `customer`. A collection needs none, and no order needs an e-mail address.\n"
         "`3x2@8.50` gives each of the two copies a lower price.\n"
         "The order is unpaid: continue with `paid` and `ship`.\n"
@@ -509,15 +525,28 @@ const Command return_command{
 const Command adjust_command{
     .name = "adjust",
     .synopsis = "NUMBER ITEM|shipping|write-off",
-    .summary = "Lowers a price, or forgives a debt.",
+    .summary = "Lowers a price, or ends a debt.",
     .details =
         "`adjust 12 3 --amount=1.07` lowers the line of book 3, and `adjust 12 write-off` forgives what the\n"
         "customer still owes. No money moves: if the order is paid, the shop then owes the amount.\n"
+        "If the shop owes money, `write-off` keeps it as a surplus. `adjust 12 3 --tax-class=goods` "
+        "corrects\n"
+        "the tax of book 3, with new papers.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = adjust_options,
-    .arguments_min = 2,
+    .arguments_min = 1,
     .arguments_max = 2,
     .run = &adjust_charge,
+};
+
+const Command settle_command{
+    .name = "settle",
+    .synopsis = "NUMBER",
+    .summary = "Ends the flag of a withdrawal.",
+    .details = "For a customer who has withdrawn, but keeps some of the books. No money moves.\n"
+               "Needs the admin credential when the shop has one.\n",
+    .arguments_min = 1,
+    .run = &send_options<Action::settle_withdrawal>,
 };
 
 const Command undo_command{
@@ -528,6 +557,7 @@ const Command undo_command{
         "The step is a shipment, a cancellation, a return, a refund, an adjustment or a write-off. A\n"
         "customer who was told of it gets a mail. The shop refuses if a later change depends on the step,\n"
         "if Stripe was asked to move money for it, or if the customer is erased.\n"
+        "A sale at the counter is voided: its payments are taken back, and its copies return.\n"
         "Other orders that have got its copies wait again, and the command names them.\n"
         "If you have corrected the stock with `restock` since the step, count the book first.\n"
         "`paid --undo` takes back a payment. Needs the admin credential when the shop has one.\n",
@@ -562,11 +592,21 @@ const Command erase_command{
 
 } // namespace
 
+std::int64_t parse_money(const std::string& option, const std::string& text, int decimals) {
+    const std::size_t point = text.find_first_of(".,");
+    const std::size_t given = point == std::string::npos ? 0 : text.size() - point - 1;
+    const auto money = base::parse_amount(text, decimals);
+    if (money && !text.starts_with('-') && *money < INT64_MAX && given == static_cast<std::size_t>(decimals))
+        return *money;
+    throw UsageError("--" + option + "=" + text + ": allowed is an amount with " + std::to_string(decimals) +
+                     " decimals, e.g. " + amount(950, decimals));
+}
+
 std::vector<const Command*> order_commands() {
-    return {&orders_command,   &sell_command,    &paid_command,     &ready_command, &ship_command,
-            &cancel_command,   &return_command,  &adjust_command,   &undo_command,  &slip_command,
-            &receipt_command,  &invoice_command, &customer_command, &erase_command, &sales_command,
-            &payments_command, &mails_command};
+    return {&orders_command, &counter_command, &sell_command,     &paid_command,    &ready_command,
+            &ship_command,   &cancel_command,  &return_command,   &adjust_command,  &undo_command,
+            &settle_command, &slip_command,    &receipt_command,  &invoice_command, &customer_command,
+            &erase_command,  &sales_command,   &payments_command, &mails_command};
 }
 
 } // namespace bookstore::ctl

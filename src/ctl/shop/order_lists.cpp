@@ -55,7 +55,8 @@ std::string show_orders(const std::vector<roles::ShownOrder>& orders, int decima
                      {"CUSTOMER", Align::left}});
     for (const roles::ShownOrder& order : orders)
         table.add({decimal(order.number), utc_text(order.at), order_state_text(order),
-                   printable(order.delivery), amount(order.total, order_decimals(order, decimals)),
+                   order.at_counter ? "counter" : printable(order.delivery),
+                   amount(order.total, order_decimals(order, decimals)),
                    order.person ? printable(order.person->name) : ""});
     return table.text(style);
 }
@@ -276,7 +277,7 @@ awaitable<int> handle_mails(Context& context) {
 constexpr CommandOption orders_options[] = {
     {"status", "STATUS", "Only open, completed or cancelled orders."},
     {"email", "ADDRESS", "Only the orders of this customer."},
-    {"find", "TEXT", "A part of the customer's name, or an invoice's number."},
+    {"find", "TEXT", "A part of the customer's name, a telephone number,\na book, or an invoice's number."},
     {"unpaid", "", "Only orders that wait for their money."},
     {"to-pack", "", "Only open orders that are paid or will be collected, and are not ready yet."},
     {"overdue", "", "Only unpaid orders whose day to pay has passed."},

@@ -39,8 +39,11 @@ std::string bill_of(const ShownOrder& order, int decimals, const Style& style) {
     };
     for (const shop::OrderLine& line : order.lines) {
         const std::int64_t returned = line.returned.value_or(0);
+        const bool is_repeated = std::ranges::count(order.lines, line.item, &shop::SoldLine::item) > 1;
         table.add({decimal(line.item),
                    printable(line.variant.empty() ? line.title : line.title + " (" + line.variant + ")") +
+                       (is_repeated ? " (line " + std::to_string(line.line) + ")" : "") +
+                       (line.list_cost ? " (list price " + amount(*line.list_cost, decimals) + ")" : "") +
                        (returned > 0 ? " (" + std::to_string(returned) + " returned)" : ""),
                    amount(line.cost, decimals), std::to_string(line.quantity),
                    amount(line.cost * line.quantity, decimals)});
@@ -61,6 +64,8 @@ std::string bill_of(const ShownOrder& order, int decimals, const Style& style) {
     }
     for (const shop::Payment& payment : order.payments)
         add(boost::trim_copy("paid, " + payment.method + " " + payment.date), payment.amount.value_or(0));
+    if (order.tendered) add("tendered", *order.tendered);
+    if (order.change) add("change", *order.change);
     if (order.refunded.value_or(0) > 0) add("refunded", order.refunded.value_or(0));
     const std::int64_t balance = order.balance.value_or(0);
     if (balance > 0) add("the customer owes", balance);
@@ -77,7 +82,9 @@ std::string facts_of(const ShownOrder& order, int decimals) {
         if (!value.empty()) text += "  " + padded(name, name_width) + "  " + printable(value) + "\n";
     };
     add("state", order_state_text(order));
-    add("payment", boost::trim_copy(order.method + " " + order.payment_id));
+    add("clerk", order.clerk);
+    add("payment",
+        order.at_counter ? "at the counter" : boost::trim_copy(order.method + " " + order.payment_id));
     if (order.pay_by && order.is_open() && order.is_unpaid()) add("pay by", utc_text(*order.pay_by));
     for (const shop::OrderLine& line : order.lines)
         if (line.waiting > 0)
@@ -90,12 +97,16 @@ std::string facts_of(const ShownOrder& order, int decimals) {
         else if (!refund.method.empty())
             add("refund", amount(refund.amount, decimals) + ", " + refund.method + ", id " + refund.id);
     for (const shop::Adjustment& one : order.adjustments) {
-        const std::string what = one.write_off  ? "write-off"
-                                 : one.shipping ? "shipping"
-                                                : "item " + decimal(one.item);
-        add("adjusted",
-            boost::trim_copy(
-                amount(one.amount, decimals).append(", ").append(what).append(" ").append(one.reason)));
+        const std::string what = one.surplus > 0 ? "surplus kept"
+                                 : one.write_off ? "write-off"
+                                 : one.shipping  ? "shipping"
+                                 : one.line != 0 ? "line " + std::to_string(one.line)
+                                                 : "item " + decimal(one.item);
+        add("adjusted", boost::trim_copy(amount(one.amount + one.surplus, decimals)
+                                             .append(", ")
+                                             .append(what)
+                                             .append(" ")
+                                             .append(one.reason)));
     }
     add("delivery", order.delivery);
     add("tracking", order.tracking);
@@ -111,7 +122,7 @@ std::string facts_of(const ShownOrder& order, int decimals) {
         add("e-mail", person->email);
         add("phone", person->phone);
         add("note", boost::replace_all_copy(person->note, "\n", " "));
-    } else {
+    } else if (!order.at_counter) {
         add("customer", "(erased, or not given)");
     }
     for (const shop::Invoice& invoice : order.issued())
@@ -119,7 +130,9 @@ std::string facts_of(const ShownOrder& order, int decimals) {
             invoice.number + ", " + amount(invoice.total, decimals));
     add("currency", order.currency);
     if (order.actions) add("possible", boost::replace_all_copy(boost::join(*order.actions, ", "), "_", " "));
-    add("undoes", boost::replace_all_copy(order.undoes, "_", "-"));
+    add("undoes", order.at_counter && order.undoes == shop::step_kind::shipment
+                      ? "sale"
+                      : boost::replace_all_copy(order.undoes, "_", "-"));
     for (const shop::UnsentMail& mail : order.unsent_mails)
         add("not sent", mail.about + " to the " + mail.recipient + " (" + mail.status + "): " + mail.reason);
     return text;
@@ -216,10 +229,14 @@ awaitable<void> print_paper(Context& context, std::string target, std::string ty
 
 std::string order_state_text(const ShownOrder& order) {
     const bool is_forgiven =
-        order.written_off != 0 && std::ranges::any_of(order.adjustments, &shop::Adjustment::write_off);
+        order.written_off != 0 && std::ranges::any_of(order.adjustments, [](const shop::Adjustment& one) {
+            return one.write_off && one.surplus == 0;
+        });
     TextLines words{order.status, is_forgiven && !order.is_unpaid() ? "written off" : order.payment};
     if (std::ranges::any_of(order.lines, [](const shop::OrderLine& line) { return line.returned > 0; }))
         words.emplace_back("returns");
+    if (order.at_counter && order.is_cancelled()) words.assign(1, "void");
+    if (order.withdrawal_settled_at) words.emplace_back("withdrawal settled");
     if (order.waits()) words.emplace_back("waiting");
     if (order.is_open() && order.ready_at) words.emplace_back("ready");
     if (order.refunded > 0)

@@ -9,12 +9,16 @@
 namespace bookstore::ctl {
 
 extern const Command orders_command, slip_command, receipt_command, sales_command, payments_command,
-    mails_command;
+    mails_command, counter_command;
 /// Those and the commands that change an order, as the help lists them.
 std::vector<const Command*> order_commands();
 
 /// "/v1/orders/N" for the command's first argument. Throws UsageError.
 std::string order_path(const Context& context);
+
+/// All decimals are required: `price` takes 500 for 5.00, and a refund of 500.00 cannot be undone. Throws
+/// UsageError.
+std::int64_t parse_money(const std::string& option, const std::string& text, int decimals);
 
 /// GET /v1/shop. Throws CommandFailed.
 boost::asio::awaitable<roles::json::Shop> fetch_settings(ShopClient& shop);

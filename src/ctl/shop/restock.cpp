@@ -96,6 +96,14 @@ awaitable<bool> is_awaited(ShopClient shop, ItemId item) {
     co_return response.status == 200 && std::ranges::count(parse<Page>(response).books, item, &Book::id) > 0;
 }
 
+/// False below feature level 13, and at a frontend that would refuse ChangeStock::delivery.
+awaitable<bool> knows_supply(ShopClient shop, ItemId item) {
+    shop.wait_for_level({});
+    auto request = request_to(http::Verb::get, "/v1/books/" + decimal(item) + "/supply");
+    const http::Response response = co_await shop.send(std::move(request), Repeat::always);
+    co_return response.status == 200;
+}
+
 awaitable<int> change_stock_of_book(Context& context, StockMember member) {
     const Options& options = context.options;
     const bool is_delta = member == &StockChange::delta;
@@ -105,14 +113,17 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
     const int decimals = co_await shown_decimals(context);
     http::Response response;
     shop::StockChanged changed;
+    bool is_delivery = is_delta && copies > 0;
+    if (is_delivery) is_delivery = co_await knows_supply(context.shop, item);
     // A patch works at every feature level, but names no orders.
-    bool patches = is_delta && !options.has("reason") && !options.has("take-from-orders");
+    bool patches = is_delta && !is_delivery && !options.has("reason") && !options.has("take-from-orders");
     if (patches && copies > 0) patches = !co_await is_awaited(context.shop, item);
     if (patches) {
         response = co_await change_book(context, item, "delta", copies);
     } else {
         ChangeStock change = change_with_reason(options, member);
         if (copies < 0 && !options.has("reason") && change.take_from_orders) change.reason = "shortfall";
+        change.delivery = is_delivery;
         change.changes.push_back({.item = item});
         change.changes.back().*member = copies;
         std::string advice = "; it may have been done: see `bookstorectl journal --item=" + decimal(item) +
@@ -174,6 +185,7 @@ const Command restock_command{
     .details =
         "ITEM is the book's number, ISBN or SKU. DELTA is a whole number: 10 adds ten copies, -2 takes two\n"
         "away, if there are two. The command says which copies to put aside for waiting orders.\n"
+        "Copies that come are no longer on order; `count` books others, such as found ones.\n"
         "\n"
         "The file has a line of column names, and rows that name a book and a quantity. Rows about one book\n"
         "add up. One refused row stops the whole file. `import --undo` takes a file back. If the outcome\n"

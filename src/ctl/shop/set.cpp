@@ -10,6 +10,7 @@
 
 #include "ctl/shop/books.hpp"
 #include "ctl/shop/orders.hpp"
+#include "import/later_fields.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -85,7 +86,7 @@ void add_assignment(boost::json::object& patch, const std::string& argument, int
 }
 
 /// Changes the book that the first argument names, and prints it.
-awaitable<int> patch_book(Context& context, std::string patch, int decimals) {
+awaitable<int> patch_book(Context& context, std::string patch, int decimals, bool shows_supply = false) {
     const ItemId item = co_await find_item(context.shop, context.options.arguments.front());
     auto request = request_to(http::Verb::patch, "/v1/books/" + decimal(item), std::move(patch));
     request.headers.emplace_back("Idempotency-Key", context.random.uuid());
@@ -95,6 +96,16 @@ awaitable<int> patch_book(Context& context, std::string patch, int decimals) {
     } catch (const OutcomeUnknown& e) {
         throw OutcomeUnknown(std::string(e.what()) + "; it may have been done: see `bookstorectl lookup " +
                              decimal(item) + "`");
+    }
+    if (!shows_supply) co_return 0;
+    try { // no answer about a book has these members
+        const http::Response response =
+            co_await fetch(context.shop, "/v1/books/" + decimal(item) + "/supply");
+        const auto supply = parse<roles::Supply>(response);
+        context.out << "supplier \"" << printable(supply.supplier) << "\", minimum " << supply.minimum << ", "
+                    << supply.on_order << " on order\n";
+    } catch (const CommandFailed& e) {
+        context.warn(std::string("the book is changed, but its supply cannot be shown: ") + e.what());
     }
     co_return 0;
 }
@@ -115,7 +126,10 @@ awaitable<int> set_members(Context& context) {
         add_assignment(patch, argument, decimals);
     if (const auto* name = patch.if_contains("tax_class"); name && name->is_string())
         co_await warn_of_tax_class(context, std::string(name->get_string()));
-    co_return co_await patch_book(context, boost::json::serialize(patch), decimals);
+    const bool shows_supply = !context.json() && std::ranges::any_of(patch, [](const auto& member) {
+        return shop::is_supply_field(member.key());
+    });
+    co_return co_await patch_book(context, boost::json::serialize(patch), decimals, shows_supply);
 }
 
 awaitable<int> unlist_book(Context& context) {
@@ -136,6 +150,8 @@ const Command set_command{
         "published (1988 or 1988-04-01), description, cover (a URL), tax_class, listed (yes or no),\n"
         "orderable (copies beyond the stock) and arrives (2027-04-15, or days such as 2-4). arrives=never\n"
         "takes the book out of all waiting orders, which cannot be undone.\n"
+        "supplier, minimum and on_order are for `reorder`. With counter_only=yes only the staff finds and\n"
+        "sells the item, and with untracked=yes it also has no stock.\n"
         "An empty value removes a detail. All fields change together, or none:\n"
         "\n"
         "    bookstorectl set 7 title='The Hobbit' authors='J. R. R. Tolkien' price=12.50 cover=\n"

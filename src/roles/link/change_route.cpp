@@ -3,6 +3,8 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 
+#include "import/later_fields.hpp"
+
 namespace bookstore::roles {
 namespace {
 
@@ -56,6 +58,7 @@ void use_oldest_command(shop::CatalogCommand& command) {
 void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
     import.planned = level >= 10;
     for (auto& row : import.books) {
+        if (level < 13) shop::fit_below_level_13(row.values, row.members);
         if (level < 11) shop::fit_below_level_11(row);
         if (!import.planned) shop::fit_below_level_10(row, import.update);
     }

@@ -1,0 +1,98 @@
+// A sale at the counter.
+
+#include <boost/algorithm/string/split.hpp>
+
+#include <bookstore/base/limits.hpp>
+
+#include "ctl/shop/books.hpp"
+#include "ctl/shop/orders.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+using boost::asio::awaitable;
+
+/// "10%" or "1.50". The shop checks the percentage.
+boost::json::object parse_discount(const std::string& text, int decimals) {
+    if (text.ends_with('%')) return {{"percent", text.substr(0, text.size() - 1)}};
+    return {{"amount", parse_money("discount", text, decimals)}};
+}
+
+/// "voucher:10.00,cash"
+boost::json::array parse_tenders(const std::string& text, int decimals) {
+    std::vector<std::string> parts;
+    boost::split(parts, text, [](char c) { return c == ','; });
+    boost::json::array tenders;
+    for (const std::string& part : parts) {
+        const std::size_t colon = part.find(':');
+        boost::json::object tender;
+        tender["method"] = part.substr(0, colon);
+        if (colon != std::string::npos)
+            tender["amount"] = parse_money("pay", part.substr(colon + 1), decimals);
+        tenders.push_back(std::move(tender));
+    }
+    return tenders;
+}
+
+awaitable<int> sell_at_counter(Context& context) {
+    const Options& options = context.options;
+    const bool is_dry = options.has("dry-run");
+    if (!is_dry && !options.has("pay")) throw UsageError("counter: --pay is missing, e.g. --pay=cash");
+    const int decimals = co_await fetch_decimals(context.shop);
+    boost::json::array lines;
+    for (const std::string& argument : options.arguments) {
+        const std::size_t at = argument.rfind('@');
+        const Line copies = co_await find_line(context.shop, argument.substr(0, at));
+        boost::json::object line = boost::json::parse(record::to_json(copies)).as_object();
+        if (at != std::string::npos && argument.ends_with('%'))
+            line["discount"] = parse_discount(argument.substr(at + 1), decimals);
+        else if (at != std::string::npos)
+            line["cost"] = parse_money("cost", argument.substr(at + 1), decimals);
+        lines.push_back(std::move(line));
+    }
+    boost::json::object body;
+    body["lines"] = std::move(lines);
+    if (const auto text = options.setting("discount")) body["discount"] = parse_discount(*text, decimals);
+    if (const auto text = options.setting("pay")) body["payments"] = parse_tenders(*text, decimals);
+    if (const auto text = options.setting("tendered"))
+        body["tendered"] = parse_money("tendered", *text, decimals);
+
+    auto request = request_to(http::Verb::post, is_dry ? "/v1/sales?dry_run=true" : "/v1/sales",
+                              boost::json::serialize(body));
+    const http::Response response = co_await send_with_key(context, std::move(request));
+    if (is_dry && !context.json()) {
+        const std::int64_t total =
+            with_json(response, [](const boost::json::value& json) { return json.at("total").as_int64(); });
+        context.out << "total " << amount(total, decimals) << "; nothing was sold\n";
+    } else {
+        print_order(context, response, decimals);
+    }
+    co_return 0;
+}
+
+constexpr CommandOption counter_options[] = {
+    {"pay", "METHOD[:AMOUNT],...", "cash, card, bank or voucher. One without an amount\npays the rest."},
+    {"tendered", "AMOUNT", "The cash that was handed over, for the change."},
+    {"discount", "AMOUNT|N%", "On the whole sale."},
+    {"dry-run", "", "Only shows the total."},
+    {"key", "K", "The same key again is the same sale, or refusal."},
+};
+
+} // namespace
+
+const Command counter_command{
+    .name = "counter",
+    .synopsis = "ITEM[xN]... --pay=METHOD",
+    .summary = "Sells, takes the money and hands over.",
+    .details =
+        "`counter 3x2@10% 5@8.50 --pay=voucher:10.00,cash --tendered=50.00` takes 10 % off two copies of\n"
+        "book 3, and sells book 5 for 8.50. ITEM is a number, an ISBN or a SKU. Amounts have all decimals.\n"
+        "All of it happens, or nothing. `undo` voids the sale.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = counter_options,
+    .arguments_min = 1,
+    .arguments_max = base::limits::lines_per_order_max,
+    .run = &sell_at_counter,
+};
+
+} // namespace bookstore::ctl
