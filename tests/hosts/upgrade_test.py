@@ -37,7 +37,7 @@ class Upgrade(unittest.TestCase):
                 run(HOSTS, 'copy', newer, host, '/root/newer')
         self.assertEqual([1, 1], feature_levels())
         self.assertEqual(0, subprocess.run([HOSTS.with_name('drill'), 'upgrade'], check=False).returncode)
-        wait_until(lambda: feature_levels() == [12, 12], 'the new feature level')
+        wait_until(lambda: feature_levels() == [13, 13], 'the new feature level')
 
         on(3, 'apt-get install -y --allow-downgrades ./bookstored_*.deb')
         # A program checks the schema before the feature level. It is that of the newest table or column in use.

@@ -32,7 +32,8 @@ IN_A_GROUP = {
 CHANGES_OF_A_CHECKOUT = ('POST /v1/orders/{number}/payment', 'POST /v1/orders/{number}/shipment', 'POST /v1/orders/{number}/cancellation',
                          'DELETE /v1/orders/{number}/payment', 'PATCH /v1/orders/{number}/shipment', 'POST /v1/orders/{number}/ready',
                          'POST /v1/orders/{number}/invoices', 'PATCH /v1/orders/{number}/customer', 'POST /v1/orders/{number}/confirmation',
-                         'POST /v1/orders/{number}/adjustments', 'DELETE /v1/orders/{number}/refunds/{id}')
+                         'POST /v1/orders/{number}/adjustments', 'DELETE /v1/orders/{number}/refunds/{id}',
+                         'POST /v1/orders/{number}/withdrawal/settlement', 'POST /v1/orders/{number}/tax-class')
 # In a shop without a checkout. openapi_test.py tries the routes that a checkout closes.
 ACCESS = {
     'catalog': {**EVERYWHERE, **IN_A_GROUP,
@@ -82,6 +83,11 @@ ACCESS = {
                  'GET /v1/orders/{number}/papers/{paper}': 'public',
                  'GET /v1/papers/slips': 'administrator',
                  'GET /v1/ledger': 'administrator',
+                 'POST /v1/sales': 'administrator',
+                 'GET /v1/books/{id}/supply': 'administrator',
+                 'PATCH /v1/books/{id}/supply': 'administrator',
+                 'GET /v1/reorder': 'administrator',
+                 'POST /v1/supplier-orders': 'administrator',
                  'GET /v1/invoices': 'administrator',
                  'GET /v1/orders/{number}/suggested-refund': 'administrator',
                  'POST /v1/reservations': 'public',
@@ -145,6 +151,8 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'POST /v1/members': {'slot': 0}, 'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
           'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n',
           'PATCH /v1/orders/{number}/shipment': {'tracking': 'A'}, 'POST /v1/orders/{number}/adjustments': {'write_off': True},
+          'POST /v1/sales': {**LINES, 'payments': [{'method': 'cash'}]}, 'PATCH /v1/books/{id}/supply': {'minimum': 1},
+          'POST /v1/supplier-orders': LINES, 'POST /v1/orders/{number}/tax-class': {'item': 1, 'tax_class': 'books'},
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],

@@ -9,7 +9,7 @@ import unittest
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-from support import http
+from support import http, schemas
 from support.open_library import OpenLibrary
 from support.shop import TOP, Shop, wait_until
 from support.stripe import WEBHOOK_SECRET, StripeStandIn, events_of
@@ -18,7 +18,7 @@ DOCUMENT = json.loads((TOP / 'docs' / 'openapi.json').read_text())
 METHODS = ('get', 'post', 'patch', 'put', 'delete')
 BOOK = {'title': 'Knots', 'topic': 'sea', 'cost': 900, 'stock': 2}
 BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_000}, {'id': 2, 'title': 'Winds', 'topic': 'sea', 'cost': 5, 'stock': 0},
-         {'id': 3, 'title': 'Reefs', 'topic': 'sea', 'cost': 900, 'stock': 1},
+         {'id': 3, 'title': 'Reefs', 'topic': 'sea', 'cost': 900, 'stock': 1}, {'id': 4, 'title': 'Card', 'topic': 'goods', 'cost': 350, 'stock': 0, 'untracked': True},
          *({'title': f'{i} '.ljust(500, 'x'), 'topic': 'long', 'cost': 1, 'stock': 1} for i in range(9_000))]  # more than an answer holds
 NODE = '0123456789abcdef'       # nobody's
 SETTINGS = '[http]\nrequest-ms = 5000\n[frontend]\nupload-mb = 1\nimages-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ndelivery = pickup 0\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
@@ -36,13 +36,15 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}},
           'previewSignIn': {'code': 'none'}, 'mailSignInLink': {'email': 'nobody@books.example'},
           'quoteSample': {'notice': 'Hello'}, 'lookUpBook': {'isbn': '9786000000011'},
+          'sellAtCounter': {**LINES, 'payments': [{'method': 'cash'}], 'tendered': 5000}, 'editSupply': {'minimum': 1}, 'orderFromSupplier': LINES,
+          'correctTaxClass': {'item': 1, 'tax_class': 'books'},
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'report': 'daily', 'file': ICON,
             'ahead': 'false', 'cannot_mail': 'false', 'locked_out': 'false',
             'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*', 'sort': 'title', 'in_stock': 'true', 'stock_max': 1, 'listed': 'true', 'ids': '2,1',
             'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true',
-            'round_prices': 'true',
+            'round_prices': 'true', 'all': 'true', 'untracked': 'true', 'line': '1:1',
             'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
             'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv',
             'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about',
@@ -50,7 +52,8 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue', 'waiting': 'true'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
-                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund', 'undoStep', 'confirmAgain')     # each call gets a new order
+                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund', 'undoStep', 'confirmAgain',
+                 'settleWithdrawal', 'correctTaxClass')     # each call gets a new order
 PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder', 'getPaper')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
 NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getPaper', 'withdrawOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
@@ -148,6 +151,14 @@ REFUSALS = [
     *((name, 409, dict(number=1, body={'refund': 99_999} if name == 'returnOrder' else None)) for name in ORDER_CHANGES),
     *((name, 412, {'If-Match': '"999999"'}) for name in ORDER_CHANGES),
     *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES),
+    *((name, 404, dict(id=99_999)) for name in ('readSupply', 'editSupply')),
+    *((name, 404, dict(body={**BODIES[name], 'lines': [{'item': 99_999}]})) for name in ('sellAtCounter', 'orderFromSupplier')),
+    ('sellAtCounter', 409, dict(body={**BODIES['sellAtCounter'], 'expected_total': 1})),
+    ('editSupply', 409, dict(id=4)),
+    ('orderFromSupplier', 409, dict(body={'lines': [{'item': 4}]})),
+    *((name, status, arguments) for name in ('sellAtCounter', 'editSupply', 'orderFromSupplier')
+      for status, arguments in ((412, dict(headers={'If-Match': '"999999"'})), (413, dict(body=LARGE)), (415, dict(body='a=1', headers=FORM)),
+                                (422, {'Idempotency-Key': 'key-of-addBook'}))),
     ('quoteSample', 404, dict(country='FR')),
     ('saveSettings', 400, dict(body={'copies_max': -1})),
     *((name, 412, {'If-Match': '"999999"'}) for name in ('getSettings', 'saveSettings')),
@@ -182,43 +193,7 @@ UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('re
 
 
 def resolved(thing):
-    """The target of a reference."""
-    while '$ref' in thing:
-        place = DOCUMENT
-        for name in thing['$ref'].removeprefix('#/').split('/'):
-            place = place[name]
-        thing = place
-    return thing
-
-
-TYPES = {'object': dict, 'array': list, 'string': str, 'boolean': bool, 'integer': int, 'null': type(None)}
-
-
-def mismatches(value, schema, where='body'):
-    """Where a JSON value differs from the schema; a member that the schema does not name is wrong, too."""
-    schema = resolved(schema)
-    if 'allOf' in schema:
-        parts = [resolved(part) for part in schema['allOf']]
-        schema = {'type': 'object', 'required': [name for part in parts for name in part.get('required', [])],
-                  'properties': {name: s for part in parts for name, s in part['properties'].items()}}
-    kinds = schema.get('type', [])
-    kinds = [kinds] if isinstance(kinds, str) else kinds
-    if kinds and not any(isinstance(value, TYPES[kind]) and (kind == 'boolean' or not isinstance(value, bool)) for kind in kinds):
-        return [f'{where} is {value!r}, not {kinds}']
-    wrong = []
-    if 'enum' in schema and value not in schema['enum'] or 'const' in schema and value != schema['const']:
-        wrong.append(f'{where} is {value!r}')
-    if isinstance(value, str) and not re.search(schema.get('pattern', ''), value):
-        wrong.append(f'{where} is {value!r}, not {schema["pattern"]}')
-    if isinstance(value, int) and not schema.get('minimum', value) <= value <= schema.get('maximum', value):
-        wrong.append(f'{where} is {value}')
-    if isinstance(value, list):
-        wrong += [found for i, item in enumerate(value[:100]) for found in mismatches(item, schema['items'], f'{where}[{i}]')]
-    if isinstance(value, dict) and 'properties' in schema:
-        wrong += [f'{where} has no {name}' for name in schema.get('required', []) if name not in value]
-        wrong += [f'{where}.{name} is not documented' for name in value if name not in schema['properties']]
-        wrong += [found for name in value if name in schema['properties'] for found in mismatches(value[name], schema['properties'][name], f'{where}.{name}')]
-    return wrong
+    return schemas.resolved(DOCUMENT, thing)
 
 
 def is_at(role, part):
@@ -256,6 +231,9 @@ class OpenApi(unittest.TestCase):
             return number
         if name == 'number' and operation == 'returnOrder':
             return self.ask('createOrder', 'frontend').json()['order']
+        if name == 'number' and operation == 'settleWithdrawal':
+            checkout = self.checkout()
+            return self.ask('withdrawOrder', 'frontend', number=checkout['order'], **{'Idempotency-Key': checkout['key']}).json()['order']
         if name == 'number' and operation in ORDER_CHANGES:
             number = self.checkout(delivery='pickup' if operation == 'markReady' else 'post')['order']
             if earlier := {'undoPayment': 'payOrder', 'correctTracking': 'shipOrder', 'undoStep': 'shipOrder'}.get(operation):
@@ -315,7 +293,7 @@ class OpenApi(unittest.TestCase):
         kind = answer.headers['Content-Type'].split(';')[0]
         self.assertIn(kind, response['content'])
         if kind.endswith('json') and operation.name != 'getOpenApi':
-            self.assertEqual([], mismatches(answer.json(), response['content'][kind]['schema']), operation.name)
+            self.assertEqual([], schemas.mismatches(DOCUMENT, answer.json(), response['content'][kind]['schema']), operation.name)
 
     def wrong_values(self, parameter):
         """That its schema does not allow."""
@@ -385,9 +363,9 @@ class OpenApi(unittest.TestCase):
         for parameter in parameters:
             if parameter['in'] != 'path':
                 others = {'item': None} if parameter['name'] == 'topic' else {}     # one or the other
-                if parameter['name'] == 'waiting':
-                    self.assertEqual(401, self.ask(operation.name, role, waiting='true').status)
-                    self.assertEqual(403, self.ask(operation.name, role, {'Authorization': 'Bearer guess'}, waiting='true').status)
+                if parameter['name'] in ('waiting', 'untracked'):
+                    self.assertEqual(401, self.ask(operation.name, role, **{parameter['name']: 'true'}).status)
+                    self.assertEqual(403, self.ask(operation.name, role, {'Authorization': 'Bearer guess'}, **{parameter['name']: 'true'}).status)
                     others = {'headers': self.shop.administrator}
                 status = self.ask(operation.name, role, **others, **{parameter['name']: self.example(operation.name, parameter['name'])}).status
                 self.assertTrue(status < 300 or status in refused, f"{parameter['name']}: {status}")

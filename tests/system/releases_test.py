@@ -14,7 +14,9 @@ from typing import Any
 
 from support import releases
 from support.entries import explained_journal, read, types
+from support.released_orders import accounts_of, send, without_positions
 from support.releases import RELEASES, books_of, orders_of
+from support.schemas import mismatches
 from support.shop import BIN, QUICK_ELECTIONS, TEST_ALL, TIMEOUT_S, Shop, wait_until
 
 GROUPS = ('catalog', 'order')
@@ -168,9 +170,10 @@ class Level8(Level7):
 
     def check_shop(self, shop, shown, later_keys=()):
         for former in shown['checkouts']:
-            order = self.as_released(read(shop, f'/v1/orders/{former["order"]}'))
-            if 'actions' in order:      # feature level 11 allows more
-                added = {'pay_more', 'adjust', 'write_off', 'replace_invoice'} - set(former['actions'])
+            order = self.as_released(without_positions(read(shop, f'/v1/orders/{former["order"]}')))
+            if 'actions' in order:      # feature levels 11 and 13 allow more
+                added = {'pay_more', 'adjust', 'write_off', 'replace_invoice', 'settle_withdrawal',
+                         'correct_tax_class'} - set(former['actions'])
                 order['actions'] = [action for action in order['actions'] if action not in added]
             self.assertEqual(former, order)
         self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
@@ -250,6 +253,18 @@ class Level12(Level11):
         undone = shop.post(f'/v1/orders/{order["order"]}/undo', {}, headers={'Idempotency-Key': 'undo-step'}).json()
         self.assertEqual([0, 0, 'shipment'], [undone.get(name) for name in ('refunded', 'balance', 'undoes')], undone)
         return new_types
+
+    def test_its_papers_stay_and_its_clients_read_a_sale_at_the_counter(self):
+        shop, _ = self.unpacked('stopped')
+        shop.start()
+        wait_until(lambda: shop.post('/v1/sales?dry_run=true', {'lines': [{'item': 1}]}).status == 200, what='level 13')
+        self.maxDiff = None
+        self.assertEqual(releases.shown(self.release, 'accounts'), accounts_of(shop))
+        sale = send(shop, 'POST', '/v1/sales', lines=[{'item': 1}, {'item': 1, 'cost': 1}], tendered=100_000,
+                    payments=[{'method': 'cash'}])
+        document = releases.shown(self.release, 'order_schema')
+        for order in sale, read(shop, f'/v1/orders/{sale["order"]}'):
+            self.assertEqual([], mismatches(document, order, document['components']['schemas']['Order'], allows_more=True))
 
 
 class C3dabca(ReleaseTest):

@@ -56,14 +56,14 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(503, shop.get('/v1/topics', repeat=False).status)
                 self.assertEqual(0, shop[role, id_].stop())
                 shop.restart(role, id_)
-            wait_until(lambda: levels() == [12, 12], what='the new feature level')
+            wait_until(lambda: levels() == [13, 13], what='the new feature level')
             self.assertEqual(['ds'], shop.get('/v1/topics').json()['topics'])
 
             catalog = shop['catalog', 1]
             catalog.stop()
             catalog.start(former)
             self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
-            self.assertIn('its group uses feature level 12, and this process supports 1', catalog.log_tail())
+            self.assertIn('its group uses feature level 13, and this process supports 1', catalog.log_tail())
 
     def test_orders_change_once_both_groups_have_level_8(self):
         """LEVEL7_BIN: a folder with the bookstored of 53cc2c1. Without it, this program acts as one of that level."""

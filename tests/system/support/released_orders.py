@@ -37,13 +37,20 @@ def ledger_of(shop: Shop) -> list[Any]:
     return transactions
 
 
+def without_positions(order: dict[str, Any]) -> dict[str, Any]:
+    """Release 0.5.0 has added `line` to the lines of checkouts."""
+    assert all(line.get('line', n) == n for n, line in enumerate(order['lines'], 1)), order
+    return {**order, 'lines': [{name: line[name] for name in line if name != 'line'} for line in order['lines']]}
+
+
 def accounts_of(shop: Shop) -> dict[str, Any]:
     """All that an upgrade must leave as it is. The actions of an order may grow."""
     found = {'ledger': ledger_of(shop), 'books': read(shop, '/v1/books')['books']}
     for listed in all_orders(shop):
         path = f'/v1/orders/{listed["order"]}'
-        found[path] = {name: value for name, value in read(shop, path).items() if name != 'actions'}
-        for paper in found[path]['invoices']:
+        found[path] = without_positions(read(shop, path))
+        found[path].pop('actions', None)
+        for paper in found[path].get('invoices', []):
             found[paper['number']] = shop.get(f'{path}/papers/{paper["number"]}', headers={'Accept': 'text/plain'}).text
     days = f'from={found["ledger"][0]["day"]}&to={found["ledger"][-1]["day"]}'
     for by in ('tax', 'book', 'method', 'tax&basis=supply'):

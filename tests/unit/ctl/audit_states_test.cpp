@@ -266,6 +266,139 @@ TEST_CASE("an undoing or a shortfall that makes or loses copies or money is name
              {{prepaid}, "a complete order stays a prepayment"}});
 }
 
+constexpr shop::ItemId card{4};
+
+/// Order 1 is a sale at the counter: a novel at 100, one at 60, and an untracked card at 40. It is paid in
+/// cash, and handed over in entry 3.
+History counter_sale(const History& further = {}) {
+    shop::Entry placed = change_entry(step::order_placed, -2), paid = booked(change_entry(step::order_paid));
+    placed.total = paid.total = 200;
+    placed.checkout = {"later", ""};
+    placed.checkout->sale = {.lines = {{}, {}, {.untracked = true}},
+                             .by_totals = true,
+                             .counter = shop::CounterFacts{"", 500, 300}};
+    paid.booking.value().method = "cash";
+    paid.booking.value().purposes = {{0, 0, 0, 0}, {0, 0, 0, 0}};
+    History history{placed, paid, booked(change_entry(step::order_shipped))};
+    history.insert(history.end(), further.begin(), further.end());
+    return history;
+}
+
+/// The end of the first fault; empty: none.
+std::string counter_fault(const History& history) {
+    auto shown = shop::OrderView::of({shop::OrderNumber{1},
+                                      "k",
+                                      {},
+                                      {{novel, "t", 1, 100}, {novel, "t", 1, 60}, {card, "c", 1, 40}},
+                                      200});
+    for (const shop::Entry& entry : numbered(history))
+        if (entry.order == shown.number) shop::advance(shown, entry);
+    const JournalAudit audit = audit_of(history, shown, 1);
+    const Faults found = audit.mismatches.kept.empty() ? audit.states().faults().kept : audit.mismatches.kept;
+    return found.empty() ? "" : found[0];
+}
+
+void check_counter_cases(const Cases& cases) {
+    for (const auto& [history, fault] : cases) {
+        const std::string found = counter_fault(history);
+        CAPTURE(fault, found);
+        CHECK((fault.empty() ? found.empty() : found.ends_with(fault)));
+    }
+}
+
+TEST_CASE("a sale at the counter or its void with wrong copies or money is named", "[ctl][audit]") {
+    const auto changed = [](std::size_t index, auto change) {
+        History history = counter_sale();
+        change(history[index]);
+        return history;
+    };
+    const shop::Entry reopened = undoing_entry(shop::step_kind::shipment, 0, {});
+    shop::Entry unpaid = booked(change_entry(step::order_unpaid));
+    unpaid.total = 200;
+    unpaid.booking.value().payment = shop::Payment{200, "cash"};
+    const auto voided = [&](History before, std::int64_t copies) {
+        before.push_back(reopened);
+        before.back().undone.value() = {std::string(shop::step_kind::shipment), "", shop::EntryNumber{3}};
+        before.push_back(unpaid);
+        before.push_back(booked(change_entry(step::order_cancelled, copies), {-100, -60, -40, 0}));
+        return counter_sale(before);
+    };
+    History still_paid = voided({}, 2);
+    still_paid.erase(still_paid.end() - 2);
+    shop::Entry untracks = change_entry(step::book_changed);
+    untracks.order = {};
+    untracks.book.emplace().id = novel;
+    untracks.book->untracked = true;
+    check_counter_cases(
+        {{counter_sale(), ""},
+         {changed(0, [](shop::Entry& one) { one.stock = {{novel, -1}}; }), "other copies than the order has"},
+         {changed(0, [](shop::Entry& one) { one.stock.clear(); }), "other copies than the order has"},
+         {changed(0, [](shop::Entry& one) { one.stock.push_back({card, -1}); }),
+          "other copies than the order has"},
+         {changed(1, [](shop::Entry& one) { one.total = 190; }), "do not add up to the total"},
+         {changed(1, [](shop::Entry& one) { one.booking.value().method = "voucher"; }), "less the paid one"},
+         {voided({}, 2), ""},
+         {voided({}, 3), "other copies are put back than it has"},
+         {voided({}, 0), "other copies are put back than it has"},
+         {voided({untracks}, 0), ""},
+         {voided({untracks}, 2), "moves copies of the untracked item 3"},
+         {still_paid, "a void leaves a payment"}});
+}
+
+TEST_CASE("a change of level 13 that does not fit its order or its book is named", "[ctl][audit]") {
+    const auto back = [](shop::ReturnedLine line, std::string reason, std::int64_t kept) {
+        shop::Entry entry = booked(change_entry(step::order_returned, 1), {0, kept - 60, 0, 0});
+        entry.returned = {line};
+        entry.reason = std::move(reason);
+        entry.booking.value().purposes = {{0, 0, 0, 0}, {0, kept, 0, 0}};
+        return entry;
+    };
+    const shop::Entry owed = back({novel, 1, 2}, "owed", 0);
+    const auto lowered = [](std::int64_t line, std::int64_t amount, std::int64_t first, std::int64_t second) {
+        shop::Entry entry =
+            adjusting_entry({.item = novel, .amount = -amount, .line = line}, {-first, -second, 0, 0});
+        entry.booking.value().purposes = {{first, second, 0, 0}, {0, 0, 0, 0}};
+        return entry;
+    };
+    const auto keeps = [](std::int64_t surplus) {
+        return adjusting_entry({.write_off = true, .surplus = surplus}, {});
+    };
+    const auto corrected = [](std::vector<std::string> rates) {
+        shop::Entry entry = booked(change_entry(step::tax_changed));
+        entry.tax_change = {{.rates = {"7", "7", "7"}},
+                            {.rates = std::move(rates), .collected = true, .classes = {"", "", "goods"}}};
+        return entry;
+    };
+    const auto supplied = [](std::string_view type, std::int64_t stock, std::int64_t on_order) {
+        shop::Entry entry = change_entry(type, stock);
+        entry.order = {};
+        entry.supply = shop::SupplyChange{{{novel, on_order}}};
+        return entry;
+    };
+    const shop::Entry settled = booked(change_entry(step::withdrawal_settled));
+    Cases cases{{{owed}, ""},
+                {{back({novel, 1, 2}, "", 60)}, ""},
+                {{back({novel, 1, 2}, "", 0)}, "fall by more than the refund"},
+                {{back({novel, 1, 2}, "owed", 60)}, "a refund loses its purpose"},
+                {{owed, owed}, "more copies are returned than are left"},
+                {{back({novel, 1}, "owed", 0)}, "which line of an item is returned"},
+                {{lowered(2, 10, 0, 10)}, ""},
+                {{lowered(0, 110, 100, 10)}, ""},
+                {{lowered(2, 10, 10, 0)}, "not that of the copies that are left"},
+                {{owed, keeps(60)}, ""},
+                {{owed, keeps(70)}, "another surplus than the shop owes"},
+                {{corrected({"7", "7", "19"})}, ""},
+                {{corrected({"19", "7", "19"})}, "more than a tax class"},
+                {{booked(change_entry(step::order_withdrawn)), settled}, ""},
+                {{settled}, "no open withdrawal"},
+                {{supplied(step::supplier_ordered, 0, 5), supplied(step::stock_changed, 2, -2)}, ""},
+                {{supplied(step::supplier_ordered, 5, 5)}, "the copies on order of item 3"},
+                {{supplied(step::stock_changed, 2, -3)}, "the copies on order of item 3"}};
+    for (auto& one : cases)
+        one.first = counter_sale(one.first);
+    check_counter_cases(cases);
+}
+
 TEST_CASE("a shortfall takes its copies from the newest open order", "[ctl][audit]") {
     const auto of_order = [](std::uint64_t order, shop::Entry entry) {
         entry.order = shop::OrderNumber{order};

@@ -150,6 +150,24 @@ TEST_CASE("a delivery with an unknown outcome names its key", "[ctl][catalogue]"
                                  std::string(shop.requests().at(1).header("Idempotency-Key").value_or("?"))));
 }
 
+TEST_CASE("a frontend of release 0.4.0 gets no member of level 13", "[ctl][catalogue]") {
+    const FakeShop shop([](const http::Request& request) {
+        for (const char* member : {"\"delivery\":", "supplier", "counter_only"})
+            if (request.body.find(member) != std::string::npos)
+                return http::problem(400, "there is no member");
+        return request.path == "/v1/book-batches"
+                   ? http::json_response(R"({"results":[{"result":"added","item":3}],"planned":true})")
+                   : three_editions(request);
+    });
+    CHECK(at(shop.address(), {"restock", "3", "1", "--reason=a note"}).status == 0);
+    const TempFile file("title,topic,price,sku,supplier,counter_only\nEmma,t,9.00,E-1,Tide,false\n");
+    const Ran ran = at(shop.address(), {"import", file.path()});
+    CHECK(ran.status == 0);
+    CHECK_THAT(ran.err, Contains("cannot store supplier"));
+    CHECK_THAT(changes_at(shop).back().body, Contains("E-1"));
+    CHECK_THAT(at(shop.address(), {"reorder"}).err, Contains("finish the upgrade"));
+}
+
 TEST_CASE("restock and count take a book or a file", "[ctl][catalogue]") {
     CHECK(at(nowhere, {"restock", "3"}).status == 2);
     CHECK(at(nowhere, {"restock", "3", "1", "--file=delivery.csv"}).status == 2);

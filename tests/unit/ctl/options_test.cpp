@@ -91,13 +91,14 @@ TEST_CASE("secrets are sent only to addresses that the user has named", "[ctl][o
 
 TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(complaint({}) == "no command is given; see bookstorectl --help");
-    CHECK(complaint({"lend"}) ==
-          "'lend': not a command; allowed are search, lookup, buy, order, orders, sell, paid, ready, "
-          "ship, cancel, return, adjust, undo, slip, receipt, invoice, "
-          "customer, erase, sales, payments, mails, import, export, set, price, "
-          "unlist, restock, count, images, journal, setup, settings, staff, init, host, "
-          "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
-          "torture, check-history, stripe-stand-in, help");
+    CHECK(
+        complaint({"lend"}) ==
+        "'lend': not a command; allowed are search, lookup, buy, order, orders, counter, sell, paid, ready, "
+        "ship, cancel, return, adjust, undo, settle, slip, receipt, invoice, "
+        "customer, erase, sales, payments, mails, import, export, set, price, "
+        "unlist, restock, count, reorder, images, journal, setup, settings, staff, init, host, "
+        "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
+        "torture, check-history, stripe-stand-in, help");
     CHECK(complaint({"lookup"}) == "lookup: an argument is missing; usage: bookstorectl lookup ITEM");
     CHECK(complaint({"lookup", "1", "2"}) == "'2': one argument too many; usage: bookstorectl lookup ITEM");
     CHECK(complaint({"lookup", "1", "--limit=5"}) ==

@@ -41,11 +41,13 @@ inline Contents contents(const std::string& file, const CatalogFileOptions& opti
         for (const RowProblem& problem : row->problems)
             all.problems.push_back(to_string(problem));
         if (!row->problems.empty()) continue;
-        Book shown = row->book;
+        Book shown = without_supply(row->book);
+        shown.counter_only = shown.untracked = false;
         shown.sku = shown.condition = shown.arrives = "";
         shown.orderable = 0;
         const std::string line = book_csv_line(shown, options.decimals);
-        all.lines.push_back(line.substr(0, line.size() - std::string_view(",,,0,,\r\n").size()));
+        all.lines.push_back(
+            line.substr(0, line.size() - std::string_view(",,,0,,0,0,,false,false,\r\n").size()));
         all.books.push_back(std::move(row->book));
     }
     all.ignored = rows.ignored_columns();

@@ -1,0 +1,82 @@
+"""bookstorectl's commands for the counter and for supplies, and the accounts that they leave."""
+import csv
+import json
+import os
+import re
+import subprocess
+import unittest
+
+from support.released_orders import send
+from support.shop import BIN, TIMEOUT_S, Shop
+
+SETTINGS = '[shop]\ncurrency = EUR\n[checkout]\npayment = later\ndelivery = pickup 0\ntax = books 7\ntax = goods 19\n'
+BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1800, 'stock': 9},
+         {'id': 2, 'title': 'Calendar', 'topic': 'sea', 'cost': 1190, 'stock': 2}]
+GOODS = 'id,title,topic,price,sku,tax_class,untracked\n3,Card,goods,3.50,012345678905,goods,true\n'
+
+
+class CounterCommands(unittest.TestCase):
+    def ctl(self, command, text=None, status=0):
+        done = subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', f'--timeout={TIMEOUT_S}',
+                               *command.split()], input=text, capture_output=True, text=True, timeout=3 * TIMEOUT_S)
+        self.assertEqual(status, done.returncode, f'{command}: {done.stdout}{done.stderr}')
+        return done.stderr if status else done.stdout
+
+    def follow(self, *steps):
+        for command, expected in steps:
+            self.assertRegex(self.ctl(command), re.compile(expected, re.S), command)
+
+    def test_a_day_ends_with_a_clean_audit_and_ledger(self):
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
+        self.shop.start()
+        self.follow(('reorder', 'nothing to reorder'))
+        self.ctl('import -', GOODS)
+        send(self.shop, 'PATCH', '/v1/settings', staff_payments=['bank', 'cash', 'voucher'])
+        sale = 'counter 1@9.00 1 012345678905x2@10% --pay=voucher:10.00,cash --tendered=50.00 --key=first'
+        self.follow(
+            ('counter 1 --discount=10% --dry-run', r'total 16\.20; nothing'),
+            (sale, r'^Order 1 .*\(line 1\) \(list price 18\.00\).*33\.30\n.*voucher +10\.00\n.*change +26\.70\n'),
+            (sale, '^Order 1 '),
+            ('adjust 1 --line=2 --amount=1.00', r'-1\.00, line 2\n'),
+            ('return 1 --line=2 --refund=suggested --method=cash', r'\(line 2\) \(1 returned\).*refunded +18\.00\n'),
+            ('return 1 1 3 --refund=later', r'refund due.*shop owes +12\.15\n'),
+            ('return 1 --money-only --refund=12.00 --method=voucher', r'shop owes +0\.15\n'),
+            ('adjust 1 write-off', r'0\.15, surplus kept\n'),
+            ('counter 1 1@1.00 3 --pay=cash', 'undoes +sale\n'),
+            ('undo 2', 'state +void\n'),
+            ('counter 3 --pay=cash', '^Order 3 '),
+            ('counter 2 --pay=cash', r'7 % tax +0\.78\n'),
+            ('adjust 4 2 --tax-class=goods', r'19 % tax +1\.90\n'),
+            ('orders', r' 2 [^\n]* void +counter '),
+            ('sales --by=method', r'voucher .*10\.00 +12\.00'))
+        self.assertIn('do not add up', self.ctl('counter 1 --pay=cash:1.00', status=1))
+
+        key = 'k' * 20
+        self.ctl(f'sell 1 name=Ann --delivery=pickup --key={key}')
+        self.assertEqual(200, self.shop.post('/v1/orders/5/withdrawal', {}, headers={'Idempotency-Key': key}).status)
+        self.follow(
+            ('settle 5', 'state +open, unpaid, withdrawal settled\n'),
+            ('set 2 supplier=Quay minimum=4', 'supplier "Quay", minimum 4, 0 on order\n'),
+            ('reorder', r'Calendar +Quay +1 +0 +4 +0 +1 +3\n$'),
+            *[('reorder 2x3 --supplier=Quay --key=order', '3 copies put on order')] * 2,
+            ('restock 2 1', 'stock +2\n'),
+            ('reorder --supplier=Quay', r'Calendar +Quay +2 +0 +4 +2 +1 +0\n$'),
+            ('journal', r'at the counter.*in line 2 returned.*keeps 0\.15.*"void".*rates 19.*'
+                        r'item 2 on order \+3, supplier "Quay".*item 2 \+1, item 2 on order -1'),
+            ('audit', 'clean'))
+
+        self.assertNotIn('Quay', self.ctl('export books'))
+        exported = self.ctl('export books --supply')
+        self.assertRegex(exported, r'(?s)Calendar.*,4,2,Quay,false,false,.*Card.*,true,true,')
+        imported = json.loads(self.ctl('--output=json import - --update-stock', exported))
+        self.assertEqual([0, 0, 3], [imported[name] for name in ('added', 'updated', 'there_already')])
+
+        sums = subprocess.run(['hledger', '-f-', 'balance', '--strict', '-2', '-N', '-Ocsv'], text=True, check=True,
+                              input=self.ctl('export ledger'), capture_output=True, env={**os.environ, 'LC_ALL': 'C'})
+        self.assertLessEqual({'assets:cash': '20.70 EUR', 'assets:voucher': '-2.00 EUR', 'income:surplus': '-0.15 EUR',
+                              'assets:receivable': '18.00 EUR'}.items(),
+                             dict(csv.reader(sums.stdout.splitlines())).items(), sums.stdout)
+
+
+if __name__ == '__main__':
+    unittest.main()
