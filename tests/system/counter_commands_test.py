@@ -53,7 +53,7 @@ class CounterCommands(unittest.TestCase):
 
         key = 'k' * 20
         self.ctl(f'sell 1 name=Ann --delivery=pickup --key={key}')
-        self.assertEqual(200, self.shop.post('/v1/orders/5/withdrawal', {}, headers={'Idempotency-Key': key}).status)
+        self.assertEqual(201, self.shop.post('/v1/orders/5/withdrawal', {}, headers={'Idempotency-Key': key}).status)
         self.follow(
             ('settle 5', 'state +open, unpaid, withdrawal settled\n'),
             ('set 2 supplier=Quay minimum=4', 'supplier "Quay", minimum 4, 0 on order\n'),

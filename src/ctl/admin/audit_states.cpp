@@ -94,11 +94,14 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
         return "it is paid or cancelled already";
     if ((entry.type == type::order_shipped || entry.type == type::order_cancelled) && !order.is_open())
         return "it is not open";
-    if (entry.type == type::order_shipped && order.at_counter) return broken_counter_rule(order);
+    // The staff may finish a sale whose later entries a recovery has lost.
+    if (entry.type == type::order_shipped && order.at_counter && entry.at == order.at)
+        return broken_counter_rule(order);
     if (entry.type == type::withdrawal_settled && (!order.withdrawn_at || order.withdrawal_settled_at))
         return "it has no open withdrawal";
     if (entry.type == type::order_cancelled) {
-        if (order.at_counter && !order.payments.empty()) return "a void leaves a payment";
+        const bool is_void = order.at_counter && entry.reason == shop::entry_reason::voided;
+        if (is_void && !order.payments.empty()) return "a void leaves a payment";
         ItemCopies left;
         for (const shop::OrderLine& line : order.lines)
             if (line.left() > 0 && !line.untracked) left[line.item] += line.left();
@@ -106,7 +109,7 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
             return std::ranges::count(entry.stock, copies.first, &shop::StockDelta::item) == 0 &&
                    !untracked.contains(copies.first);
         };
-        const bool restocks = !entry.booking || !entry.stock.empty() || order.at_counter;
+        const bool restocks = !entry.booking || !entry.stock.empty() || is_void;
         if (restocks && (std::ranges::any_of(left, is_lost) || !puts_back_at_most(entry.stock, left)))
             return "other copies are put back than it has";
         // A lapse leaves a part payment to the staff. A new account counts an earlier lost dispute.
@@ -185,8 +188,10 @@ std::vector<shop::StockDelta> StateAudit::add_entry(const shop::Entry& entry) {
     if (entry.checkout || entry.taxed) add_change(entry);
     for (const shop::QueueDelta& change : entry.queue_deltas())
         put_back_[number(change.item)] += change.waiting;
-    // A checkout with payment later, and a late payment, take their copies from the stock.
-    if (entry.reservation == shop::EntryNumber{} || !entry.stock.empty()) return entry.stock;
+    // A checkout with payment later, and a late payment, take their copies from the stock. A sale at the
+    // counter may take none.
+    if (entry.reservation == shop::EntryNumber{} || entry.reservation == entry.number || !entry.stock.empty())
+        return entry.stock;
     return close_reservation(entry);
 }
 
@@ -212,7 +217,8 @@ void StateAudit::check_supply(const shop::Entry& entry) {
         if (!entry.book && change.delta != 0 && untracked_.contains(change.item))
             faults_.add(entry_label(entry) + " moves copies of the untracked item " +
                         std::to_string(number(change.item)));
-    if (!entry.supply || (entry.import && entry.import->undoes != shop::EntryNumber{})) return;
+    // A count limits what the correction or the undoing of a delivery note does to the stock.
+    if (!entry.supply || entry.supply->delivery != shop::EntryNumber{}) return;
     const std::vector<shop::StockDelta> came = entry.net_stock();
     for (const shop::StockDelta& change : entry.supply->lines)
         if (entry.type == shop::entry_type::supplier_ordered

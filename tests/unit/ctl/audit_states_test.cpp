@@ -321,6 +321,7 @@ TEST_CASE("a sale at the counter or its void with wrong copies or money is named
         before.back().undone.value() = {std::string(shop::step_kind::shipment), "", shop::EntryNumber{3}};
         before.push_back(unpaid);
         before.push_back(booked(change_entry(step::order_cancelled, copies), {-100, -60, -40, 0}));
+        before.back().reason = shop::entry_reason::voided;
         return counter_sale(before);
     };
     History still_paid = voided({}, 2);
