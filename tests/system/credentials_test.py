@@ -33,7 +33,7 @@ CHANGES_OF_A_CHECKOUT = ('POST /v1/orders/{number}/payment', 'POST /v1/orders/{n
                          'DELETE /v1/orders/{number}/payment', 'PATCH /v1/orders/{number}/shipment', 'POST /v1/orders/{number}/ready',
                          'POST /v1/orders/{number}/invoices', 'PATCH /v1/orders/{number}/customer', 'POST /v1/orders/{number}/confirmation',
                          'POST /v1/orders/{number}/adjustments', 'DELETE /v1/orders/{number}/refunds/{id}',
-                         'POST /v1/orders/{number}/withdrawal/settlement', 'POST /v1/orders/{number}/tax-class')
+                         'POST /v1/orders/{number}/withdrawal/settlement')
 # In a shop without a checkout. openapi_test.py tries the routes that a checkout closes.
 ACCESS = {
     'catalog': {**EVERYWHERE, **IN_A_GROUP,
@@ -83,6 +83,7 @@ ACCESS = {
                  'GET /v1/orders/{number}/papers/{paper}': 'public',
                  'GET /v1/papers/slips': 'administrator',
                  'GET /v1/ledger': 'administrator',
+                 'POST /v1/orders/{number}/tax-class': 'administrator',
                  'POST /v1/sales': 'administrator',
                  'GET /v1/books/{id}/supply': 'administrator',
                  'PATCH /v1/books/{id}/supply': 'administrator',
@@ -158,6 +159,7 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
              'DELETE /v1/staff/{name}': [404], 'DELETE /v1/sign-ins/current': [404], 'POST /v1/sign-ins': [403], 'POST /v1/sign-ins/preview': [403],
              'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
+             'POST /v1/orders/{number}/tax-class': [400],
              'POST /v1/imports/{id}/undo': [404], 'GET /images/{hash}': [404], 'GET /v1/pages/{name}': [404],
              **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],
              'POST /v1/orders/{number}/withdrawal': [404], 'GET /v1/orders/{number}/papers/{paper}': [404],

@@ -366,8 +366,9 @@ TEST_CASE("a change of level 13 that does not fit its order or its book is named
     };
     const auto corrected = [](std::vector<std::string> rates) {
         shop::Entry entry = booked(change_entry(step::tax_changed));
-        entry.tax_change = {{.rates = {"7", "7", "7"}},
-                            {.rates = std::move(rates), .collected = true, .classes = {"", "", "goods"}}};
+        entry.tax_change = {{"", {"7", "7", "7"}, {}}, {"", std::move(rates), {}}};
+        entry.tax_change->to.collected = true;
+        entry.tax_change->to.classes = {"", "", "goods"};
         return entry;
     };
     const auto supplied = [](std::string_view type, std::int64_t stock, std::int64_t on_order) {
