@@ -352,6 +352,7 @@ Field kind_of(const ColumnName& name) {
     const Sense& sense = name.sense;
     if (is_among(name.key, "linetotal lineamount linevalue nettotal netamount gesamtpreis betrag"))
         return "total";
+    if (name.key == "onorder") return "copies"; // they are neither delivered nor counted
     if (sense.has(percent) && !sense.has(price | copies | supplied | counted)) return "percent";
     if (sense.has(price | money | net) && (sense.tags & ~(sense.has(net) ? percent : 0)) < copies)
         return sense.has(net | old) ? "amount" : "price";

@@ -25,7 +25,7 @@ TEST_CASE("a supplier's columns set neither supply nor goods, and do not stop it
     options.purpose = GENERATE(Purpose::delivery, Purpose::prices, Purpose::count);
     const auto& [name, value] = GENERATE(table<std::string, std::string>({{"Supplier", "Tide"},
                                                                           {"Minimum", "1"},
-                                                                          {"On order", "0"},
+                                                                          {"On order", "3"},
                                                                           {"on_order", "0"},
                                                                           {"Untracked", "yes"}}));
     CAPTURE(options.purpose, name);
