@@ -263,8 +263,9 @@ class Level12(Level11):
         sale = send(shop, 'POST', '/v1/sales', lines=[{'item': 1}, {'item': 1, 'cost': 1}], tendered=100_000,
                     payments=[{'method': 'cash'}])
         document = releases.shown(self.release, 'order_schema')
+        schema = document['components']['schemas']['Order']
         for order in sale, read(shop, f'/v1/orders/{sale["order"]}'):
-            self.assertEqual([], mismatches(document, order, document['components']['schemas']['Order'], allows_more=True))
+            self.assertEqual([], mismatches(document, order, schema, allows_more=True))
 
 
 class C3dabca(ReleaseTest):
