@@ -102,13 +102,14 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process, bool
 }
 
 /// Faults that the shop works around. A process that does not answer would explain them.
-void check_workarounds(const Facts& facts, Check& check) {
+/// `has_bad_link`: that link has its own finding, which explains detours.
+void check_workarounds(const Facts& facts, bool has_bad_link, Check& check) {
     std::vector<std::string> detouring;
     for (const Process& process : facts.processes) {
         if (!process.failure.empty()) return;
         if (total(process, "bookstored_detours") > 0) detouring.push_back(process.name);
     }
-    if (!detouring.empty())
+    if (!detouring.empty() && !has_bad_link)
         check.warning("detour", "shop",
                       boost::join(detouring, ", ") + " reach other processes only through a third one",
                       "repair the network or the firewall between the hosts that their logs name");
@@ -230,7 +231,7 @@ void check_processes(const Facts& facts, Check& check) {
             check.findings.push_back(std::move(*finding));
         check_recent_failures(facts, process, check);
     }
-    if (distant.empty()) check_workarounds(facts, check);
+    check_workarounds(facts, !distant.empty(), check);
     const bool all_answer = std::ranges::all_of(facts.processes, &std::string::empty, &Process::failure);
     check.summary = all_answer ? "all " + std::to_string(facts.processes.size()) + " are ready"
                                : "some answer too late; see the links";

@@ -58,21 +58,28 @@ HostLinks judge_links(const Facts& facts) {
     return links;
 }
 
+/// The one end of a link whose other links are alike, or nothing.
+std::string singled_out(const HostLinks& links, const HostLinks::key_type& ends) {
+    const auto is_alike = [&](const std::string& host) {
+        return std::ranges::all_of(links, [&](const auto& other) {
+            return (other.first.first != host && other.first.second != host) ||
+                   other.second.code == links.at(ends).code;
+        });
+    };
+    if (is_alike(ends.first) == is_alike(ends.second)) return "";
+    return is_alike(ends.first) ? ends.first : ends.second;
+}
+
 } // namespace
 
 void check_links(const Facts& facts, Check& check) {
     const HostLinks links = judge_links(facts);
-    std::map<std::string, std::set<std::string>> codes; // by host; a single one: all its links are alike
+    for (const auto& entry : links)
+        check.summary += (check.summary.empty() ? "" : "; ") + entry.second.text;
     for (const auto& [hosts, link] : links) {
-        check.summary += (check.summary.empty() ? "" : "; ") + link.text;
-        codes[hosts.first].insert(link.code);
-        codes[hosts.second].insert(link.code);
-    }
-    for (const auto& [hosts, link] : links) {
-        const bool is_first = codes[hosts.first].size() == 1, is_second = codes[hosts.second].size() == 1;
-        const std::string where = is_first != is_second
-                                      ? "host " + (is_first ? hosts.first : hosts.second)
-                                      : "link between " + hosts.first + " and " + hosts.second;
+        const std::string host = singled_out(links, hosts);
+        const std::string where =
+            !host.empty() ? "host " + host : "link between " + hosts.first + " and " + hosts.second;
         if (link.code.empty() || std::ranges::count(check.findings, where, &Finding::where) > 0) continue;
         check.warning(
             link.code, where, (link.code == "network-slow" ? "is slow; " : "loses packets; ") + check.summary,
@@ -82,8 +89,14 @@ void check_links(const Facts& facts, Check& check) {
 
 std::set<std::string> behind_bad_links(const Facts& facts) {
     std::set<std::string> names;
-    for (auto& [hosts, link] : judge_links(facts))
-        if (!link.code.empty()) names.merge(link.processes);
+    const HostLinks links = judge_links(facts);
+    for (const auto& [hosts, link] : links) {
+        if (link.code.empty()) continue;
+        const std::string host = singled_out(links, hosts);
+        for (const Process& process : facts.processes)
+            if (link.processes.contains(process.name) && (host.empty() || process.endpoint.host == host))
+                names.insert(process.name);
+    }
     return names;
 }
 

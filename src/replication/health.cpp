@@ -269,6 +269,9 @@ void Health::compare_links() {
     if (!outdone_since_) outdone_since_ = now;
     if (now < *outdone_since_ + 2 * node_.options.election_timeout) return;
     outdone_since_.reset();
+    const auto term = node_.raft()->term();
+    const bool repeats = next == attempts_.to && number(term) <= number(attempts_.term) + 1;
+    attempts_ = {next, term, now, repeats ? attempts_.count + 1 : 1};
     base::log::warning("transferring leadership: another replica has better links",
                        {{"group", node_.options.group},
                         {"to", slot_in(next)},
@@ -285,6 +288,11 @@ consensus::NodeId Health::better_connected_voter() const {
     for (const auto& peer : node_.raft()->peers()) {
         const auto slot = node_.peers.slot_of(peer.node);
         if (!peer.voter || !slot || peer.silence > 2 * node_.options.election_timeout) continue;
+        // It may be far behind, or have a full disk. Each attempt stops writes for a moment.
+        const bool has_declined = peer.node == attempts_.to && attempts_.count >= 3 &&
+                                  number(node_.raft()->term()) <= number(attempts_.term) + 1 &&
+                                  node_.env.scheduler.now() < attempts_.at + asked_memory;
+        if (peer.snapshotting || has_declined) continue;
         const auto& member = node_.options.members[*slot];
         if (member.tie_breaker || !member.wanted || is_slow(peer.node) || peer.match < best.match) continue;
         if (majority_delay(*slot) < own * 3 / 4 || MUTANT("ignores-successors-links")) best = peer;

@@ -144,6 +144,13 @@ private:
     bool tried_to_transfer_ = false; ///< since the disk is full
     base::TimePoint next_comparison_{};
     std::optional<base::TimePoint> outdone_since_; ///< another voter has had better links since then
+    /// The hand-overs for better links after which this replica was at once elected again.
+    struct Attempts {
+        consensus::NodeId to = consensus::no_node;
+        consensus::Term term{};
+        base::TimePoint at{};
+        unsigned count = 0;
+    } attempts_;
 
     base::TimePoint next_offline_request_at_{};
     base::TimePoint next_offline_at_{}; ///< as leader: nobody may go offline before

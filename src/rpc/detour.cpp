@@ -131,6 +131,12 @@ public:
 
     base::Duration delay(const net::Endpoint& from, const net::Endpoint& to) const override {
         const auto sender = routes_.find(from), receiver = routes_.find(to);
+        // A peer that names no slow link may run a release that measures none. It is no quicker than it seems
+        // from here.
+        if (sender != routes_.end() && sender != receiver && sender->second->peers_links.empty()) {
+            if (receiver == routes_.end()) return sender->second->link.round_trip();
+            if (receiver->second->is_silent) return LinkMeasure::no_answer;
+        }
         if (sender != routes_.end())
             return sender->second->delay_to(receiver == routes_.end() ? name_ : receiver->second->peer.name);
         if (receiver == routes_.end()) return {};

@@ -81,6 +81,14 @@ TEST_CASE("a slow host is not blamed on firewall, secret or clocks", "[findings]
     CHECK(codes(facts).at(0) == (is_slow ? "replica-not-ready" : "replica-unreachable"));
 }
 
+TEST_CASE("a slow host hides no trouble of the others", "[findings][links]") {
+    Facts facts = with({0.2}, {"ac", "bc"});
+    facts.processes[1].samples.push_back({"bookstored_clock_majority", {}, 0});
+    facts.processes[0].samples.push_back({"bookstored_frontends_on_probation", {}, 1});
+    CHECK_THAT(codes(facts),
+               Catch::UnorderedEquals(Texts{"frontend-on-probation", "network-slow", "clocks-disagree"}));
+}
+
 TEST_CASE("a process that is down on a slow host is still reported", "[findings][links]") {
     Facts facts = with({0.6}, {"ac", "bc"});
     facts.processes[2].failure = "connection refused";
