@@ -160,7 +160,8 @@ class Lab(OwnComputerTest):
             self.assertEqual(3, len(demo.state()['processes']))
             for number, words in enumerate(('buy frontend-0 no-key lose-answer', 'repeat frontend-0'), 1):
                 demo.do(words)
-                demo.wait(lambda *_: (sent := demo.last.get('request', {})).get('number') == number and 'status' in sent, words)
+                demo.wait(lambda *_: (sent := demo.last.get('request', {})).get('number') == number
+                          and 'status' in sent, words)
             events = ' '.join(event['text'] for moment in demo.all_moments() for event in moment['events'])
             self.assertRegex(events, '=catalog-0[./ ]')     # a path
             self.assertNotIn(demo.temporary.name, events)

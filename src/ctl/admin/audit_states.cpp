@@ -283,11 +283,15 @@ std::string_view StateAudit::broken_undo_rule(const Step& step, const Step& undo
     const shop::OrderView& former = step.before;
     // Money may have moved since a shipment. After another step, a payment may have been taken back.
     const bool was_shipment = former.is_open() && undoing.before.status == shop::order_status::completed;
+    // So may it since a kept surplus that Stripe has refunded after all.
+    const bool frees_surplus = undoing.before.kept_surplus() > after.kept_surplus() &&
+                               undoing.before.refunded > undoing.before.received();
+    const bool keeps_money = was_shipment || frees_surplus;
     if (after.status != former.status || after.adjustments != former.adjustments ||
         !std::ranges::equal(after.lines, former.lines, {}, &shop::OrderLine::left, &shop::OrderLine::left) ||
-        shop::charges_of(after) != shop::charges_of(was_shipment ? undoing.before : former) ||
-        (!was_shipment && (after.received() > former.received() ||
-                           after.received() - after.refundable() != former.received() - former.refundable())))
+        shop::charges_of(after) != shop::charges_of(keeps_money ? undoing.before : former) ||
+        (!keeps_money && (after.received() > former.received() ||
+                          after.received() - after.refundable() != former.received() - former.refundable())))
         return "the order is not as it was before the step";
     for (std::size_t i = 0; i < step.shelf.size(); ++i)
         if (undoing.shelf[i] != -step.shelf[i] &&

@@ -38,7 +38,7 @@ std::map<std::string, std::string> exempt_routes() {
         {"frontend POST /v1/book-lookups", "only reads from a source, and stores a cover like an upload"},
         {"frontend POST /v1/page-previews", "only converts Markdown"},
         {"frontend POST /v1/book-files", "only converts a file; /v1/book-batches stores its books"},
-        {"frontend POST /v1/book-lookups", "only stores an image, as POST /v1/images does"},
+
     };
     routes["order DELETE /v1/backup-followed"] = "owners send it, but only the metrics could show its mark";
     routes["order POST /v1/backup-followed"] = "has the command of DELETE, and writes a real file";
@@ -115,7 +115,7 @@ TEST_CASE("every route that changes the shop is simulated, and read back at anot
     const Stats& total = shops_with_all_routes();
     for (const auto& exempt : exempt_routes()) {
         INFO("an exemption needs a route: " << exempt.first << " " << exempt.second);
-        CHECK((total.routes.contains(exempt.first) || exempt.first.ends_with("/book-lookups")));
+        CHECK(total.routes.contains(exempt.first));
     }
     INFO("Let a client in tests/sim/shop send the route, and then call read_back().");
     CHECK(unchecked_routes(total) == std::vector<std::string>());
