@@ -143,7 +143,7 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
         const drawn = list.state.value;
         focus_scanner(); // commits a number of copies that is still being typed
         const is_current = list.lines === scanned && drawn.form?.['discount'] === form['discount'] && drawn.form?.['received'] === form['received'];
-        if (!can_pay || pending.value || !is_current || (drawn.tenders?.length ?? 0) !== tenders.length) return setEarly(true);
+        if (!can_pay || pending.value || drawn.sent || !is_current || (drawn.tenders?.length ?? 0) !== tenders.length) return setEarly(true);
         setEarly(false);
         if (received !== undefined && received < due!) {
             if (received === 0 || tenders.length + 1 >= tenders_max) return setRefusal(words.pay_the_rest);

@@ -1,7 +1,7 @@
 /** The forms with which the staff confirms an action on an order. The order says which are possible, and with how much money. */
 import type {FunctionComponent} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
-import {is_loading, useAnswer} from '../common/answer';
+import {useAnswer} from '../common/answer';
 import type {Order} from '../common/api';
 import {is_too_long, tidy} from '../common/customer';
 import {full_title, is_written_off} from '../common/order';
@@ -141,11 +141,12 @@ function Ship({order, collected, send, ...rest}: FormProps) {
     const {balance = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send(tracking ? {tracking} : {}));
     const books = useAnswer('books', () => books_by_id(order.lines.flatMap(line => line.returned === line.quantity ? [] : line.item))), early = books.value?.filter(is_embargoed) ?? [];
     const [is_allowed, setAllowed] = useState(false), [is_asked, setAsked] = useState(false), blocked = early.length > 0 && !is_allowed;
+    const is_unread = !books.current && !books.refused;
     useEffect(() => { // a scanner's Enter may come before the books
-        if (!is_asked || is_loading(books)) return;
+        if (!is_asked || is_unread) return;
         setAsked(false);
         if (!blocked) submit();
-    }, [is_asked, is_loading(books)]);
+    }, [is_asked, is_unread]);
     return (
         <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} blocked={blocked} submit={() => setAsked(true)}>
             {balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}

@@ -111,7 +111,11 @@ export class ScanList {
     /** The line loses its code, so that the next scan of this ISBN asks for the variant again. */
     choose(id: string, book: Book) { this.edit(id, {code: '', books: [book]}); }
 
-    remove(id: string) { this.lines = this.lines.filter(line => line.id !== id); }
+    remove(id: string) {
+        this.lines = this.lines.filter(line => line.id !== id);
+        // The next customer gets neither the discount nor the tenders.
+        if (this.kind === 'counter' && this.lines.length === 0) this.change({form: undefined, tenders: undefined});
+    }
 
     /** Continues after a reload, and asks again for the codes that name no book: their books may have been added. */
     resume() {
