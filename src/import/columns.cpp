@@ -274,6 +274,10 @@ std::vector<std::string> words_of(std::string_view name) {
     for (const std::string_view word : split(text, " _-/.()[]\n"))
         if (!key_of(word).empty() && !(is_digit(word.front()) && word.ends_with('%')))
             words.push_back(key_of(word));
+    if (const auto dash = text.rfind('-'); dash != std::string::npos && text.ends_with('%') &&
+                                           is_digit(trimmed(text.substr(dash + 1)).front()) &&
+                                           mentions(text, "price preis prix precio"))
+        words.emplace_back("net");                                         // "Price -35%"
     if (words.size() > 1 && words.back() == "number") words.back() = "no"; // "Invoice number" counts nothing
     return words;
 }
@@ -498,7 +502,7 @@ bool could_be(Field field, const Column& taken, std::size_t index, const Sample&
     const auto fitting = std::ranges::count_if(
         rows, [&](const TextRecord* row) { return could_be(field, taken, index, *row, purpose); });
     if (numbers.rows < Comparison::rows_min || numbers.mostly_agrees()) return 2 * fitting >= numbers.rows;
-    if (4 * fitting < 3 * numbers.rows) return false;
+    if (4 * fitting < 3 * std::ptrdiff_t{numbers.rows}) return false;
     // What came is seldom more than the quantity, unless that counts packs.
     return purpose != Purpose::delivery || numbers.multiples == numbers.rows ||
            !(numbers.counts_boxes() || 2 * numbers.above > numbers.rows);
@@ -956,7 +960,7 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
             return text.empty() || (std::ranges::all_of(text, is_digit) && parse_count(text, 0) >= 200);
         };
         columns.has_cents_only = (is_list || std::ranges::count(options.updates, "price") > 0) &&
-                                 !price->is_empty && !rows.empty() &&
+                                 !price->is_empty && !rows.empty() && !options.columns.contains("price") &&
                                  is_among(options.currency, "USD EUR GBP CHF CAD AUD NZD") &&
                                  std::ranges::all_of(rows, is_cents);
     }

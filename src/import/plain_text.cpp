@@ -70,7 +70,7 @@ void align(TextRecord& row, const Pieces& header) {
                        header.places, [&, end = end](const auto& name) { return name.first < end; }),
                    ended = std::ranges::count_if(
                        header.places, [&, first = first](const auto& name) { return name.second <= first; });
-        if (begun > ended + 1) { // a text across the columns
+        if (begun > ended + 1) {                                    // a text across the columns
             row.cells.assign(line.starts_with("    ") ? 2 : 1, {}); // an indented text is about the row above
             row.cells.back().text = trimmed(line);
             if (!isbn_in(line).empty())
@@ -109,7 +109,7 @@ std::vector<Cell> cells_of_entry(std::string_view entry, Purpose purpose) {
             if (purpose == Purpose::prices &&
                 !mentions(label,
                           "was old formerly instead bisher statt alt ancien lieu antes anterior trade net "
-                          "netto cost wholesale ek ht neto"))
+                          "netto cost wholesale ek ht neto your invoice discounted"))
                 numbers.push_back(word + (has_mark                         ? words[i + 1]
                                           : is_currency_mark(words[i - 1]) ? words[i - 1]
                                                                            : ""));
@@ -132,6 +132,10 @@ std::vector<Cell> cells_of_entry(std::string_view entry, Purpose purpose) {
         purpose == Purpose::prices
             ? ""
             : std::exchange(*std::ranges::max_element(phrases, {}, &std::string::size), "");
+    if (sounds_doubtful(title)) phrases.push_back(title); // it may end in a remark
+    if (!isbn.empty() && !isbn_in(replaced(entry, isbn, "")).empty() &&
+        isbn_in(replaced(entry, isbn, "")) != isbn)
+        numbers.clear(); // two books
     return {{isbn}, {numbers.size() == 1 ? numbers[0] : "?"}, {title}, {join(phrases, " ")}};
 }
 
@@ -156,8 +160,16 @@ Rows rows_of_letter(TextReader& text, Purpose purpose) {
         for (ahead = next_line(text); ahead && ahead->line == ++last && continues(ahead->cells[0].text);
              ahead = next_line(text))
             (entry += ' ') += trimmed(ahead->cells[0].text);
-        row.cells = isbn_in(entry).empty() ? std::vector<Cell>{{std::string(trimmed(entry))}}
-                                           : cells_of_entry(entry, purpose);
+        // An entry such as "2 x Kim" may name a book by its title, or by an ISBN in another form.
+        const auto words = split(trimmed(entry), " ");
+        const bool is_bare = isbn_in(entry).empty(),
+                   has_number = is_bare && cells_of_entry(entry, purpose)[1].text != "?";
+        const bool has_title = has_number && has_header && lists_quantities(purpose) && words.size() > 2 &&
+                               is_among(words[1], "x ×");
+        row.cells = is_bare && !has_title ? std::vector<Cell>{{std::string(trimmed(entry))}}
+                                          : cells_of_entry(entry, purpose);
+        if (has_number && mentions(entry, "isbn ean"))
+            row.problem = "has an ISBN that cannot be read; write its 13 digits without blanks";
         if (row.cells.size() == 1 || std::exchange(has_header, true)) return row;
         first = row;
         row.cells = {{"ISBN"}, {purpose == Purpose::prices ? "Price" : "Qty"}, {"Description"}, {"Notes"}};

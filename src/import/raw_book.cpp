@@ -219,7 +219,8 @@ std::string_view price_doubt(std::string_view text, const CatalogFileOptions& op
                        "erscheint nachdruck "
                        "neuerscheinungen paraitre parution reimpression nouveautes disponible reimpresion "
                        "novedad novedades") &&
-        !mentions(text, "price* rrp preis* ladenpreis* prix tarif* precio* pvp valid effective gueltig list");
+        !mentions(text, "price* rrp preis* ladenpreis* prix tarif* precio* pvp valid effective gueltig list "
+                        "increase* go-up goes-up change* rise*");
     return !dates_book && names_other_day(text, options.today) ? "heading-period"
            : is_net                                            ? "heading-net"
                                                                : "";

@@ -100,7 +100,8 @@ void note_columns(const Columns& columns, const std::vector<Cell>& names, Notes&
                       column.name);
     }
     if (columns.has_cents_only)
-        notes.add("price-cents", "The prices may be in cents, so known books keep their price.");
+        notes.add("price-cents", "The prices may be in cents, so known books keep their price. "
+                                 "--columns=price=NAME takes them as they are.");
     if (const std::string renamed = columns.renamed(); !renamed.empty())
         notes.add("columns", "Columns: " + renamed + ".");
     for (const std::string& name : columns.ignored) {
@@ -378,12 +379,15 @@ private:
             mentions(text, "trade-price* wholesale-price*"))
             code = "heading-net";
         if (options_.purpose == Purpose::delivery)
-            code = mentions(text, "credit-note credit-memo returns return-note order-confirm* quotation "
-                                  "proforma pro-forma gutschrift* "
-                                  "remission* retour* auftragsbest* remittende* ruecksend* avoir abono") &&
-                           !mentions(text, "accept* within policy remissionsrecht droit faculte")
-                       ? "heading-no-delivery"
-                       : "";
+            code =
+                mentions(text, "credit-note credit-memo return-note order-confirm* quotation proforma "
+                               "pro-forma auftragsbest*") ||
+                        (mentions(
+                             text,
+                             "returns gutschrift* remission* retour* remittende* ruecksend* avoir abono") &&
+                         !mentions(text, "accept* within policy remissionsrecht droit faculte"))
+                    ? "heading-no-delivery"
+                    : "";
         if (code.empty()) return false;
         notes_.count(code, line,
                      code == "heading-net"
@@ -489,7 +493,11 @@ private:
                        is_footnote = text.starts_with('*') ||
                                      (text_at(row, 0).empty() && !text.ends_with(':') && is_below);
             if (is_below && is_footnote && last_copies_ == 0 && lists_quantities(options_.purpose) &&
-                !options_.defaults.contains("stock")) { // it says why none came
+                !options_.defaults.contains("stock") &&
+                !mentions(
+                    text,
+                    "back-orders backorders dues nachlieferungen reliquats pendientes")) { // it says why none
+                                                                                           // came
                 show_text(row);
                 return true;
             }

@@ -442,5 +442,23 @@ TEST_CASE("a rearranged file gives the same numbers, or a question", "[import]")
     CHECK((same > 40 && asked > 40));
 }
 
+TEST_CASE("remarks in letters and headings near their rows are not lost", "[import][suppliers]") {
+    const auto stops = [](Purpose purpose, std::string_view file) {
+        const std::string read = numbers(purpose, file);
+        INFO(file << " gives " << read);
+        CHECK(read.find_first_not_of("0123456789 ,") != std::string::npos);
+    };
+    stops(delivery, "3 x # Emma|2 x @ Kim - out of stock");
+    stops(delivery, "3 x # Emma|2 x @ Kim (to follow)");
+    stops(delivery, "3 x Emma (ISBN #)|2 x Kim (ISBN 978 0 14 143951 8)");
+    stops(delivery, "1 x ^ Persuasion|3 x #, @");
+    stops(delivery, "ISBN,Title,Qty|#,Emma,0|,Back orders,|@,Kim,3");
+    stops(delivery, "Order confirmation 4711 - dispatch within 5 days|ISBN,Qty|#,3");
+    stops(prices, "These titles go up on 1 July 2031|ISBN,RRP|#,12.99");
+    stops(prices, "ISBN,Title,Price -35%|#,Emma,6.49");
+    stops(prices, "@ Kim, 9.99 EUR|# Emma, your price 6.49 EUR");
+    CHECK(numbers(delivery, "3 x Kim (ISBN @)|2 x Emma") == numbers(delivery, "ISBN,Qty|@,3|#,2"));
+}
+
 } // namespace
 } // namespace bookstore::shop::suppliers_test
