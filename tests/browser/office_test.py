@@ -176,7 +176,7 @@ class BackOffice(unittest.TestCase):
         office.click(SAVE)
         office.find('.invalid')
         invalid = [field.get_attribute('name') for field in office.all('[aria-invalid=true]')]
-        self.assertEqual(['topic', 'isbn', 'variant', 'published'], invalid)
+        self.assertEqual(['isbn', 'topic', 'variant', 'published'], invalid)
         office.fill(topic='Garden', published='1988-04', isbn=other['isbn'], variant=' ')
         office.click(SAVE)
         office.find('[role=alert]', 'Another book has this ISBN already.')

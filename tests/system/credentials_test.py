@@ -89,6 +89,7 @@ ACCESS = {
                  'PATCH /v1/books/{id}/supply': 'administrator',
                  'GET /v1/reorder': 'administrator',
                  'POST /v1/supplier-orders': 'administrator',
+                 'POST /v1/book-lookups': 'administrator',
                  'GET /v1/invoices': 'administrator',
                  'GET /v1/orders/{number}/suggested-refund': 'administrator',
                  'POST /v1/reservations': 'public',
@@ -154,12 +155,14 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'PATCH /v1/orders/{number}/shipment': {'tracking': 'A'}, 'POST /v1/orders/{number}/adjustments': {'write_off': True},
           'POST /v1/sales': {**LINES, 'payments': [{'method': 'cash'}]}, 'PATCH /v1/books/{id}/supply': {'minimum': 1},
           'POST /v1/supplier-orders': LINES, 'POST /v1/orders/{number}/tax-class': {'item': 1, 'tax_class': 'books'},
+          'POST /v1/book-lookups': {'isbn': '9786000000011'},
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
              'DELETE /v1/staff/{name}': [404], 'DELETE /v1/sign-ins/current': [404], 'POST /v1/sign-ins': [403], 'POST /v1/sign-ins/preview': [403],
              'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
              'POST /v1/orders/{number}/tax-class': [400],
+             'POST /v1/book-lookups': [501],
              'POST /v1/imports/{id}/undo': [404], 'GET /images/{hash}': [404], 'GET /v1/pages/{name}': [404],
              **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],
              'POST /v1/orders/{number}/withdrawal': [404], 'GET /v1/orders/{number}/papers/{paper}': [404],

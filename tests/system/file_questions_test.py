@@ -49,7 +49,7 @@ class Questions(unittest.TestCase):
         file = 'ISBN,Title,Qty\n9780141439587,Kim,0\n,Emma,2\n,Postage,1\n,Postage,1\n,Total units,4'
         said, book = self.ctl('restock', file, '--add-new', '--defaults=topic=t,price=9.90')
         self.assertEqual((1000, 7), book)
-        self.assertRegex(said, r'6 +Total units +4 +left-out')
+        self.assertRegex(said, r'6 +text +Total units 4')
         self.assertEqual(['Emma'], [book['title'] for book in self.shop.get('/v1/books').json()['books']])
 
     def test_an_unreadable_price_counts_only_if_the_shop_has_its_book(self) -> None:

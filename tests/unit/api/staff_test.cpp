@@ -164,6 +164,7 @@ TEST_CASE("no route shows a person the key, code or token of another", "[api][st
         {"PATCH /v1/orders/{number}/customer", R"({"name": "N"})"},
         {"PATCH /v1/orders/{number}/shipment", R"({"tracking": "2Z"})"},
         {"POST /v1/orders/{number}/returns", R"({"lines": [], "refund": 1})"},
+        {"POST /v1/orders/{number}/tax-class", R"({"item": 1, "tax_class": "gifts"})"},
         {"POST /v1/orders/{number}/adjustments", R"({"item": 1, "amount": -1})"}};
     for (const std::string& route : shop.frontend_routes()) {
         if (route == "DELETE /v1/sign-ins/current") continue;
@@ -179,6 +180,7 @@ TEST_CASE("no route shows a person the key, code or token of another", "[api][st
             if (target != "POST " + path + "/payment") send("POST " + path + "/payment");
             if (target == "PATCH " + path + "/shipment" || (of_order && target.ends_with("/undo")))
                 send("POST " + path + "/shipment");
+            if (target.ends_with("/withdrawal/settlement")) send("POST " + path + "/withdrawal");
             if (target.ends_with("/refunds/{id}"))
                 boost::replace_all(
                     target, "{id}",
