@@ -60,7 +60,7 @@ private:
 };
 
 std::string key_of(std::uint64_t number) {
-    char text[40];
+    char text[48];
     std::snprintf(text, sizeof text, "%08x-0000-4000-8000-%012llx",
                   static_cast<unsigned>(number * 2'654'435'761u), static_cast<unsigned long long>(number));
     return text;
