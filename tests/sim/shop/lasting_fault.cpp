@@ -116,7 +116,10 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
 
     for (const unsigned machine : broken) {
         require_retreat(fault, machine);
-        if (fault == LastingFault::no_outside) await_card_checkouts(machine, began + first_wait_max);
+        const bool has_frontend = std::ranges::any_of(
+            client_context_->frontends, [&](HostId id) { return machine_of(*hosts_[id]) == machine; });
+        if (fault == LastingFault::no_outside && has_frontend)
+            await_card_checkouts(machine, began + first_wait_max);
     }
     for (const HostId id : client_context_->frontends) {
         const Host& frontend = *hosts_[id];
