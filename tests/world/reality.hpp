@@ -89,7 +89,7 @@ struct Customer {
     /// The staff gives money back as it came, beginning with the last payment. Stripe has to send the rest.
     void get_back(std::int64_t amount) {
         for (const std::string& method : methods) {
-            const std::int64_t part = std::min(to_staff[method], amount);
+            const std::int64_t part = std::clamp<std::int64_t>(to_staff[method], 0, amount);
             to_staff[method] -= part;
             amount -= part;
         }
