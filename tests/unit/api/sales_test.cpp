@@ -249,6 +249,14 @@ TEST_CASE_METHOD(Clerk, "a void takes back the money, the copies and the invoice
     CHECK(stock(1) == 10);
 }
 
+TEST_CASE_METHOD(Clerk, "a receipt has no change for cash that was taken back", "[api][sales]") {
+    sell(R"({"lines": [{"item": 1}], "tendered": 2000})");
+    const auto receipt = [&] { return shop.staff.get(path + "/papers/receipt").expect(200).response.body; };
+    CHECK_THAT(receipt(), Contains("Cash given"));
+    shop.staff.remove(path + "/payment").expect(200);
+    CHECK_THAT(receipt(), !Contains("Cash given"));
+}
+
 TEST_CASE_METHOD(Clerk, "customers cannot find or buy goods", "[api][sales]") {
     shop.guest.get("/v1/books?topic=t").expect(200, R"({"books": [{}, {}, {}]})");
     shop.staff.patch("/v1/books/2", R"({"counter_only": true})").expect(200);
