@@ -49,7 +49,7 @@ groups:
         expr: code:bookstored_finding:max{code="detour"}
         annotations: *finding
       - alert: BookstoredNetwork
-        expr: code:bookstored_finding:max{code=~"network-slow|network-loses-packets"}
+        expr: code:bookstored_finding:max{code=~"network-cut|network-slow|network-loses-packets"}
         annotations: *finding
       - alert: BookstoredFrontendOnProbation
         expr: code:bookstored_finding:max{code="frontend-on-probation"}

@@ -68,7 +68,7 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process, bool
     if (!process.failure.empty() && !reachable.empty())
         return Finding{"not-checked", unknown, where,
                        "answers " + reachable + ", but not this host: " + process.failure,
-                       "run this command on a host of the shop"};
+                       "run this command on a host of the shop that reaches it"};
     if (!process.failure.empty())
         return Finding{"replica-down", error, where, "does not answer: " + process.failure,
                        "on its host, systemctl start " + unit_of(process) +

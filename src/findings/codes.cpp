@@ -15,6 +15,7 @@ using std::chrono::minutes, std::chrono::hours;
 constexpr Kind kinds[] = {
     {"files-lost"},
     {"files-hidden"},
+    {"network-cut"},
     {"network-slow"},
     {"network-loses-packets"},
     {"replica-down"},

@@ -38,6 +38,17 @@ HostLinks gather_links(const Facts& facts) {
     return links;
 }
 
+/// The links of a host that is down have no answer either, and other findings name that host.
+bool is_running(const Facts& facts, const HostLinks& links, const std::string& host) {
+    const auto answers = [&](const auto& link) {
+        return (link.first.first == host || link.first.second == host) && !link.second.round_trips.empty();
+    };
+    return std::ranges::any_of(links, answers) ||
+           std::ranges::any_of(facts.processes, [&](const Process& process) {
+               return process.endpoint.host == host && total(process, "bookstored_link_loss_ratio") > 0;
+           });
+}
+
 HostLinks judge_links(const Facts& facts) {
     HostLinks all = gather_links(facts), links = all;
     std::erase_if(links, [](const auto& entry) { return entry.first.first == entry.first.second; });
@@ -50,6 +61,8 @@ HostLinks judge_links(const Facts& facts) {
         link.loss -= std::min(link.loss, std::max(all[{one, one}].loss, all[{other, other}].loss));
         if (link.loss >= link_loss_max) link.code = "network-loses-packets";
         if (link.round_trip > slow_from && !link.round_trips.empty()) link.code = "network-slow";
+        if (link.round_trips.empty() && is_running(facts, all, one) && is_running(facts, all, other))
+            link.code = "network-cut";
         link.text = (one + " to ").append(other).append(": ");
         link.text += link.round_trips.empty()
                          ? "no answer"
@@ -81,9 +94,15 @@ void check_links(const Facts& facts, Check& check) {
         const std::string where =
             !host.empty() ? "host " + host : "link between " + hosts.first + " and " + hosts.second;
         if (link.code.empty() || std::ranges::count(check.findings, where, &Finding::where) > 0) continue;
-        check.warning(
-            link.code, where, (link.code == "network-slow" ? "is slow; " : "loses packets; ") + check.summary,
-            "show these figures to whoever runs that network; ping and mtr between the hosts say more");
+        if (link.code == "network-cut")
+            check.warning(
+                link.code, where, "is cut off, although the hosts run; " + check.summary,
+                "check the network and the firewall between them, and that they have the same secret-file");
+        else
+            check.warning(
+                link.code, where,
+                (link.code == "network-slow" ? "is slow; " : "loses packets; ") + check.summary,
+                "show these figures to whoever runs that network; ping and mtr between the hosts say more");
     }
 }
 

@@ -61,6 +61,18 @@ TEST_CASE("a finding names the host or the link that the measures single out", "
     CHECK(places(with({0.001, 0.15}, {"ab"})) == Texts{"network-loses-packets link between a and b"});
 }
 
+TEST_CASE("a link without answers is cut only if both of its hosts run", "[findings][links]") {
+    CHECK(places(with({2, 1}, {"ac"})) == Texts{"network-cut link between a and c"});
+    Facts facts = with({2, 1}, {"ac", "bc", "cc"});
+    CHECK(places(facts) == Texts{"network-cut host c"});
+    for (Process& process : facts.processes) {
+        if (process.endpoint.host != "c") continue;
+        process.failure = "connection refused";
+        process.samples.clear();
+    }
+    CHECK(codes(facts) == Texts(3, "replica-down"));
+}
+
 TEST_CASE("distance and busy processes are no fault of the network", "[findings][links]") {
     CHECK(places(with({0.09}, {"ac", "bc"})).empty());
     CHECK(places(with({0.2}, {"ab", "ac", "bc"})).empty());

@@ -58,7 +58,7 @@ TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "
         boost::json::parse(R"({"replicas":[{"address":"shop-1:21","state":"up"}],"groups":[]})");
     CHECK(findings(facts) ==
           Texts{"unknown processes: catalog-1 (shop-1:21): answers frontend-0, but not this host: connection "
-                "refused -> run this command on a host of the shop"});
+                "refused -> run this command on a host of the shop that reaches it"});
 
     facts = shop();
     facts.processes[1].unready = "recovering";
