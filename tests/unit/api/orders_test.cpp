@@ -77,6 +77,8 @@ TEST_CASE_METHOD(SixOrders, "the list has each order as it is, and replicas leav
         for (const char* name : {"customer", "gross_by_rate", "decimals", "paid", "reduced_total",
                                  "refundable", "actions", "address_lines", "delivery_label", "undoes"})
             order.as_object().erase(name);
+        for (Json& line : order.at("lines").as_array())
+            line.as_object().erase("line");
     }
     CHECK(shop.peer.at("order-0").get("/v1/orders").json("/orders") == orders);
     CHECK(shop.peer.at("order-0").get("/v1/orders/3").json() == orders.at(2));
