@@ -134,7 +134,8 @@ std::vector<std::string> actions_of(const OrderView& order, std::uint64_t level)
     if (level < 13) return actions;
     if (keepable_surplus(order) > 0) actions.emplace_back("write_off");
     offer("settle_withdrawal", settle_withdrawal, std::ranges::count(flags_of(order), "withdrawn") > 0);
-    offer("correct_tax_class", correct_tax_class, !order.lines.front().tax_rate.empty());
+    offer("correct_tax_class", correct_tax_class,
+          !order.lines.empty() && !order.lines.front().tax_rate.empty());
     return actions;
 }
 

@@ -80,7 +80,8 @@ TEST_CASE_METHOD(Counter, "a missing book leaves the parcel, and stays off sale"
 
 TEST_CASE_METHOD(Counter, "too little, too much and mistakes are booked", "[api][accounts]") {
     place("{}");
-    shows(R"({"actions": ["pay", "ship", "ready", "cancel", "invoice", "withdraw", "adjust", "write_off"]})");
+    shows(
+        R"({"actions": ["pay", "ship", "ready", "cancel", "invoice", "withdraw", "adjust", "write_off", "correct_tax_class"]})");
     for (const char* body :
          {R"({"amount": 0})", R"({"method": "stripe"})", R"({"method": ""})", R"({"sum": 1})"})
         post("payment", body).expect(400);
