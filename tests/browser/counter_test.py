@@ -153,6 +153,8 @@ class Sales(AtTheCounter):
         self.total('€32.04')
         self.keys(ENTER, '10', F10)
         office.find('.due', 'Still to pay: €22.04')
+        self.keys(F10)      # a second press pays nothing
+        office.find('[name=received][aria-invalid=true]:focus')
         self.keys('50')
         office.find('.due', 'Change: €27.96')
         self.look('counter-paying')
@@ -228,7 +230,7 @@ class Sales(AtTheCounter):
         office.find('[name=title]:focus')
         self.keys('Bookmark', ENTER, ENTER, ENTER)
         office.find('[name=tax_class][aria-invalid=true]:focus')
-        self.keys(DOWN, DOWN, ENTER)
+        self.keys('o', ENTER)   # the tax class "other"
         office.click('.goods button', 'Bookmark')
         office.find('[name=price][aria-invalid=true]:focus')
         self.keys('2', ENTER)
@@ -246,6 +248,31 @@ class Sales(AtTheCounter):
         office.click('.notice a', 'Void the sale')
         self.confirm('The sale is voided.')
         self.assertEqual(('cancelled', 9), (self.newest()['status'], self.stock(item)))
+
+    def test_a_return_of_a_split_sale_asks_how_the_money_goes_back(self) -> None:
+        office, item = self.office, self.add('Shirley')
+        payments = [{'method': 'card', 'amount': 500}, {'method': 'cash'}]
+        sale = self.ask('POST', '/v1/sales', {'lines': [{'item': item}], 'payments': payments})
+        office.open(f'/office?order={sale["order"]}&action=return')
+        office.fill(**{f'copies-{item}': '1'})
+        office.click(CONFIRM, 'refund €10.70')
+        office.find('.action .notice', 'Choose how the money goes back.')
+        office.click('[name=method][value=""]')
+        self.confirm('taken out of the order')
+        self.assertEqual([('cash', 570), ('card', 500)],
+                         [(one['method'], one['amount']) for one in self.newest()['refunds']])
+
+    def test_a_count_leaves_out_goods_without_stock(self) -> None:
+        office, book = self.office, self.add('Counted', isbn=isbn(31))
+        self.add('Pen', stock=0, sku='40063813', untracked=True)
+        office.go('Stocktake')
+        office.scan('40063813', isbn(31))
+        office.wait_lines([('Counted', 1), ('Pen', 1)])
+        office.find('.scanned .invalid', 'Stock is not counted')
+        office.click(SELL)
+        office.find('.notice', 'The count is saved')
+        office.wait_lines([('Pen', 1)])
+        self.assertEqual(1, self.stock(book))
 
     def test_the_invoice_of_a_cash_sale_is_paid(self) -> None:
         self.ask('PATCH', '/v1/settings', {'invoices': 'always'})
@@ -270,7 +297,9 @@ class Sales(AtTheCounter):
         office.find('.summary .figure', '€10.70')
         held.release()
         office.find('.new-goods', 'A. Writer')
-        office.fill(cost='5\n')
+        self.keys(ENTER)
+        office.find('.new-goods [name=cost]:focus')
+        self.keys('5', ENTER)
         self.total('€15.70')
         book, = self.ask('GET', f'/v1/books?isbn={isbn(6)}')['books']
         self.assertEqual(('Looked up', ['A. Writer'], 1), (book['title'], book['authors'], book['stock']))

@@ -78,7 +78,7 @@ function ReturnField() {
 /** Enter in the scanner's empty field leads to whatever the sale needs next. */
 function follow_key(event: KeyboardEvent) {
     const {key, target} = event, is_idle = key === 'Enter' && target instanceof HTMLInputElement && target.matches('[data-scanner]') && target.value === '';
-    const selectors = is_idle ? ['.new-goods input', '.scanned [data-question], .counter [aria-invalid=true]', '[name=received]']
+    const selectors = is_idle ? ['.new-goods:not(.titled) input, .new-goods.titled [name=cost]', '.scanned [data-question], .counter [aria-invalid=true]', '[name=received]']
         : key === 'F2' ? ['.scanned [name=price]'] : key === 'F4' ? ['[name=discount]'] : [];
     if (!selectors.some(focus_field)) return;
     event.preventDefault();

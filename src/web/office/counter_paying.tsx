@@ -130,7 +130,7 @@ function Total({priced, is_empty}: {priced?: PricedSale; is_empty: boolean}) {
 /** `is_ready`: `priced` is the price of `scanned`, and no line has a question. `offered` are the shop's methods. */
 interface PayingProps { sale: object; scanned: Line[]; priced?: PricedSale; is_ready: boolean; has_question: boolean; offered?: string[] }
 
-/** An amount below the rest becomes one of several tenders. Without an amount, a method pays the rest. */
+/** An amount below the rest becomes one of several tenders. Without an amount, another method pays the rest. */
 export function Paying({sale, scanned, priced, is_ready, has_question, offered = ['cash', 'card']}: PayingProps) {
     const {form = {}, tenders = []} = list.state.use(), [was_early, setEarly] = useState(false), [refusal, setRefusal] = useState<string>();
     const usual = Object.keys(method_keys).filter(method => offered.includes(method)), methods = usual.some(method => method !== 'voucher') ? usual : ['bank', ...usual];
@@ -145,6 +145,10 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
         const is_current = list.lines === scanned && drawn.form?.['discount'] === form['discount'] && drawn.form?.['received'] === form['received'];
         if (!can_pay || pending.value || drawn.sent || !is_current || (drawn.tenders?.length ?? 0) !== tenders.length) return setEarly(true);
         setEarly(false);
+        if (received === undefined && due! > 0 && tenders.at(-1)?.method === method) { // its key may have been pressed twice
+            setRefusal(t.required);
+            return void focus_field('[name=received]');
+        }
         if (received !== undefined && received < due!) {
             if (received === 0 || tenders.length + 1 >= tenders_max) return setRefusal(words.pay_the_rest);
             list.change({tenders: [...tenders, {method, amount: received}], form: {...form, received: ''}});

@@ -64,7 +64,7 @@ export function NewGoods({line, classes, close}: {line?: Line; classes: string[]
     }, []);
     const change = (name: string) => (text: string) => setTyped(all => ({...all, [name]: text}));
     return (
-        <div ref={box} class="stack new-goods">
+        <div ref={box} class={texts.title ? 'stack new-goods titled' : 'stack new-goods'}>
             <div class="row">
                 <CounterField name="title" label={isbn ? t.fields.title : words.name} value={texts.title} hint={authors?.join(', ')} problem={is_checked ? title.problem : undefined}
                     locked={locked} change={change('title')} done={() => focus('cost')} />

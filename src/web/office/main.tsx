@@ -90,6 +90,7 @@ addEventListener('click', event => {
 // A scanner types wherever the focus is. Outside a field its code would be lost, and its Enter would press a button.
 addEventListener('keydown', event => {
     if (!/^[\da-z]$/i.test(event.key) || event.ctrlKey || event.metaKey || event.altKey || document.activeElement?.matches('input, textarea')) return;
+    if (/\D/.test(event.key) && document.activeElement?.matches('.new-goods select')) return; // a letter chooses the tax class
     const field = document.querySelector<HTMLInputElement>('[data-scanner]');
     field?.focus();
     field?.select();

@@ -182,14 +182,18 @@ function Cancel({order, shop, accounts, send, ...rest}: FormProps) {
     );
 }
 
-/** The way in which money goes back. The shop cannot know it for a sale with several tenders. */
+/** The way in which money goes back. For a sale with several tenders, the staff must choose. */
 function useRefundMethod({order, shop, accounts}: Pick<FormProps, 'order' | 'shop' | 'accounts'>) {
     const offered = staff_methods(shop), paid = [...new Set(order.payments?.map(one => one.method ?? ''))], is_mixed = order.at_counter && paid.length > 1;
-    const [method, setMethod] = useState(is_mixed ? ['cash', ...paid.reverse(), ...Object.keys(offered)].find(one => one in offered && (one !== 'cash' || paid.includes(one))) ?? 'cash' : '');
+    const [method, setMethod] = useState(is_mixed ? undefined : '');
     return {
-        method: method || undefined, hint: method ? texts.back_by_hand : way_back(order),
-        field: (locked: boolean) => (accounts || order.at_counter) && !is_plain(order) &&
-            <Choice name="method" label={texts.refund} options={{...!is_mixed && {'': texts.as_paid}, ...offered}} value={method} change={setMethod} locked={locked} />,
+        method: method || undefined, is_chosen: method !== undefined, hint: method ? texts.back_by_hand : way_back(order),
+        field: (checked: boolean, locked: boolean) => (accounts || order.at_counter) && !is_plain(order) && (
+            <>
+                <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered}} value={method ?? 'none'} change={setMethod} locked={locked} />
+                {checked && method === undefined && <Notice kind="warn">{texts.choose_method}</Notice>}
+            </>
+        ),
     };
 }
 
@@ -225,7 +229,7 @@ function Return({order, send, ...rest}: FormProps) {
     const way = useRefundMethod({order, ...rest}), query = `${chosen[0]?.name.line ? 'line' : 'lines'}=${chosen.map(({id, quantity}) => `${id}:${quantity}`).join()}`;
     const {refund, problem, shown, blocked, field} = useRefund(order, way.hint, count > 0 ? query : undefined);
     const body = {lines, restock, ...is_now ? {refund, method: refund ? way.method : undefined} : {refund: money === 'owed' ? 'later' : 0}};
-    const {checked, submit} = useChecked(!(is_now && problem) && count > 0 && !counts.includes(undefined), () => send(body));
+    const {checked, submit} = useChecked(!(is_now && (problem || (refund && !way.is_chosen))) && count > 0 && !counts.includes(undefined), () => send(body));
     const {now, owed, kept} = texts.return_money;
     return (
         <Confirm {...rest} title={words.title} button={is_now && shown ? words.with_refund(copies, shown) : words.button(copies)} blocked={is_now && blocked} submit={submit}>
@@ -235,7 +239,7 @@ function Return({order, send, ...rest}: FormProps) {
             </ul>
             <Restock value={restock} change={setRestock} locked={rest.locked} />
             {has_money && !is_unpaid && <Choice name="money" label={texts.refund} options={{now, ...can_owe && {owed}, kept}} value={money} change={setMoney} locked={rest.locked} />}
-            {is_now ? <>{field(checked, rest.locked)}{has_money && way.field(rest.locked)}</> : <p class="soft">{money === 'owed' ? texts.owed_hint : texts.kept_hint}</p>}
+            {is_now ? <>{field(checked, rest.locked)}{has_money && way.field(checked, rest.locked)}</> : <p class="soft">{money === 'owed' ? texts.owed_hint : texts.kept_hint}</p>}
             {is_unpaid && rest.accounts && <p class="soft">{texts.lowers_debt}</p>}
             {checked && count === 0 && <Notice kind="warn">{texts.empty_return}</Notice>}
         </Confirm>
@@ -253,7 +257,7 @@ function Refund({order, send, ...rest}: FormProps) {
     const {amount, field, unreadable} = useAmount(order, 0), most = Math.min(part?.most ?? 0, refundable), is_net = order.added_tax !== undefined;
     const wrong = amount === undefined ? unreadable : amount === 0 ? t.required : amount > most ? texts.refund_hint(price(most)) : undefined;
     const beyond_debt = asks && (debt.refund ?? 0) > owed ? texts.beyond_debt(price(owed)) : undefined, path = `v1/orders/${order.order}`;
-    const {checked, submit} = useChecked(part ? !wrong : purpose === 'debt' && !debt.problem && !beyond_debt && debt.refund !== 0, () => part
+    const {checked, submit} = useChecked(way.is_chosen && (part ? !wrong : purpose === 'debt' && !debt.problem && !beyond_debt && debt.refund !== 0), () => part
         ? send({...part.name, amount: -amount!}, 'order', '', {path: `${path}/adjustments`, then_refund: {path: `${path}/returns`, method: way.method, amount: is_net ? undefined : amount, balance}})
         : send({lines: [], refund: debt.refund, method: way.method}));
     const button = part ? !wrong && (is_net ? texts.refund_net_button : texts.refund_button)(price(amount!)) : purpose === 'debt' && debt.shown && texts.refund_button(debt.shown);
@@ -262,7 +266,7 @@ function Refund({order, send, ...rest}: FormProps) {
             {asks && <Choice name="purpose" label={texts.refund_for} options={{...by_index(parts), ...owed > 0 && {debt: texts.for_debt(price(owed))}}} value={purpose} change={pick} locked={rest.locked} />}
             {purpose === 'debt' && debt.field(checked, rest.locked, beyond_debt)}
             {part && <Field name="refund" label={texts.refund} {...field} hint={`${is_net ? texts.lowers_net : texts.lowers_price} ${way.hint}`} problem={checked ? wrong : undefined} locked={rest.locked} />}
-            {purpose !== '' && way.field(rest.locked)}
+            {purpose !== '' && way.field(checked, rest.locked)}
             {checked && !part && (purpose === '' || debt.refund === 0) && <Notice kind="warn">{purpose === '' ? texts.choose_purpose : texts.empty_refund}</Notice>}
         </Confirm>
     );

@@ -136,13 +136,13 @@ function Question({list, line, adding}: ListProps & {line: Line}) {
 interface ListProps { list: ScanList; details?: (line: Line, book: Book) => ComponentChildren; adding?: (line: Line) => ComponentChildren }
 
 function ScannedLine({list, line, details, adding}: ListProps & {line: Line}) {
-    const book = book_of(line);
+    const book = book_of(line), more = book && details?.(line, book);
     return (
         <li class={line.books && !book ? 'open' : ''}>
             {book ? <BookName book={book} /> : <Question list={list} line={line} adding={adding} />}
             {list !== scan_lists.picks && <Copies list={list} line={line} />}
             <button type="button" class="remove" aria-label={`${t.remove}: ${book?.title ?? line.code}`} title={t.remove} onClick={() => list.remove(line.id)}>×</button>
-            {book && details && <div class="stack line-details">{details(line, book)}</div>}
+            {more && <div class="stack line-details">{more}</div>}
             {adding && is_addable(line) && <div class="line-details">{adding(line)}</div>}
         </li>
     );

@@ -43,7 +43,7 @@ export const book_of = ({books = [], code}: Line) => books.length === 1 && !(boo
 export const copies_in = (lines: Line[]) => lines.reduce((sum, line) => sum + line.copies, 0);
 export const is_mistyped = (line: Line) => line.mistyped !== undefined;
 /** The lines of the next booking. The others stay in the list. */
-export const ready_lines = (lines: Line[]) => lines.filter(book_of).slice(-changes_max);
+export const ready_lines = (lines: Line[]) => lines.filter(line => book_of(line) && !book_of(line)!.untracked).slice(-changes_max);
 export const counts_of = (lines: Line[]) => ready_lines(lines).map(line => `${book_of(line)!.id}:${line.copies}`).join();
 
 /** Joins the lines of one book, and those of one code, at the place of the first.

@@ -60,7 +60,7 @@ export function StockPage({list}: {list: StockList}) {
             <PageHead title={texts.title} hint={texts.hint}><a class="button" href={link({upload: list.kind})}>{texts.upload}</a></PageHead>
             <div class="columns">
                 <div class="stack">
-                    <ScannedBooks list={list}>
+                    <ScannedBooks list={list} details={(_, book) => book.untracked && <p class="small invalid">{t.fields.untracked}</p>}>
                         {sent && <Notice kind="info">{t.booking(copies_text(sent.lines))}</Notice>}
                         {booked && <Notice kind="info">{texts.done} {copies_text(booked)} {t.of_books(booked.length)}.</Notice>}
                         {short && lines.length > 0 && (counted === counts_of(lines)
