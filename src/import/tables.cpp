@@ -636,8 +636,10 @@ private:
             (options_.defaults.contains("stock") || !has_codes))
             return false;
         if (std::ranges::none_of(join(texts, ""), is_ascii_letter) && !has("title") && has_isbns_ &&
-            lists_quantities(options_.purpose))
-            return !copies_in(row) || is_sum(*copies_in(row));
+            lists_quantities(options_.purpose)) {
+            const auto copies = copies_in(row);
+            return !copies || is_sum(*copies);
+        }
         const bool has_number = has(options_.purpose == Purpose::prices ? "price cost" : "stock");
         const std::string text = join(texts, " ");
         const bool may_be_book = has("title") && !has("isbn barcode") && !sounds_doubtful(text); // "Kim, two"
