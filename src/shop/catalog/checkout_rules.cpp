@@ -256,7 +256,7 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
     for (std::size_t i = 0; i < lines.size() && (tariff.rates.size() > 1 || facts != nullptr); ++i) {
         const StoredBook* stored = catalog.inventory.find(lines[i].item); // a recovery may have lost it
         Book book = stored == nullptr ? Book() : stored->book();
-        classes[i] = i < corrected.size() && !corrected[i].empty() ? corrected[i] : std::move(book.tax_class);
+        classes[i] = i < corrected.size() && !corrected[i].empty() ? corrected[i] : book.tax_class;
         if (facts == nullptr) continue;
         (*facts)[i] = {edition_label(book), std::move(book.isbn)};
         if (catalog.rules_level() >= 13 && lines[i].cost != book.cost) (*facts)[i].list_cost = book.cost;

@@ -285,8 +285,9 @@ private:
 
     // ---- Requests ----
 
-    /// Parses `text` with the next number in place of each $.
-    static json::object members(std::string text, auto... numbers) {
+    /// Parses `pattern` with the next number in place of each $.
+    static json::object members(std::string_view pattern, auto... numbers) {
+        std::string text(pattern);
         (text.replace(text.find('$'), 1, to_string(numbers)), ...);
         return json::parse(text).as_object();
     }
