@@ -55,7 +55,8 @@ bool Story::sell(const Sale& sale) {
     const std::string typed = filled("$", typed_sale(sale));
     std::vector<std::int64_t> left = reality_.on_sale;
     for (const Sale::Scan& scan : sale.scans) {
-        if (reality_.titles[scan.title].is_untracked || (left[scan.title] -= scan.copies) >= 0) continue;
+        left[scan.title] -= scan.copies;
+        if (reality_.titles[scan.title].is_untracked || left[scan.title] >= 0) continue;
         text_ += "a sale lacks copies: " + typed + "\n";
         require_refusal(
             shop_.staff.new_key().post("/v1/sales", merged(typed, R"({"payments": [{"method": "cash"}]})")),

@@ -185,7 +185,8 @@ private:
             const bool is_same = !made.scans.empty() && one_in(3);
             std::size_t title = is_same ? made.scans.front().title : random_.below(left.size());
             const std::int64_t copies = between(1, 3);
-            if ((left[title] -= copies) < 0 && is_in_stock) title = greeting_card;
+            left[title] -= copies;
+            if (left[title] < 0 && is_in_stock) title = greeting_card;
             made.scans.push_back({title, copies, one_in(3) ? between(300, 4500) : 0, discount()});
         }
         if (one_in(2)) made.voucher = 500 * between(1, 5);
