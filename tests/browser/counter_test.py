@@ -162,7 +162,7 @@ class Sales(AtTheCounter):
         office.find('.notice', 'Sold for €32.04 (Voucher, Cash).')
         office.find('.notice .figure', 'Change: €27.96')
         office.find('#scan:focus')
-        self.assertEqual(11, office.run('return actions') - 3)
+        self.assertEqual(11, office.run('return actions') - 4)     # without three scans and the second press
         self.look('counter-sold')
         sale = self.newest()
         self.assertEqual([(963, '7'), (1926, '7'), (315, '19')],
