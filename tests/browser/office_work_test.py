@@ -379,6 +379,9 @@ class Work(unittest.TestCase):
         office.click('button', 'Refund money')
         office.click('.action .option', 'Torn')
         office.fill(refund='8\n')
+        office.find('.action .notice', 'Choose how the money goes back.')
+        office.click('[name=method][value=cash]')
+        office.fill(refund='8\n')
         office.find('.notice', 'The refund is recorded.')
         self.assertEqual([('cash', 850)], [(one['method'], one['amount']) for one in self.order(number)['refunds']])
 
