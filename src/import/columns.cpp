@@ -120,7 +120,7 @@ constexpr auto column_names = std::to_array<Names>({
      "currency waehrung currencycode pricecurrency waehrungscode devise moneda curr ccy"},
 });
 
-/// What the words of a name say about a column.
+/// The meaning of a column, read from the words of its name.
 struct Sense {
     enum Tag {
         price = 1 << 0,
