@@ -100,6 +100,18 @@ TEST_CASE("money that comes after a write-off pays for the books", "[world]") {
     });
 }
 
+TEST_CASE("a part payment after a write-off does not settle the shipping", "[world]") {
+    const auto plot = [](Story& story) {
+        story.order({3, 0, 0}, true);
+        story.ship(0);
+        story.write_off(0);
+        story.transfer(0, 58);
+        REQUIRE(story.bring_back(0, book, 3, Money::in_two_steps));
+        story.transfer(0, 5000);
+    };
+    check_mended("order 1, balance: -4668 in the shop, but really -5000", plot, 12);
+}
+
 TEST_CASE("a suggested refund leaves out the money that was kept for another copy", "[world]") {
     const auto plot = [](Story& story) {
         story.order({1, 1, 0});

@@ -20,7 +20,7 @@ CatalogOutcome OrderDecision::pay(Payment payment) {
     Booking booking{.method = payment.method.empty() ? std::string(money_method::bank) : payment.method};
     if (has_rules_11_) {
         payment = {made.total, booking.method, payment.date, payment.date.empty() ? terms_.at : payment.at};
-        note_state_before(payment, order_);
+        note_state_before(payment, order_, catalog_.rules_level());
         booking.payment = std::move(payment);
     }
     commit(std::move(made), std::move(booking));

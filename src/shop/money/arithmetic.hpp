@@ -56,8 +56,8 @@ std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, 
                                const Charges& returned);
 /// OrderView::unsent for `after`, which follows `before`.
 std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies);
-/// Sets the members of a new payment that later charges depend on.
-void note_state_before(Payment& payment, const OrderView& order);
+/// Sets the members of a new payment that later charges depend on. `level`: that of the shop's rules.
+void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level);
 /// Adjustment::lowers; empty if all adjustments together would exceed the price.
 Charges lowered_by(const Adjustment& adjustment, const OrderView& order);
 /// The money that stays charged for returned copies. The shop does not owe it.

@@ -374,9 +374,11 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::
     return std::max<std::int64_t>(std::min(granted_refunds(before) + for_copies - sent, failed), 0);
 }
 
-void note_state_before(Payment& payment, const OrderView& order) {
+void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level) {
     payment.reduced = order.purposes ? 0 : reduction_by_totals(order);
-    if (!order.is_cancelled() && !was_paid_in_full(order) && payment.amount >= balance_of(order))
+    // A payment takes a write-off back, so it pays in full only if it covers the forgiven debt, too.
+    const std::int64_t due = balance_of(order) + (level >= 13 ? forgiven_debt(order).value_or(0) : 0);
+    if (!order.is_cancelled() && !was_paid_in_full(order) && payment.amount >= due)
         payment.removed = plus(returned_copies(order), unsupplied_copies(order), -1);
 }
 
