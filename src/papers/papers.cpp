@@ -196,9 +196,7 @@ void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) 
         tenders.push_back(
             Values{{"amount", payment.amount.value_or(0)}, {"by", Values{{payment.method, true}}}});
     // The change belongs to the cash of the sale, whose payment the staff may have taken back.
-    std::int64_t cash = 0;
-    for (const shop::Payment& payment : order.payments)
-        cash += payment.method == shop::money_method::cash ? payment.amount.value_or(0) : 0;
+    const std::int64_t cash = shop::cash_in(order.payments);
     if (order.tendered && cash < *order.tendered - order.change.value_or(0)) values["change"] = nullptr;
 
     add(settings, order.at_counter ? "roll" : "receipt", std::move(values));

@@ -54,6 +54,8 @@ std::int64_t suggested_refund(OrderView order, const std::vector<ReturnedLine>& 
                               std::uint64_t level);
 /// The money_method of the money that `entry` moves. Orders that record none count as paid to the bank.
 std::string method_of(const OrderView& order, const Entry& entry);
+/// The sum of the payments in cash.
+std::int64_t cash_in(const std::vector<Payment>& payments);
 
 struct Posting {
     std::string account;     ///< such as "assets:stripe" or "income:sales:DE:7"

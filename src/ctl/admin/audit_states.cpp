@@ -48,9 +48,7 @@ std::vector<std::int64_t> shelf_deltas(const shop::OrderView& before, const shop
 
 /// For the handover of a sale at the counter.
 std::string_view broken_counter_rule(const shop::OrderView& order) {
-    std::int64_t cash = 0;
-    for (const shop::Payment& payment : order.payments)
-        cash += payment.method == shop::money_method::cash ? payment.amount.value_or(0) : 0;
+    const std::int64_t cash = shop::cash_in(order.payments);
     if (order.received() != order.total) return "the payments do not add up to the total";
     return order.change.value_or(0) != order.tendered.value_or(cash) - cash || order.change.value_or(0) < 0
                ? "the change is not the tendered cash less the paid one"

@@ -51,13 +51,6 @@ std::optional<std::vector<Payment>> payments_for(const SellAtCounter& sale, std:
     return total == 0 ? std::optional(std::move(payments)) : std::nullopt;
 }
 
-std::int64_t cash_in(const std::vector<Payment>& payments) {
-    std::int64_t cash = 0;
-    for (const Payment& one : payments)
-        cash += one.method == money_method::cash ? one.amount.value_or(0) : 0;
-    return cash;
-}
-
 std::optional<Reason> obstacle_to_payments(const Catalog& catalog, const SellAtCounter& sale,
                                            std::int64_t total) {
     for (const Tender& one : sale.payments)

@@ -218,6 +218,13 @@ std::string method_of(const OrderView& order, const Entry& entry) {
     return order.payments.empty() ? std::string(money_method::bank) : order.payments.back().method;
 }
 
+std::int64_t cash_in(const std::vector<Payment>& payments) {
+    std::int64_t cash = 0;
+    for (const Payment& one : payments)
+        cash += one.method == money_method::cash ? one.amount.value_or(0) : 0;
+    return cash;
+}
+
 std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first) {
     Accounts accounts;
     if (entry.subject() == Subject::payment) {
