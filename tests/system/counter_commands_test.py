@@ -77,6 +77,9 @@ class CounterCommands(unittest.TestCase):
                               'assets:receivable': '18.00 EUR'}.items(),
                              dict(csv.reader(sums.stdout.splitlines())).items(), sums.stdout)
 
+        self.assertIn('add --void', self.ctl('undo 4', status=1))
+        self.follow(('undo 4 --void', 'state +void\n'))
+
 
 if __name__ == '__main__':
     unittest.main()

@@ -83,8 +83,26 @@ awaitable<int> ship_order(Context& context) {
     return send_options<Action::correct_tracking>(context);
 }
 
+awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
+    const http::Response response = co_await fetch(context.shop, order_path(context));
+    co_return parse<roles::ShownOrder>(response);
+}
+
+/// A corrected tax is no step, so a user who wants to take it back would void its sale. Throws CommandFailed.
+awaitable<void> refuse_unmeant_void(Context& context) {
+    const roles::ShownOrder order = co_await fetch_shown_order(context);
+    if (!order.at_counter || order.undoes != shop::step_kind::shipment) co_return;
+    const http::Response response =
+        co_await fetch(context.shop, "/v1/journal?limit=1000&order=" + decimal(order.number));
+    if (std::ranges::count(parse<EntryPage>(response).entries, shop::entry_type::tax_changed,
+                           &shop::Entry::type) > 0)
+        throw CommandFailed("only the whole sale is left to undo: add --void to void it, or correct its tax "
+                            "again with `adjust --tax-class`");
+}
+
 awaitable<int> undo_last_step(Context& context) {
     const http::ClientRequest request = order_change(context, Action::undo);
+    if (!context.options.has("void")) co_await refuse_unmeant_void(context);
     const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await send_order_change(context, request, remedy_by_key(request));
     print_order(context, response, decimals);
@@ -94,11 +112,6 @@ awaitable<int> undo_last_step(Context& context) {
     const std::string moved = co_await show_moved_copies(context, order.put_aside, order.taken, no_titles);
     context.out << moved;
     co_return 0;
-}
-
-awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
-    const http::Response response = co_await fetch(context.shop, order_path(context));
-    co_return parse<roles::ShownOrder>(response);
 }
 
 // ---- Payments and returns ----
@@ -412,7 +425,10 @@ constexpr CommandOption adjust_options[] = {
     {"key", "K", "The same key again is the same adjustment."},
 };
 
-constexpr CommandOption undo_options[] = {{"key", "K", "The same key again takes back no further step."}};
+constexpr CommandOption undo_options[] = {
+    {"void", "", "Allows the void of a sale at the counter whose tax was corrected."},
+    {"key", "K", "The same key again takes back no further step."},
+};
 
 constexpr CommandOption erase_options[] = {{"keep-invoices", "", "The recipients of invoices stay."}};
 
