@@ -27,6 +27,27 @@ bool begins_formula(std::string_view text) {
     return std::ranges::any_of(signs, [&](std::string_view sign) { return text.starts_with(sign); });
 }
 
+template <typename F>
+std::string csv_cell(const Book& book, int decimals) {
+    const auto& value = F::of(book);
+    if constexpr (F::name == "cost")
+        return csv_price(value, decimals);
+    else if constexpr (F::name == "id")
+        return number(value) == 0 ? "" : std::to_string(number(value));
+    else if constexpr (F::name == "isbn") // with a hyphen it is no number, which a spreadsheet would round
+        return value.size() > 3 ? value.substr(0, 3) + '-' + value.substr(3) : value;
+    else if constexpr (F::name == "published") // a year may be a number
+        return value.size() == 4 && !value.starts_with('0') ? value : csv_text(value);
+    else if constexpr (F::name == "authors")
+        return csv_text(files::join_exported_authors(value));
+    else if constexpr (std::is_same_v<typename F::Type, bool>)
+        return value ? "true" : "false";
+    else if constexpr (record::Number<typename F::Type>)
+        return std::to_string(value);
+    else
+        return csv_text(value);
+}
+
 } // namespace
 
 std::string csv_text(std::string_view text) {
@@ -56,31 +77,6 @@ std::string csv_price(std::int64_t amount, int decimals) {
     if (fraction > 0) digits.insert(digits.size() - fraction, 1, '.');
     return amount < 0 ? '-' + digits : digits;
 }
-
-namespace {
-
-template <typename F>
-std::string csv_cell(const Book& book, int decimals) {
-    const auto& value = F::of(book);
-    if constexpr (F::name == "cost")
-        return csv_price(value, decimals);
-    else if constexpr (F::name == "id")
-        return number(value) == 0 ? "" : std::to_string(number(value));
-    else if constexpr (F::name == "isbn") // with a hyphen it is no number, which a spreadsheet would round
-        return value.size() > 3 ? value.substr(0, 3) + '-' + value.substr(3) : value;
-    else if constexpr (F::name == "published") // a year may be a number
-        return value.size() == 4 && !value.starts_with('0') ? value : csv_text(value);
-    else if constexpr (F::name == "authors")
-        return csv_text(files::join_exported_authors(value));
-    else if constexpr (std::is_same_v<typename F::Type, bool>)
-        return value ? "true" : "false";
-    else if constexpr (record::Number<typename F::Type>)
-        return std::to_string(value);
-    else
-        return csv_text(value);
-}
-
-} // namespace
 
 std::string book_csv_header(bool with_supply) {
     std::string line(csv_byte_order_mark);

@@ -1,7 +1,6 @@
 #include "import/book_values.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include <bookstore/base/money.hpp>
 
@@ -42,11 +41,9 @@ std::string allowed_price(int decimals) {
     return "an amount such as 12." + fraction + " or 12," + fraction;
 }
 
-/// Whether a text has U+FFFD, or an "Ã" with the second byte of a letter: UTF-8 that was read as
-/// Windows-1252.
+/// Whether a text has U+FFFD, or an "Ã" with the second byte of a letter: UTF-8 read as Windows-1252.
 bool looks_garbled(std::string_view text) {
-    return text.find("\xc3\x83\xc2") != std::string_view::npos ||
-           text.find("\xef\xbf\xbd") != std::string_view::npos;
+    return has_any_part(text, "\xc3\x83\xc2 \xef\xbf\xbd");
 }
 
 template <typename T>
@@ -127,9 +124,7 @@ BookRow BookValues::row_of(const RawBook& raw) {
     if (looks_garbled(row.book.title) || std::ranges::any_of(row.book.authors, looks_garbled))
         notes_.count("garbled", row.line, "letters look damaged by an earlier conversion of the file",
                      row.book.title);
-    if (std::ranges::any_of(std::array{"</", "&amp;", "&nbsp;", "&#"}, [&](const char* markup) {
-            return row.book.title.find(markup) != std::string::npos;
-        }))
+    if (has_any_part(row.book.title, "</ &amp; &nbsp; &#"))
         notes_.count("html-title", row.line, "the title has HTML in it, which the shop shows as it is",
                      row.book.title);
     if (std::string key = folded(row.book.topic);
@@ -320,8 +315,7 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
         is_destroyed = destroyed;
         problem = "isbn " + shown(text) +
                   (destroyed ? " was destroyed by a spreadsheet, which took it for a number; format the "
-                               "column as text "
-                               "and enter the ISBN again"
+                               "column as text and enter the ISBN again"
                              : " is no ISBN: its length or its check digit is wrong");
     }
     if (!problem.empty() && (options_.partial || !raw.has("id")))

@@ -32,15 +32,12 @@ CatalogFileOptions checked(CatalogFileOptions options) {
         throw std::invalid_argument(
             "each book has an id, a title, an ISBN and a SKU of its own; there is no default for them");
     for (const auto& [line, answer] : options.rows) {
-        const auto is_number = [](const std::string& text) {
-            return !text.empty() && std::ranges::all_of(text, files::is_digit);
-        };
         const bool is_line = line.empty() || files::is_digit(line.front());
-        if ((is_line && (!is_number(line) || line[0] == '0')) ||
+        if ((is_line && (!files::all_digits(line) || line[0] == '0')) ||
             !(files::is_among(answer, is_line         ? "take skip"
                                       : line == "all" ? "take skip ask"
                                                       : "take skip ignore") ||
-              (is_line && is_number(answer) && lists_quantities(options.purpose))))
+              (is_line && files::all_digits(answer) && lists_quantities(options.purpose))))
             throw std::invalid_argument("rows: allowed are take and skip for a LINE, a COLUMN or all, and "
                                         "for quantities LINE=COPIES");
     }
@@ -52,9 +49,8 @@ files::RawBooks read_any_format(files::TextReader& text, const CatalogFileOption
                                 files::Notes& notes) {
     std::string_view beginning = files::trimmed(text.ahead());
     if (text.is_zip()) return files::read_xlsx(text, options, notes);
-    if (beginning.starts_with('<')) {
-        text.skip(
-            static_cast<std::size_t>(beginning.data() - text.ahead().data())); // XML allows no blanks here
+    if (beginning.starts_with('<')) { // XML allows no blanks before it
+        text.skip(static_cast<std::size_t>(beginning.data() - text.ahead().data()));
         return files::read_onix(text, options, notes);
     }
     if (beginning.starts_with("//") || beginning.starts_with("```")) // JSON reports this line

@@ -57,10 +57,6 @@ int month_named(std::string_view word) {
     return 0;
 }
 
-bool all_digits(std::string_view text) {
-    return !text.empty() && std::ranges::all_of(text, is_digit);
-}
-
 /// The currencies that `mark` can stand for.
 std::string currencies_marked(std::string_view mark) {
     if (mark.ends_with('.')) mark.remove_suffix(1);
@@ -133,11 +129,10 @@ bool is_full_name(std::string_view name) {
 constexpr std::string_view name_suffixes = "Jr. Jr Sr. Sr II III IV PhD Ph.D. MD M.D. Inc.";
 
 bool names_firm_or_role(std::string_view name) {
-    constexpr std::string_view words = "of the for für des inc ltd llc gmbh co sons company press books "
-                                       "publishing publishers verlag society "
-                                       "association council department ministry institute university museum "
-                                       "library group staff editor editors "
-                                       "eds hrsg hg trans translator illustrator others";
+    constexpr std::string_view words =
+        "of the for für des inc ltd llc gmbh co sons company press books "
+        "publishing publishers verlag society association council department ministry institute university "
+        "museum library group staff editor editors eds hrsg hg trans translator illustrator others";
     const std::string lower = lower_ascii(name);
     return lower.ends_with(" ed.") || lower.ends_with(" al.") ||
            name.find_first_of("0123456789()[]\\") != std::string_view::npos ||
@@ -197,6 +192,10 @@ std::string join(const std::vector<std::string>& parts, std::string_view separat
 std::string_view trimmed(std::string_view text) {
     text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
     return text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
+}
+
+bool all_digits(std::string_view text) {
+    return !text.empty() && std::ranges::all_of(text, is_digit);
 }
 
 std::string replaced(std::string_view text, std::string_view from, std::string_view to) {

@@ -1,7 +1,6 @@
 #pragma once
 /// \file
-/// The values of cells as people and spreadsheets write them: prices, counts, ISBNs, dates and authors. Pure
-/// functions.
+/// Pure functions for prices, counts, ISBNs, dates and authors, as people and spreadsheets write them.
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -26,6 +25,7 @@ constexpr bool is_ascii_letter(char c) {
 std::vector<std::string_view> split(std::string_view text, std::string_view separators);
 std::string join(const std::vector<std::string>& parts, std::string_view separator);
 std::string_view trimmed(std::string_view text);
+bool all_digits(std::string_view text); ///< false for an empty text
 using base::lower_ascii;
 std::string replaced(std::string_view text, std::string_view from, std::string_view to);
 /// Whether `word` is one of the blank-separated `words`.

@@ -109,11 +109,12 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "cover",
      "cover coverurl coverimage imageurl image images bild bilder bildurl titelbild"},
     {System::unknown, "tax_class", "taxclass steuerklasse"},
+    {System::unknown, "minimum", "minimumstock minstock mindestbestand stockminimum stockminimo"},
     {System::unknown, "begins",
      "pricevalidfrom priceeffectivedate validfrom effectivefrom effectivedate effective preisgueltigab "
      "gueltigab datedeffet datedapplication aenderungsdatum lastupdated dateofchange vigentedesde vigencia "
-     "envigueurle apartirdu dateeffet dateeffective "
-     "fechadevigencia fechaefecto fechadeefecto fechaaplicacion fechadeaplicacion validodesde gueltigseit"},
+     "envigueurle apartirdu dateeffet dateeffective fechadevigencia fechaefecto fechadeefecto "
+     "fechaaplicacion fechadeaplicacion validodesde gueltigseit"},
     {System::unknown, "ends",
      "pricevaliduntil validuntil validto validthrough effectiveuntil effectiveto preisgueltigbis gueltigbis"},
     {System::unknown, "currency",
@@ -154,8 +155,7 @@ struct Sense {
 constexpr auto name_words = std::to_array<std::pair<Sense, std::string_view>>({
     {{},
      "unit einzel unitaire unitario regular current aktuell aktueller actuel vigente in per pro par por each "
-     "of "
-     "inbox inthisbox now ?"},
+     "of inbox inthisbox now ?"},
     {{Sense::price}, "price preis prix precio prezzo prijs pu tarif pvpactual precioactual"},
     {{Sense::price | Sense::list}, "rrp srp uvp msrp pubprice publisherprice publishedprice prixediteur"},
     {{Sense::price | Sense::selling}, "retail vk pvp pv ppttc ppub"},
@@ -175,8 +175,7 @@ constexpr auto name_words = std::to_array<std::pair<Sense, std::string_view>>({
     {{Sense::fresh}, "new updated revised neu neuer nouveau nuevo nieuwe nuovo"},
     {{Sense::copies},
      "quantity quantite qty quan qte qt menge mge anzahl anz copies units cantidad cant ctd cdad unidades "
-     "unid "
-     "uds quantita aantal number nb nbre nombre ex expl exemplar exemplare exemplaires dexemplaires dex "
+     "unid uds quantita aantal number nb nbre nombre ex expl exemplar exemplare exemplaires dexemplaires dex "
      "ejemplares ejs ejempl stk stck stueck stueckzahl pcs antal antall"},
     {{Sense::supplied},
      "delivered received shipped ship shp shpd supplied supply supp dispatched despatched desp sent invoiced "
@@ -193,32 +192,27 @@ constexpr auto name_words = std::to_array<std::pair<Sense, std::string_view>>({
      "commandee commandees cde cdee cmd pedido pedida pedidas pedidos ped solicitada solicitados besteld"},
     {{Sense::backorder},
      "backorder backordered backorders backord bo due dues tofollow outstanding short missing damaged "
-     "returned "
-     "owed cancelled canceled rueckstand nachlieferung vorgemerkt vormerk offen offene fehl rest reliquat "
-     "reste restealivrer manquant manquants manquante pendiente pendientes pdte pte pend faltas nalevering"},
+     "returned owed cancelled canceled rueckstand nachlieferung vorgemerkt vormerk offen offene fehl rest "
+     "reliquat reste restealivrer manquant manquants manquante pendiente pendientes pdte pte pend faltas "
+     "nalevering"},
     {{Sense::other},
      "sold reserved min minimum minimo mindest max moq cartons kartons cajas bultos change adjustment page "
-     "pages "
-     "seiten"},
+     "pages seiten"},
     {{Sense::held}, "onhand available avail stock bestand lager"},
     {{Sense::parcel},
      "carton ctn case box parcel tote pallet paket karton packstueck wanne kiste palette colis caja bulto"},
     {{Sense::pack}, "pack packsize packof bundle ve vpe verpackungseinheit gebinde colisage pcb"},
     {{Sense::percent},
      "discount disc pct percent rabatt rab remise rem taux dto descuento dcto korting sconto vat tax mwst "
-     "ust "
-     "satz tva iva btw margin"},
+     "ust satz tva iva btw margin"},
     {{Sense::label},
      "no nr n num nummer numero ln row line pos position ligne linea item product productservice artikel "
      "artnr artno article articulo code codigo cod ref reference referenz referencia zeichen customer cust "
-     "kunde kunden "
-     "client cliente po invoice rechnung rechnungs beleg lieferschein ls bl facture factura albaran auftrag "
-     "auftrags account ihre ihr votre vref su weight wt gewicht poids peso paginas height width size edition "
-     "auflage series reihe collection coleccion sello subtitle untertitel kurztitel designation libelle "
-     "ouvrage "
-     "descripcion concepto omschrijving bind fmt einbandart encuadernacion terms version waiting "
-     "reorderpoint "
-     "reorderlevel"},
+     "kunde kunden client cliente po invoice rechnung rechnungs beleg lieferschein ls bl facture factura "
+     "albaran auftrag auftrags account ihre ihr votre vref su weight wt gewicht poids peso paginas height "
+     "width size edition auflage series reihe collection coleccion sello subtitle untertitel kurztitel "
+     "designation libelle ouvrage descripcion concepto omschrijving bind fmt einbandart encuadernacion terms "
+     "version waiting reorderpoint reorderlevel"},
     {{Sense::money}, "dollar"},
     {{Sense::money, "EUR"}, "eur euro euros"},
     {{Sense::money, "GBP"}, "gbp"},
@@ -232,8 +226,8 @@ constexpr auto name_words = std::to_array<std::pair<Sense, std::string_view>>({
     {{0, "CAD", "CA"}, "ca can cdn canada canadian"},
     {{0, "AUD", "AU"}, "au aus"},
     {{0, "NZD", "NZ"}, "nz"},
-    {{0, "EUR", "DE"}, "d de deutschland"},
-    {{0, "EUR", "AT"}, "a at oesterreich"},
+    {{0, "EUR", "DE"}, "d de deutschland germany"},
+    {{0, "EUR", "AT"}, "a at oe oesterreich austria"},
 });
 
 /// Says nothing unless all of `key` consists of name_words.
@@ -529,7 +523,7 @@ bool is_value_of(double copies, std::vector<double> amounts, const std::vector<C
     });
 }
 
-/// Whether the rival's value is the ordered copies less the taken ones, a net price or the value of the line.
+/// Whether the rival's value is the ordered copies less the taken ones, a price or the value of the line.
 bool is_computed(const Rival& rival, const std::vector<Column>& all, const TextRecord& row) {
     constexpr double trade_share_max = 0.8; // of a retail price
     const auto numbers = [&](std::string_view kinds) { return numbers_in(kinds, all, row, rival.other); };
@@ -544,7 +538,11 @@ bool is_computed(const Rival& rival, const std::vector<Column>& all, const TextR
         if (all[rival.other].kind.empty() &&
             is_value_of(copies, numbers("price amount"), all, row, rival.other))
             return true;
-    return rival.field == "stock" && std::ranges::count(numbers("ordered"), value + taken) > 0;
+    const auto total = std::ranges::find(all, "total", &Column::kind);
+    const bool is_unit_price = total != all.end() && numbers("price amount").empty() && value > 0 &&
+                               is_value_of(taken, {value}, all, row, total->index);
+    return rival.field == "stock" &&
+           (is_unit_price || std::ranges::count(numbers("ordered"), value + taken) > 0);
 }
 
 /// Whether the quantity counts copies, although the column `pack` says that they come in packs.
@@ -614,6 +612,7 @@ Meaning for_purpose(Meaning meaning, const ColumnName& name, std::string_view te
     // In other files these names are the supplier's own.
     if (purpose == Purpose::catalogue && is_field_of_level_13(folded(text)))
         return {field_named(folded(text))};
+    if (purpose != Purpose::catalogue && meaning.field == "minimum") return {};
     const Field kind = kind_of(name);
     if (purpose == Purpose::prices && is_among(meaning.field, "stock location available status shelf"))
         return {};
@@ -668,26 +667,30 @@ Column column_of(Meaning meaning, const ColumnName& name, const std::string& tex
         meaning = {field_named(given), 0, named_weight};
         is_retail = true;
     }
-    Column column{0,
-                  text,
-                  meaning.field,
-                  meaning.rank,
-                  "",
-                  is_among(name.key, "authors autoren autorinnen auteurs autores autori contributors") ||
-                      name.remark == "s",
-                  meaning.weight,
-                  is_retail};
+    const bool is_plural =
+        is_among(name.key, "authors autoren autorinnen auteurs autores autori contributors") ||
+        name.remark == "s";
+    Column column{0, text, meaning.field, meaning.rank, "", is_plural, meaning.weight, is_retail};
     if (column.field != "price") return column;
     column.currency = name.sense.currency;
-    if (!column.currency.empty() && !marks_currency(column.currency, options.currency))
-        column.weight -= currency_weight;
     const std::string home = lower_ascii(country_of(options.locale, options.currency)),
                       country = lower_ascii(name.sense.country);
-    if (!country.empty() && !(country == home && name.sense.has(Sense::list)))
+    if (column.currency.empty() || marks_currency(column.currency, options.currency))
+        column.country = country;
+    else
+        column.weight -= currency_weight;
+    if (!home.empty() && !country.empty() && !(country == home && name.sense.has(Sense::list)))
         column.weight += country == home ? country_weight : -country_weight;
-    if (home.empty() && country == "de")
-        ++column.weight; // before the Austrian price, in a shop without a country
     return column;
+}
+
+/// Whether two prices may be for different countries, and the shop's country does not favour the first.
+bool is_country_open(const Column& first, const Column& second, const CatalogFileOptions& options) {
+    if (first.field != "price" || second.field != "price" || first.country == second.country ||
+        !(second.currency.empty() || marks_currency(second.currency, options.currency)))
+        return false;
+    const std::string home = lower_ascii(country_of(options.locale, options.currency));
+    return home.empty() || (!first.country.empty() && first.country != home);
 }
 
 /// When `other` leaves open that `taken` has the `field`. Nothing if it cannot have that field.
@@ -703,8 +706,13 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
     const bool is_open = are_copies ? taken.weight <= 0 || says_taken
                                     : taken.field == "cost" || options.purpose == Purpose::prices ||
                                           std::ranges::count(options.updates, field) > 0;
+    if (is_country_open(taken, other, options)) return values;
+    for (const std::string_view sum : split("amount amt value total betrag montant importe", " "))
+        if (field == "stock" && sense_of(replaced(key_of(other.name), sum, "")).tags == Sense::percent &&
+            other.field.empty())
+            return std::nullopt; // the whole name is that of a tax or a discount: "TaxAmount"
     if (field == "price" && hints.has(Sense::fresh) &&
-        (other.field == "price" ? other.weight >= -1
+        (other.field == "price" ? other.weight >= std::min(-1, taken.weight - 2)
                                 : other.kind == "amount" && !hints_in(taken.name).has(Sense::fresh)))
         return is_open ? values : never;
     if (other.field == field && (other.rank < guessed_rank || taken.rank >= guessed_rank))
@@ -861,11 +869,9 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
     const bool is_invoice =
         is_unknown && looks_like_invoice(parsed) &&
         !(is_list && has_name("amount", Sense::net) && !has_key(parsed, "unitprice einzelpreis"));
-    const bool has_isbn = !rows.empty() && std::ranges::any_of(names, [](const Cell& name) {
-        return group_of(usual_field(name.text)) == "isbn";
-    });
-    const bool has_title =
-        std::ranges::any_of(names, [](const Cell& name) { return usual_field(name.text) == "title"; });
+    const auto usual_group = [](const Cell& name) { return group_of(usual_field(name.text)); };
+    const bool has_isbn = !rows.empty() && std::ranges::count(names, "isbn", usual_group) > 0,
+               has_title = !rows.empty() && std::ranges::count(names, "title", usual_group) > 0;
     const auto is_word = [](std::string_view text) {
         return parse_count(text, ',').value_or(parse_count(text, '.').value_or(amount_max)) >=
                lowest_day_number;
@@ -892,11 +898,9 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         meaning = for_purpose(meaning, parsed[i], name, options.purpose, has_mostly(rows, i, is_word));
         Column& column = columns.all.emplace_back(column_of(meaning, parsed[i], name, is_invoice, options));
         column.index = i;
-        column.kind =
-            meaning.field == "stock" ? "stock"
-            : is_invoice && !lists_quantities(options.purpose) && is_among(parsed[i].key, total_names)
-                ? "total"
-                : kind;
+        column.kind = meaning.field == "stock" ? "stock" : kind;
+        if (is_invoice && !lists_quantities(options.purpose) && is_among(parsed[i].key, total_names))
+            column.kind = "total";
         if (column.field.empty() && column.kind.empty() && !has_title && has_titles(rows, i))
             column.kind = "detail";
         if (column.field.empty() && is_unknown && options.purpose == Purpose::delivery)
@@ -927,6 +931,9 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
     for (const Column& column : candidates) {
         is_taken[column.index] = is_among(column.field, "remark total");
         if (column.field.empty() || is_taken[column.index]) continue;
+        const auto competes = [&](const Column& other) { return is_country_open(column, other, options); };
+        if (lists_quantities(options.purpose) && !rows.empty() && std::ranges::any_of(candidates, competes))
+            continue; // only a new book needs the price, and then asks for it
         const auto rival = std::ranges::find(columns.taken, group_of(column.field),
                                              [](const Column& other) { return group_of(other.field); });
         if (column.field == "stock" && columns.find("location") != nullptr) continue;
@@ -957,7 +964,7 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
             std::erase_if(columns.remarks, [](const Column& column) { return column.kind == "copies"; });
         const auto is_cents = [&](const TextRecord* row) {
             const std::string_view text = text_at(*row, price->index);
-            return text.empty() || (std::ranges::all_of(text, is_digit) && parse_count(text, 0) >= 200);
+            return text.empty() || (all_digits(text) && parse_count(text, 0) >= 200);
         };
         columns.has_cents_only = (is_list || std::ranges::count(options.updates, "price") > 0) &&
                                  !price->is_empty && !rows.empty() && !options.columns.contains("price") &&

@@ -26,6 +26,7 @@ struct Column {
     /// a "percent", the "stock", "ordered" or other "copies", a "backorder", the copies in a "pack" or a
     /// "carton", or a "detail". Else empty.
     Field kind{};
+    std::string country{};              ///< of a price in the shop's currency, in lower case: "Preis (A)"
     std::optional<std::string> usual{}; ///< of an unknown column: the value that is no remark
 };
 
@@ -33,8 +34,7 @@ struct Column {
 struct Rival {
     Field field;                      ///< "price" or "stock"
     std::size_t taken = 0, other = 0; ///< indexes
-    /// When the user has to choose: never, if it has other values, any copies, other numbers, or fewer
-    /// copies.
+    /// When the user must choose: never, if it has other values, any copies, other numbers, or fewer copies.
     enum class Asks { never, values, copies, numbers, fewer } asks = Asks::never;
     bool has_value = false, differs = false, is_computed = true; ///< in the rows so far
 };
@@ -66,6 +66,7 @@ struct Columns {
     std::size_t score() const;
     /// Whether there is an id, an ISBN, a SKU or a title.
     bool identify_books() const;
+    bool have_isbn() const { return find("isbn") != nullptr || find("barcode") != nullptr; }
     /// "title from 'Name', price from 'RRP'", without the columns that have their field's name.
     std::string renamed() const;
 };
@@ -94,8 +95,7 @@ Field usual_field(std::string_view name);
 /// Lower-case letters, digits and question marks: "In stock?" is no number of copies.
 std::string key_of(std::string_view name);
 
-/// Whether `text` has one of the `words`, such as "due", "back-order" or "cancel*". It may only raise a
-/// question.
+/// Whether `text` has one of the `words`, such as "due", "back-order" or "cancel*". Use it only to ask.
 bool mentions(std::string_view text, std::string_view words);
 
 /// `text` for comparison: case-folded, without surrounding blanks.

@@ -50,12 +50,11 @@ std::optional<RawBook> RowMapper::book_of(const TextRecord& row, const TextRecor
     if (system == System::woocommerce && !complete_woocommerce(row, book)) return std::nullopt;
     if (system == System::wix && !complete_wix(row, next, book)) return std::nullopt;
     if (system == System::square) complete_square(row, book);
+    constexpr const char* grades[] = {"like new", "very good", "good", "acceptable"};
     if (const auto code = parse_count(book.text("condition"), 0); code && system == System::amazon)
-        book.cells["condition"] = {*code == 11 ? "new"
-                                   : *code >= 1 && *code <= 8
-                                       ? std::string(split("like new,very good,good,acceptable", ",")
-                                                         .at(static_cast<std::size_t>((*code - 1) % 4)))
-                                       : "used"};
+        book.cells["condition"] = {*code >= 1 && *code <= 8 ? grades[(*code - 1) % 4]
+                                   : *code == 11            ? "new"
+                                                            : "used"};
     for (const std::string_view name : split(book.text("coauthors"), ","))
         book.add_author(name);
     return book;

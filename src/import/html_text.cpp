@@ -1,7 +1,6 @@
 #include "import/html_text.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <unordered_map>
 #include <utility>
@@ -152,9 +151,7 @@ std::string html_to_text(std::string_view marked_up) {
     const std::string_view html = spaced;
     constexpr std::size_t entity_bytes_max = 12;
     const std::string lower = lower_ascii(html);
-    const bool keeps_lines =
-        std::ranges::none_of(std::array{"</p>", "<p>", "<br", "<li"},
-                             [&](const char* tag) { return lower.find(tag) != std::string::npos; });
+    const bool keeps_lines = !has_any_part(lower, "</p> <p> <br <li");
     const std::size_t markup_end = html.rfind('>') + 1;
     PlainText text;
     for (std::size_t at = 0; at < html.size();) {

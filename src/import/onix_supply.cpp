@@ -41,7 +41,8 @@ std::pair<std::string, std::string> period_of_price(const XmlElement& price) {
 enum class Coverage { named, included, excluded };
 
 /// `place` is a price, a market or a supply detail. ONIX 3 has the lists in a composite, and 2.1 beside it.
-Coverage coverage_of(const XmlElement& place, std::string_view country) {
+/// A place without a territory of its own has the `outer` coverage.
+Coverage coverage_of(const XmlElement& place, std::string_view country, Coverage outer = Coverage::included) {
     const auto codes = [&](std::string_view names) {
         std::set<std::string_view> found;
         for (const XmlElement* parent : {&place, &place.child("territory")})
@@ -60,12 +61,7 @@ Coverage coverage_of(const XmlElement& place, std::string_view country) {
     // The currency decides about the eurozone.
     const bool is_wide = included.empty() || included.contains("WORLD") || included.contains("ROW") ||
                          included.contains("ECZ");
-    return is_wide ? Coverage::included : Coverage::excluded;
-}
-
-/// The coverage of a territory within another one.
-Coverage coverage_within(Coverage outer, Coverage inner) {
-    return inner == Coverage::included ? outer : inner;
+    return is_wide ? outer : Coverage::excluded;
 }
 
 std::vector<std::pair<const XmlElement*, Coverage>> supply_details(const XmlElement& product,
@@ -79,7 +75,7 @@ std::vector<std::pair<const XmlElement*, Coverage>> supply_details(const XmlElem
         for (const XmlElement* market : markets)
             best = std::min(best, coverage_of(*market, country));
         for (const XmlElement* detail : supply->all("supplydetail"))
-            details.emplace_back(detail, coverage_within(best, coverage_of(*detail, country)));
+            details.emplace_back(detail, coverage_of(*detail, country, best));
     }
     return details;
 }
@@ -102,7 +98,8 @@ struct OnixSupply::Offer {
     bool is_net = false, is_future = false, ends = false, has_ended = false, is_provisional = false;
     bool is_subscription = false; ///< a price before publication
     std::size_t type = 0;
-    int first_day = 0; ///< YYYYMMDD
+    int first_day = 0;                                       ///< YYYYMMDD
+    std::pair<const XmlElement*, std::string_view> market{}; ///< the supply detail, and the countries
 
     /// Lower is better. Of two prices in force, the later one has replaced the other.
     auto rank() const {
@@ -129,7 +126,7 @@ std::optional<OnixSupply::Offer> OnixSupply::offer_of(const XmlElement& price) c
     const std::string_view type =
         first_of({price.value("pricetype"), price.value("pricetypecode"), default_type_, "01"});
     Offer offer{std::string(price.value("priceamount")),
-                first_of({price.value("currencycode"), default_currency_}), coverage_of(price, country_),
+                first_of({price.value("currencycode"), default_currency_}), Coverage::included,
                 is_among(type, net_price_types)};
     if (!offer.is_net && !is_among(type, gross_price_types)) return std::nullopt;
     if (!is_unconditional(price) || offer.amount.find_first_not_of("0.,") == std::string::npos)
@@ -163,7 +160,9 @@ std::vector<OnixSupply::Offer> OnixSupply::offers_of(const XmlElement& product, 
             } else if (offer->has_ended) {
                 has_ended = true;
             } else {
-                offer->coverage = coverage_within(coverage, offer->coverage);
+                offer->coverage = coverage_of(*price, country_, coverage);
+                offer->market = {detail, first_of({price->child("territory").value("countriesincluded"),
+                                                   price->value("countrycode")})};
                 offers.push_back(std::move(*offer));
             }
         }
@@ -183,8 +182,13 @@ void OnixSupply::take_price(const XmlElement& product, RawBook& book) {
         offers, {}, [](const Offer& offer) { return std::pair(offer.rank(), offer.ends); });
     // Books are priced without tax in North America, and have none in Britain and Ireland.
     const bool lacks_tax = best.is_net && !is_among(options_.currency, "USD CAD GBP") && country_ != "IE";
+    const bool needs_country =
+        country_.empty() && std::ranges::any_of(offers, [&](const Offer& other) {
+            return other.market != best.market && other.amount != best.amount && other.is_net == best.is_net;
+        });
     for (const auto& [applies, code, flaw] :
          {std::tuple{best.coverage == Coverage::excluded, "price-abroad", "the price is for another country"},
+          {needs_country, "price-abroad", "the price may be for another country"},
           {best.is_future, "price-future", "the price has not yet begun"},
           {lacks_tax, "price-net", "the price does not include tax"}}) {
         if (!applies) continue;

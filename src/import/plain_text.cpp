@@ -31,7 +31,8 @@ std::optional<TextRecord> next_line(TextReader& text) {
 /// The parts of a line between runs of blanks, and their places in characters.
 struct Pieces {
     std::vector<Cell> cells;
-    std::vector<std::pair<std::size_t, std::size_t>> places;
+    using Places = std::vector<std::pair<std::size_t, std::size_t>>;
+    Places places;
 
     explicit Pieces(std::string_view line) {
         std::size_t at = 0;
@@ -58,18 +59,16 @@ std::size_t names_in(std::string_view line, const CatalogFileOptions& options) {
 }
 
 /// Puts each piece of a line into the column below whose name it stands.
-void align(TextRecord& row, const Pieces& header) {
+void align(TextRecord& row, const Pieces::Places& names) {
     const std::string line = row.cells[0].text;
     const Pieces pieces(line);
     row.cells = pieces.cells;
-    if (header.cells.empty()) return;
-    row.cells.assign(header.cells.size(), {});
+    if (names.empty()) return;
+    row.cells.assign(names.size(), {});
     for (std::size_t i = 0; i < pieces.cells.size(); ++i) {
-        const auto [first, end] = pieces.places[i];
-        const auto begun = std::ranges::count_if(
-                       header.places, [&, end = end](const auto& name) { return name.first < end; }),
-                   ended = std::ranges::count_if(
-                       header.places, [&, first = first](const auto& name) { return name.second <= first; });
+        const auto at = pieces.places[i];
+        const auto begun = std::ranges::count_if(names, [&](auto name) { return name.first < at.second; }),
+                   ended = std::ranges::count_if(names, [&](auto name) { return name.second <= at.first; });
         if (begun > ended + 1) {                                    // a text across the columns
             row.cells.assign(line.starts_with("    ") ? 2 : 1, {}); // an indented text is about the row above
             row.cells.back().text = trimmed(line);
@@ -128,14 +127,10 @@ std::vector<Cell> cells_of_entry(std::string_view entry, Purpose purpose) {
         }
         phrases.emplace_back();
     }
-    const std::string title =
-        purpose == Purpose::prices
-            ? ""
-            : std::exchange(*std::ranges::max_element(phrases, {}, &std::string::size), "");
+    std::string title;
+    if (purpose != Purpose::prices) title.swap(*std::ranges::max_element(phrases, {}, &std::string::size));
     if (sounds_doubtful(title)) phrases.push_back(title); // it may end in a remark
-    if (!isbn.empty() && !isbn_in(replaced(entry, isbn, "")).empty() &&
-        isbn_in(replaced(entry, isbn, "")) != isbn)
-        numbers.clear(); // two books
+    if (!isbn.empty() && !isbn_in(replaced(entry, isbn, "")).empty()) numbers.clear(); // two books
     return {{isbn}, {numbers.size() == 1 ? numbers[0] : "?"}, {title}, {join(phrases, " ")}};
 }
 
@@ -144,22 +139,47 @@ bool is_entry(const std::string& text, Purpose purpose) {
     return !isbn_in(text).empty() && cells_of_entry(text, purpose)[1].text != "?";
 }
 
-/// A header, and a row for each entry with an ISBN. Indented lines continue an entry.
-Rows rows_of_letter(TextReader& text, Purpose purpose) {
-    return [&text, purpose, ahead = next_line(text), first = std::optional<TextRecord>(),
-            has_header = false]() mutable -> std::optional<TextRecord> {
+/// " qty 3" for "Ordered: 5  Sent: 3": labels are names of columns. Nothing if the line may say more.
+std::optional<std::string> labelled_copies(std::string_view text, const CatalogFileOptions& options) {
+    std::string line(text.substr(0, plain_line_bytes_max)), copies;
+    while (line.find(": ") != std::string::npos)
+        line = replaced(line, ": ", ":");
+    for (const Pieces pieces(line); const Cell& piece : pieces.cells) {
+        const auto parts = split(piece.text, ":");
+        const Column label = columns_named({{std::string(parts[0])}}, options).all[0];
+        if (parts.size() != 2 || sounds_doubtful(parts[1]) || parts[1].starts_with('-')) return std::nullopt;
+        if (label.field == "stock" && label.weight >= 0 && all_digits(parts[1]))
+            (copies += " qty ") += parts[1];
+        else if (is_among(label.field, "condition variant") ||
+                 !(is_among(label.kind, "ordered price amount total percent detail") ||
+                   (label.kind == "backorder" && parts[1] == "0")))
+            return std::nullopt;
+    }
+    return copies;
+}
+
+/// A header, and a row for each entry with an ISBN. Indented lines continue an entry. In a packing slip, all
+/// lines below an ISBN continue it, up to a blank one.
+Rows rows_of_letter(TextReader& text, const CatalogFileOptions& options, bool is_slip) {
+    return [&text, &options, is_slip, purpose = options.purpose, ahead = next_line(text),
+            first = std::optional<TextRecord>(), has_header = false]() mutable -> std::optional<TextRecord> {
         if (first || !ahead) return std::exchange(first, std::nullopt);
         TextRecord row = *ahead;
-        std::string entry = row.cells[0].text;
+        std::string entry = row.cells[0].text, remarks;
         const auto continues = [&](const std::string& line) {
+            if (entry.size() + remarks.size() >= plain_line_bytes_max) return false;
+            if (is_slip) return !isbn_in(entry).empty() && isbn_in(line).empty();
             return line.find_first_not_of(' ') > entry.find_first_not_of(' ') &&
-                   entry.size() < plain_line_bytes_max && !trimmed(entry).ends_with(':') &&
-                   !is_entry(line, purpose) && (isbn_in(line).empty() || isbn_in(entry).empty());
+                   !trimmed(entry).ends_with(':') && !is_entry(line, purpose) &&
+                   (isbn_in(line).empty() || isbn_in(entry).empty());
         };
         std::uint64_t last = row.line;
         for (ahead = next_line(text); ahead && ahead->line == ++last && continues(ahead->cells[0].text);
              ahead = next_line(text))
-            (entry += ' ') += trimmed(ahead->cells[0].text);
+            if (const auto copies = is_slip ? labelled_copies(ahead->cells[0].text, options) : std::nullopt)
+                entry += *copies;
+            else
+                ((is_slip ? remarks : entry) += ' ') += trimmed(ahead->cells[0].text);
         // An entry such as "2 x Kim" may name a book by its title, or by an ISBN in another form.
         const auto words = split(trimmed(entry), " ");
         const bool is_bare = isbn_in(entry).empty(),
@@ -168,6 +188,10 @@ Rows rows_of_letter(TextReader& text, Purpose purpose) {
                                is_among(words[1], "x ×");
         row.cells = is_bare && !has_title ? std::vector<Cell>{{std::string(trimmed(entry))}}
                                           : cells_of_entry(entry, purpose);
+        row.cells.back().text += remarks;
+        if (is_slip && is_bare &&
+            (labelled_copies(entry, options) > "" || mentions(entry, "pack-size pack-of")))
+            row.problem = "has a quantity, but no ISBN above it";
         if (has_number && mentions(entry, "isbn ean"))
             row.problem = "has an ISBN that cannot be read; write its 13 digits without blanks";
         if (row.cells.size() == 1 || std::exchange(has_header, true)) return row;
@@ -181,13 +205,18 @@ Rows rows_of_letter(TextReader& text, Purpose purpose) {
 
 Rows plain_rows(TextReader& text, const CatalogFileOptions& options, std::size_t csv_names) {
     auto lines = split(text.ahead(), "\r\n");
-    std::erase_if(lines, [](std::string_view line) {
-        return line.find_first_not_of(" -=_") == std::string_view::npos;
-    });
+    std::erase_if(lines, [](auto line) { return line.find_first_not_of(" -=_") == std::string::npos; });
     lines.resize(std::min(lines.size(), header_rows_max));
-    const auto book =
-        std::ranges::find_if(lines, [](std::string_view line) { return !isbn_in(line).empty(); });
+    const auto has_code = [](std::string_view line) { return !isbn_in(line).empty(); };
+    const auto book = std::ranges::find_if(lines, has_code);
     if (book == lines.end()) return {};
+    const auto counts = [&](std::string_view line) { return labelled_copies(line, options) > ""; };
+    // A quantity above the first ISBN leaves open to which book each further one belongs.
+    if (csv_names < 2 && lists_quantities(options.purpose) && options.columns.empty() &&
+        parse_isbn_cell(trimmed(*book), false).isbn && std::none_of(lines.begin(), book, counts) &&
+        std::any_of(book, std::find_if(book + 1, lines.end(), has_code), counts) &&
+        book[1].find_first_not_of(' ') <= book->find_first_not_of(' '))
+        return rows_of_letter(text, options, true);
     std::size_t names = 0;
     const std::size_t pieces = Pieces(*book).cells.size();
     for (auto line = lines.begin(); line != book; ++line)
@@ -200,7 +229,7 @@ Rows plain_rows(TextReader& text, const CatalogFileOptions& options, std::size_t
             if (const std::size_t known = names_in(line, options);
                 known >= names || (known > 0 && mentions(line, "isbn ean")))
                 header = Pieces(line);
-            align(*row, header);
+            align(*row, header.places);
             return row;
         };
     const std::string_view above = book == lines.begin() ? "" : trimmed(*(book - 1));
@@ -218,7 +247,7 @@ Rows plain_rows(TextReader& text, const CatalogFileOptions& options, std::size_t
         !is_entry(join({std::string(above), line}, " "), options.purpose) &&
         !is_entry(join({line, below}, " "), options.purpose))
         return {};
-    return rows_of_letter(text, options.purpose);
+    return rows_of_letter(text, options, false);
 }
 
 } // namespace bookstore::shop::files

@@ -216,9 +216,8 @@ std::string_view price_doubt(std::string_view text, const CatalogFileOptions& op
     }
     const bool dates_book = // "Reprint due in May"
         mentions(text, "reprint reprinting nyp published publication pub available stock titles lieferbar "
-                       "erscheint nachdruck "
-                       "neuerscheinungen paraitre parution reimpression nouveautes disponible reimpresion "
-                       "novedad novedades") &&
+                       "erscheint nachdruck neuerscheinungen paraitre parution reimpression nouveautes "
+                       "disponible reimpresion novedad novedades") &&
         !mentions(text, "price* rrp preis* ladenpreis* prix tarif* precio* pvp valid effective gueltig list "
                         "increase* go-up goes-up change* rise*");
     return !dates_book && names_other_day(text, options.today) ? "heading-period"
@@ -297,24 +296,22 @@ Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
     if ((role == "odd" && (is_figure(text) || (digits > 0 && words.size() == 1))) ||
         ((words.size() == 1 || is_labelled) && std::ranges::any_of(words, is_reference)))
         return nothing; // a reference or an amount
-    if (consists_of(text, "shipped supplied delivered dispatched despatched sent received invoiced complete "
-                          "completed in full ok active "
-                          "stock instock available geliefert lieferbar versandt komplett vollstaendig livre "
-                          "expedie servi servido "
-                          "entregado enviado disponible completo") &&
+    if (consists_of(
+            text, "shipped supplied delivered dispatched despatched sent received invoiced complete "
+                  "completed in full ok active stock instock available geliefert lieferbar versandt komplett "
+                  "vollstaendig livre expedie servi servido entregado enviado disponible completo") &&
         !is_among(key, "in stock"))
         return came;
     const bool is_harmless = // the kind of copy, the terms, or the occasion
         is_delivery &&
-        consists_of(text, "signed by the author copy copies new title edition release customer cust special "
-                          "stock order firm sale or return sor "
-                          "consignment pb hb hc tp paperback hardback hardcover signiert signierte exemplare "
-                          "neuerscheinung novitaet neuauflage "
-                          "kundenbestellung lagerbestellung abholfach fest partie partiestueck "
-                          "partieexemplar freiexemplar mit rr dedicace dedicaces "
-                          "signes exemplaires nouveaute office reassort commande client ferme depot firmado "
-                          "firmados ejemplares novedad "
-                          "reposicion pedido de cliente en firme deposito") &&
+        consists_of(
+            text,
+            "signed by the author copy copies new title edition release customer cust special stock order "
+            "firm sale or return sor consignment pb hb hc tp paperback hardback hardcover signiert signierte "
+            "exemplare neuerscheinung novitaet neuauflage kundenbestellung lagerbestellung abholfach fest "
+            "partie partiestueck partieexemplar freiexemplar mit rr dedicace dedicaces signes exemplaires "
+            "nouveaute office reassort commande client ferme depot firmado firmados ejemplares novedad "
+            "reposicion pedido de cliente en firme deposito") &&
         (!mentions(text, "return") || mentions(text, "sale-or-return"));
     return is_harmless ? nothing : open;
 }

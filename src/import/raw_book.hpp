@@ -16,8 +16,7 @@
 
 namespace bookstore::shop::files {
 
-/// The name of a field of Book, "price", or the role of a column in another system's export. Always a
-/// literal.
+/// A literal: the name of a field of Book, "price", or the role of a column in another system's export.
 using Field = std::string_view;
 
 /// Visits the fields of a book that a file can give.
@@ -92,8 +91,7 @@ public:
                std::string_view example = {});
     void add_remark(RowRemark remark);
     void ignore_column(const std::string& name);
-    /// The line of the next record, which begins in `line`. The staff names records by it, so no two share
-    /// one.
+    /// The line of the next record, which begins in `line`. The staff names records by it, so it is unique.
     std::uint64_t own_line(std::uint64_t line);
 
     std::vector<FileNote> all() const;

@@ -88,9 +88,8 @@ void note_columns(const Columns& columns, const std::vector<Cell>& names, Notes&
     for (const Column& column : columns.taken) {
         if (column.rank >= guessed_rank)
             notes.add("guessed-column",
-                      join({"The column", shown(column.name), "has no usual name, and is taken as",
-                            std::string(option_field(column.field)) + "."},
-                           " "),
+                      "The column " + shown(column.name) + " has no usual name, and is taken as " +
+                          std::string(option_field(column.field)) + ".",
                       column.name);
         if (columns.keeps_cost && is_among(column.field, "price cost"))
             notes.add("invoice-prices",
@@ -106,8 +105,7 @@ void note_columns(const Columns& columns, const std::vector<Cell>& names, Notes&
         notes.add("columns", "Columns: " + renamed + ".");
     for (const std::string& name : columns.ignored) {
         notes.ignore_column(printable_name(name));
-        const Column* price = columns.find("price");
-        if (price != nullptr && folded(name) == "cost")
+        if (const Column* price = columns.find("price"); price != nullptr && folded(name) == "cost")
             notes.add("chosen-column",
                       "The selling price is taken from " + shown(price->name) + ", not from " + shown(name) +
                           ".",
@@ -175,6 +173,10 @@ std::vector<std::string> texts_in(const std::vector<Cell>& cells) {
     return texts;
 }
 
+std::string whole_text(const TextRecord& row) {
+    return join(texts_in(row.cells), " ");
+}
+
 std::multiset<std::string> keys_of(const std::vector<Cell>& names) {
     std::multiset<std::string> keys;
     std::ranges::transform(texts_in(names), std::inserter(keys, keys.end()), key_of);
@@ -185,13 +187,13 @@ std::multiset<std::string> keys_of(const std::vector<Cell>& names) {
 bool is_label_of_totals(std::string_view text, bool is_title) {
     constexpr std::string_view labels =
         "total totals subtotal grandtotal summe zwischensumme gesamt gesamtsumme ergebnis gesamtergebnis "
-        "soustotal totalgénéral totale totaal";
+        "gesamtmenge soustotal totalgénéral totale totaal";
     const std::string label = lower_ascii(text);
     if (is_among(replaced(replaced(label, " ", ""), "-", ""), labels)) return true;
     const auto words = split(label, " ");
     return (is_among(words.front(), labels) || is_among(words.back(), labels)) &&
            (!is_title ||
-            (words.size() < 4 && mentions(text, "units copies goods merchandise qty quantity exemplare "
+            (words.size() < 4 && mentions(text, "units copies books goods merchandise qty quantity exemplare "
                                                 "stueck menge exemplaires ejemplares unidades")));
 }
 
@@ -218,16 +220,13 @@ public:
         if (ahead_.empty()) return;
         constexpr std::array origins{"",       "",          "Shopify", "WooCommerce",
                                      "Square", "Goodreads", "Amazon",  "Wix"};
-        notes_.add(
-            "format",
-            "The file is " +
-                join({format, origins.at(static_cast<std::size_t>(columns_.system))}, ", exported by ") + ".",
-            separator_ == 0 ? "xlsx" : format);
-        if (header_first_ > 0)
+        const char* origin = origins.at(static_cast<std::size_t>(columns_.system));
+        notes_.add("format", "The file is " + join({format, origin}, ", exported by ") + ".",
+                   separator_ == 0 ? "xlsx" : format);
+        if (const std::string line = std::to_string(ahead_[header_first_].line); header_first_ > 0)
             notes_.add("header-line",
-                       "The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
-                           "; the lines above it are skipped.",
-                       std::to_string(ahead_[header_first_].line));
+                       "The names of the columns are in line " + line + "; the lines above it are skipped.",
+                       line);
         if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
         first_keys_ = keys_of(names_);
         are_parcels_ = mentions(sheet, parcel_words);
@@ -260,9 +259,8 @@ private:
     }
 
     std::string show_text(const TextRecord& row, const char* outcome = "text") {
-        std::string text = excerpt(join(texts_in(row.cells), " "), Remark::bytes_max);
-        if (options_.purpose != Purpose::catalogue || !options_.rows.empty() ||
-            outcome != std::string("text"))
+        std::string text = excerpt(whole_text(row), Remark::bytes_max);
+        if (!is_catalogue_ || !options_.rows.empty() || outcome != std::string("text"))
             notes_.add_remark({row.line, "", "", text, outcome});
         return text;
     }
@@ -273,12 +271,12 @@ private:
         for (std::size_t i = header_end_;
              i < ahead_.size() && sample.size() < sample_rows_max && !is_other_header(ahead_[i]); ++i) {
             sample.push_back(&ahead_[i]);
-            if (has_isbn(ahead_[i]) && options_.purpose != Purpose::catalogue) books.push_back(&ahead_[i]);
+            if (has_isbn(ahead_[i]) && !is_catalogue_) books.push_back(&ahead_[i]);
         }
         columns_ = columns_named(names_, options_, books.empty() ? sample : books);
         const Column* sku = columns_.find("sku");
         has_isbns_ = !books.empty() && columns_.system == System::unknown &&
-                     (columns_.find("isbn") != nullptr || columns_.find("barcode") != nullptr ||
+                     (columns_.have_isbn() ||
                       (sku != nullptr && parse_isbn_cell(text_at(*books.front(), sku->index), false).isbn));
         starts_[2] = sums_;
         describe_columns(columns_, names_, sample, notes_);
@@ -309,8 +307,7 @@ private:
             return std::nullopt;
         }
         const TextRecord header = ahead_[header_first_];
-        const std::string line = std::to_string(header.line),
-                          key = options_.rows.contains(line) ? line : "all";
+        const auto line = std::to_string(header.line), key = options_.rows.contains(line) ? line : "all";
         if (!sheet.empty())
             notes_.count("sheet", header.line, "the header of the sheet " + shown(sheet), sheet);
         bool is_same =
@@ -332,10 +329,8 @@ private:
                                    : options_.rows.contains(key)   ? options_.rows.at(key)
                                                                    : "ask";
         is_skipped_ = answer != "take";
-        const std::string text = is_same && key == "all" ? ""
-                                                         : show_text(header, answer == "ask" ? "asked"
-                                                                             : is_skipped_   ? "left-out"
-                                                                                             : "text");
+        const char* outcome = answer == "ask" ? "asked" : is_skipped_ ? "left-out" : "text";
+        const std::string text = is_same && key == "all" ? "" : show_text(header, outcome);
         if (is_skipped_)
             ahead_.erase(ahead_.begin(), ahead_.begin() + static_cast<std::ptrdiff_t>(header_end_));
         else
@@ -362,32 +357,27 @@ private:
             std::ranges::equal(texts_in(row.cells), texts_in(names_), {}, key_of, key_of))
             return false;
         const Columns found = columns_named(row.cells, options_);
-        return found.find("isbn") != nullptr || found.find("barcode") != nullptr ||
-               (found.identify_books() && found.score() > 1);
+        return found.have_isbn() || (found.identify_books() && found.score() > 1);
     }
 
     /// Notes a text such as "Credit note", "Trade prices" or "All prices in GBP". True if it is a question.
     bool notes_doubt(const std::string& text, std::uint64_t line) {
         const Column* price = columns_.find("price");
-        std::string_view code = lists_quantities(options_.purpose) ? "" : price_doubt(text, options_);
+        std::string_view code = counts_copies_ ? "" : price_doubt(text, options_);
         if (price != nullptr && code == "heading-currency" && !price->currency.empty()) code = "";
         if (price != nullptr && code == "heading-net" && price->is_retail &&
             std::ranges::count(columns_.all, "amount", &Column::kind) > 0 &&
             !mentions(text, "all alle tous todos"))
             code = ""; // the text is about the other price
-        if (price != nullptr && !price->is_retail && code.empty() &&
+        if (price != nullptr && !price->is_retail && code.empty() && options_.purpose != Purpose::delivery &&
             mentions(text, "trade-price* wholesale-price*"))
             code = "heading-net";
-        if (options_.purpose == Purpose::delivery)
-            code =
-                mentions(text, "credit-note credit-memo return-note order-confirm* quotation proforma "
-                               "pro-forma auftragsbest*") ||
-                        (mentions(
-                             text,
-                             "returns gutschrift* remission* retour* remittende* ruecksend* avoir abono") &&
-                         !mentions(text, "accept* within policy remissionsrecht droit faculte"))
-                    ? "heading-no-delivery"
-                    : "";
+        if (options_.purpose == Purpose::delivery &&
+            (mentions(text, "credit-note credit-memo return-note order-confirm* quotation proforma pro-forma "
+                            "auftragsbest*") ||
+             (mentions(text, "returns gutschrift* remission* retour* remittende* ruecksend* avoir abono") &&
+              !mentions(text, "accept* within policy remissionsrecht droit faculte"))))
+            code = "heading-no-delivery";
         if (code.empty()) return false;
         notes_.count(code, line,
                      code == "heading-net"
@@ -407,13 +397,11 @@ private:
 
     /// Below a doubtful heading, a harmless one may begin only a part of its rows.
     void take_heading(const std::string& text) {
-        if (!lists_quantities(options_.purpose)) return;
-        const bool is_order = mentions(
-            text,
-            "your-order order-of bestellung-vom auftrag-vom commande-du office-du pedido-del su-pedido");
-        heading_ = sounds_doubtful(text) || (!is_order && names_other_day(text, options_.today))
-                       ? text
-                       : replaced(heading_, ":", "");
+        if (!counts_copies_) return;
+        constexpr std::string_view orders =
+            "your-order order-of bestellung-vom auftrag-vom commande-du office-du pedido-del su-pedido";
+        const bool is_later = !mentions(text, orders) && names_other_day(text, options_.today);
+        heading_ = is_later || sounds_doubtful(text) ? text : replaced(heading_, ":", "");
     }
 
     /// Nothing for a row that is no book and no question.
@@ -448,28 +436,25 @@ private:
                 book->put("title", {text});
         if (row.is_hidden)
             notes_.count("filtered-row", row.line, "a hidden row is read like the others", text_at(row, 0));
-        book->keeps_cost |=
-            !title_.empty() && options_.purpose == Purpose::catalogue && !options_.columns.contains("price");
-        if (!title_.empty() && options_.purpose != Purpose::catalogue)
-            book->remarks.push_back({"title", "", title_});
+        book->keeps_cost |= !title_.empty() && is_catalogue_ && !options_.columns.contains("price");
+        if (!title_.empty() && !is_catalogue_) book->remarks.push_back({"title", "", title_});
         if (!heading_.empty()) book->remarks.push_back({"heading", "", heading_});
         const bool came = std::ranges::none_of(book->remarks, says_not_delivered, &Remark::text);
         const std::int64_t copies = last_copies_ = copies_in(row).value_or(0);
         sums_ += Sums{copies, came ? copies : 0, if_known ? 0 : copies, came && !if_known ? copies : 0};
         last_book_ = if_known ? 0 : row.line;
-        if (const std::string text = excerpt(book->text("title"), Remark::bytes_max);
-            if_known) { // or a heading
+        copies_have_cents_ |= !if_known && has_cents(book->text("stock"));
+        if (if_known) { // or a heading
+            const std::string text = excerpt(book->text("title"), Remark::bytes_max);
             take_heading(text);
             if (options_.purpose == Purpose::prices) take_title(text, row.line);
         }
         for (const Column& column : columns_.taken)
-            if (separator_ == 0 && lists_quantities(options_.purpose) && !if_known &&
-                books_.size() < book_keys_max && is_among(column.field, "id isbn barcode sku title") &&
-                !text_at(row, column.index).empty())
+            if (separator_ == 0 && counts_copies_ && !if_known && books_.size() < book_keys_max &&
+                is_among(column.field, "id isbn barcode sku title") && !text_at(row, column.index).empty())
                 books_.insert(book_key(row, column.index));
         for (const Column& column : columns_.all)
-            if (!if_known && titles_.size() < RowRemark::count_max &&
-                options_.purpose != Purpose::catalogue &&
+            if (!if_known && titles_.size() < RowRemark::count_max && !is_catalogue_ &&
                 (is_among(column.field, "title description") ||
                  (column.field.empty() && columns_.find("title") == nullptr)))
                 titles_.insert(key_of(text_at(row, column.index).substr(0, Remark::bytes_max)));
@@ -482,23 +467,21 @@ private:
         const bool is_empty = repeats_top(row) || has_only_formulas(row), is_total = looks_like_totals(row);
         const bool is_text = !is_empty && !is_total && is_only_text(row);
         after_totals_ = is_total || (after_totals_ && (is_empty || is_text));
-        if (is_total && !compare_total(row) && lists_quantities(options_.purpose)) {
-            question.remarks.push_back({"text", "", excerpt(join(texts_in(row.cells), " "))});
+        if (is_total && !compare_total(row) && counts_copies_) {
+            question.remarks.push_back({"text", "", excerpt(whole_text(row))});
             return true;
         }
         if (is_text) starts_[2] = sums_;
-        if (is_text && options_.purpose != Purpose::catalogue) {
-            const std::string text = excerpt(join(texts_in(row.cells), " "), Remark::bytes_max);
+        if (is_text && !is_catalogue_) {
+            const std::string text = excerpt(whole_text(row), Remark::bytes_max);
             const bool is_below = last_book_ + 1 == row.line,
                        is_footnote = text.starts_with('*') ||
-                                     (text_at(row, 0).empty() && !text.ends_with(':') && is_below);
-            if (is_below && is_footnote && last_copies_ == 0 && lists_quantities(options_.purpose) &&
+                                     (text_at(row, 0).empty() && !text.ends_with(':') && is_below &&
+                                      !(is_label_of_totals(text, false) && has_cents(text)));
+            if (is_below && is_footnote && last_copies_ == 0 && counts_copies_ &&
                 !options_.defaults.contains("stock") &&
-                !mentions(
-                    text,
-                    "back-orders backorders dues nachlieferungen reliquats pendientes")) { // it says why none
-                                                                                           // came
-                show_text(row);
+                !mentions(text, "back-orders backorders dues nachlieferungen reliquats pendientes")) {
+                show_text(row); // it says why none came
                 return true;
             }
             take_heading(text);
@@ -506,8 +489,7 @@ private:
                 mentions(text, parcel_words) && std::ranges::any_of(text, is_digit) &&
                 mentions(text,
                          "separately missing missed separat getrennt fehlt separement manquant aparte falta");
-            const auto is_named = [&,
-                                   key = key_of(join(texts_in(row.cells), " "))](const std::string& title) {
+            const auto is_named = [&, key = key_of(whole_text(row))](const std::string& title) {
                 return key.find(title) != std::string::npos &&
                        std::ranges::count_if(title, is_ascii_letter) > 5 && titles_.count(title) == 1;
             };
@@ -546,10 +528,17 @@ private:
     /// False if the row has a total of copies that the rows do not bear out.
     bool compare_total(const TextRecord& row) {
         const auto total = copies_in(row);
-        if (!total || mentions(join(texts_in(row.cells), " "),
-                               "lines titles cartons boxes parcels weight positionen titel pakete "
-                               "packstuecke gewicht lignes titres references "
-                               "colis poids lineas titulos bultos cajas peso"))
+        const std::vector<std::string> texts = texts_in(row.cells);
+        if (!total ||
+            mentions(whole_text(row),
+                     "lines titles cartons boxes parcels weight positionen titel pakete packstuecke gewicht "
+                     "lignes titres references colis poids lineas titulos bultos cajas peso"))
+            return true;
+        // A label with one number may stand below any column: "Total ordered, 7", "Total, 120.00".
+        if (texts.size() == 2 && !is_sum(*total) &&
+            ((has_cents(texts[1]) && !copies_have_cents_) ||
+             (columns_.find("stock")->weight > 0 &&
+              (sounds_doubtful(texts[0]) || mentions(texts[0], "ordered bestellt")))))
             return true;
         const bool is_right = is_sum(*total) || sums_[0] == 0; // a total may precede its rows
         const std::int64_t part = sums_[0] - starts_[1][0];
@@ -576,6 +565,12 @@ private:
             return key_of(text_at(row, column.index)) == key_of(column.name);
         };
         return std::ranges::all_of(columns_.taken, has_name) || is_in_top(row);
+    }
+
+    bool has_any_of(std::string_view fields, const TextRecord& row) const {
+        return std::ranges::any_of(columns_.taken, [&](const Column& column) {
+            return is_among(column.field, fields) && !text_at(row, column.index).empty();
+        });
     }
 
     bool is_in_top(const TextRecord& row) const {
@@ -612,7 +607,7 @@ private:
                 (text.find(' ') == std::string_view::npos ||
                  std::ranges::count_if(text, is_ascii_letter) < 2))
                 return !has_isbns_ || parse_isbn_cell(text, false).isbn || has_isbn(row) ||
-                       !(has_cents(text) || mentions(join(texts_in(row.cells), " "), charge_words));
+                       !(has_cents(text) || mentions(whole_text(row), charge_words));
             if (is_among(columns_.field_at(i), "isbn barcode") &&
                 (text.starts_with('#') || parse_isbn_cell(text, false).isbn))
                 return true;
@@ -620,26 +615,18 @@ private:
         return has_isbn(row);
     }
 
-    /// Whether the row is a heading, a footer or a sum, and cannot be a book that lacks its code or its
-    /// number.
+    /// Whether the row is a heading, a footer or a sum, and cannot be a book without its code or number.
     bool is_only_text(const TextRecord& row) const {
         const std::vector<std::string> texts = texts_in(row.cells);
         if (names_.size() > 1 && texts.size() == 1 && after_totals_) return true;
-        if (options_.purpose == Purpose::catalogue || names_.size() < 2 || has_code(row)) return false;
-        const auto has = [&](std::string_view fields) {
-            return std::ranges::any_of(columns_.taken, [&](const Column& column) {
-                return is_among(column.field, fields) && !text_at(row, column.index).empty();
-            });
-        };
-        const bool has_codes = columns_.find("isbn") != nullptr || columns_.find("barcode") != nullptr;
+        if (is_catalogue_ || names_.size() < 2 || has_code(row)) return false;
+        const auto has = [&](std::string_view fields) { return has_any_of(fields, row); };
         if (has("title sku") && !texts.back().ends_with(':') &&
-            (options_.defaults.contains("stock") || !has_codes))
+            (options_.defaults.contains("stock") || !columns_.have_isbn()))
             return false;
         if (std::ranges::none_of(join(texts, ""), is_ascii_letter) && !has("title") && has_isbns_ &&
-            lists_quantities(options_.purpose)) {
-            const auto copies = copies_in(row);
-            return !copies || is_sum(*copies);
-        }
+            counts_copies_)
+            return is_sum(copies_in(row).value_or(sums_[0]));
         const bool has_number = has(options_.purpose == Purpose::prices ? "price cost" : "stock");
         const std::string text = join(texts, " ");
         const bool may_be_book = has("title") && !has("isbn barcode") && !sounds_doubtful(text); // "Kim, two"
@@ -678,11 +665,7 @@ private:
 
     /// Whether the row has no numbers and names no book, like a row of units.
     bool may_continue_header(const TextRecord& row) const {
-        const auto names_book = [&](const Column& column) {
-            return is_among(column.field, "id title isbn barcode handle") &&
-                   !text_at(row, column.index).empty();
-        };
-        return row.problem.empty() && std::ranges::none_of(columns_.taken, names_book) &&
+        return row.problem.empty() && !has_any_of("id title isbn barcode handle", row) &&
                std::ranges::none_of(row.cells,
                                     [](const Cell& cell) { return begins_with_digit(trimmed(cell.text)); });
     }
@@ -718,9 +701,9 @@ private:
                     " rows",
                 "no-column");
         // A workbook stores 12.00 as 12, and a supplier's list knows nothing of the smallest unit.
-        const bool is_ours = separator_ != 0 &&
-                             (columns_.find("id") != nullptr || columns_.system == System::own ||
-                              (columns_.find("topic") != nullptr && options_.purpose == Purpose::catalogue));
+        const bool is_ours =
+            separator_ != 0 && (columns_.find("id") != nullptr || columns_.system == System::own ||
+                                (columns_.find("topic") != nullptr && is_catalogue_));
         const Column* cost = columns_.find("cost");
         if (cost != nullptr && !is_ours && options_.decimals > 0 && !options_.columns.contains("cost"))
             throw CatalogFileError(
@@ -747,7 +730,7 @@ private:
                 return counted() + "a text with a separator in it needs quotes";
         for (const Column& column : columns_.taken)
             if (column.index >= row.cells.size() && is_among(column.field, "title topic cost price stock") &&
-                (options_.purpose == Purpose::catalogue || !is_detail(column.field, options_)) &&
+                (is_catalogue_ || !is_detail(column.field, options_)) &&
                 !options_.defaults.contains(std::string(column.field)))
                 return counted() + "a separator is missing, or the row is cut off";
         return {};
@@ -775,9 +758,7 @@ private:
         for (std::size_t i = 0; i < row.cells.size(); ++i) {
             std::string_view text = text_at(row, i);
             const Field field = columns_.field_at(i);
-            if (text.empty() ||
-                (field == "stock" && begins_with_digit(text) && lists_quantities(options_.purpose)))
-                continue;
+            if (text.empty() || (field == "stock" && begins_with_digit(text) && counts_copies_)) continue;
             if (text.ends_with(':')) text.remove_suffix(1);
             const bool is_amount =
                 !is_among(field, is_title ? "topic isbn barcode" : "title topic") && !parse_isbn(text);
@@ -794,6 +775,8 @@ private:
     Sheets sheets_;
     char separator_;
     const CatalogFileOptions& options_;
+    bool counts_copies_ = lists_quantities(options_.purpose);
+    bool is_catalogue_ = options_.purpose == Purpose::catalogue;
     Notes& notes_;
     std::deque<TextRecord> ahead_;
     std::vector<TextRecord> top_;                   ///< the header and the rows above it
@@ -801,16 +784,16 @@ private:
     std::vector<Cell> names_;
     Columns columns_;
     RowMapper mapper_;
-    Sums sums_{0, 0, 0, 0}; ///< of the rows so far
-    std::array<Sums, 3> starts_{sums_, sums_,
-                                sums_};     ///< sums_ at the top, at the last total and at the last heading
-    std::multiset<std::string> first_keys_; ///< of the first table
-    std::multiset<std::string> titles_;     ///< the keys of the first texts that may be titles
-    std::set<std::size_t> books_;           ///< the book_key() of a workbook's codes and titles
-    std::uint64_t last_book_ = 0;           ///< its line
-    std::int64_t last_copies_ = 0;          ///< of that book
+    Sums sums_{0, 0, 0, 0};                           ///< of the rows so far
+    std::array<Sums, 3> starts_{sums_, sums_, sums_}; ///< at the top, the last total and the last heading
+    std::multiset<std::string> first_keys_;           ///< of the first table
+    std::multiset<std::string> titles_;               ///< the keys of the first texts that may be titles
+    std::set<std::size_t> books_;                     ///< the book_key() of a workbook's codes and titles
+    std::uint64_t last_book_ = 0;                     ///< its line
+    std::int64_t last_copies_ = 0;                    ///< of that book
     bool after_totals_ = false, has_isbns_ = false, is_skipped_ = false, are_parcels_ = false;
-    std::string title_, heading_; ///< those that are a question
+    bool copies_have_cents_ = false; ///< "3.00"
+    std::string title_, heading_;    ///< those that are a question
 };
 
 /// The number of a member as the JSON text has it, if it has a fraction and no exponent. The parsed value

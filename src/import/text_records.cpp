@@ -70,8 +70,7 @@ std::string declared_encoding(std::string_view bytes) {
     const auto parts = split(bytes.substr(std::min(bytes.find("encoding"), bytes.size())), "\"'");
     const std::string name = parts.size() < 2 ? "" : lower_ascii(parts[1].substr(0, 40));
     if (name.starts_with("utf")) return {};
-    return name == "iso-8859-1" ? "windows-1252"
-                                : name; // Windows programs declare the one and write the other
+    return name == "iso-8859-1" ? "windows-1252" : name; // as Windows programs mean it
 }
 
 /// The words of `text` that are not ASCII, with blanks between them.
@@ -343,9 +342,8 @@ TextRecord CsvReader::read() {
         } else if (is_blank(c)) {
             blanks += static_cast<char>(c);
         } else if (separator_ == '\t' && cell.find_first_of("\t\r\n") == std::string::npos) {
-            cell.insert(0, 1, '"').append(1, '"').append(blanks) +=
-                static_cast<char>(c); // TSV has no quoting
-            place = plain;
+            cell.insert(0, 1, '"').append(1, '"').append(blanks) += static_cast<char>(c);
+            place = plain; // TSV has no quoting
         } else {
             record.code = "quote";
             record.problem = "text follows a closing quote; within quotes, a quote is written twice";

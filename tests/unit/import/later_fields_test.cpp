@@ -25,6 +25,7 @@ TEST_CASE("a supplier's columns set neither supply nor goods, and do not stop it
     options.purpose = GENERATE(Purpose::delivery, Purpose::prices, Purpose::count);
     const auto& [name, value] = GENERATE(table<std::string, std::string>({{"Supplier", "Tide"},
                                                                           {"Minimum", "1"},
+                                                                          {"Minimum stock", "1"},
                                                                           {"On order", "3"},
                                                                           {"on_order", "0"},
                                                                           {"Untracked", "yes"}}));
@@ -47,6 +48,12 @@ TEST_CASE("a catalogue gives the supply, and a flaw in it costs no row", "[impor
     const Book& emma = read.books[0];
     CHECK((emma.supplier == "Tide" && emma.minimum == 2 && emma.on_order == 0 && emma.stock == 4));
     CHECK_THAT(read.notes, Catch::Contains("the value of minimum is not allowed"));
+}
+
+TEST_CASE("the minimum may have its name in the back office", "[import]") {
+    const std::string name = GENERATE("Minimum stock", "Min. stock", "Mindestbestand", "Stock minimum");
+    const Book book = contents("Title,Price," + name + ",Stock\nEmma,9,2,4", shop_in("EUR")).books.at(0);
+    CHECK((book.minimum == 2 && book.stock == 4));
 }
 
 TEST_CASE("below level 13 a row loses its supply, but goods do not become books", "[import]") {

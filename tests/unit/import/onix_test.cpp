@@ -258,6 +258,9 @@ TEST_CASE("only the retail price here and today updates a book", "[import][onix]
               .book.cost == 700);
     CHECK(row_of("", tag("productsupply", tag("market", in("FR")) + tag("supplydetail", wrong(""))))
               .keeps_cost);
+    options.locale = "de";
+    CHECK_FALSE(updates(row_of(wrong(in("DE")) + onix_price("02", "7", "EUR", in("AT")))));
+    CHECK(updates(row_of(wrong(in("DE")) + wrong(in("AT")))));
     options.currency = "CAD";
     CHECK(updates(row_of(onix_price("01", "7", "CAD"))));
 }

@@ -275,11 +275,79 @@ TEST_CASE("names of several known words are understood", "[import]") {
                {prices, "ISBN,RRP,To you|#,10.00,6.50|@,20.00,12.00", "1000 2000"},
                {prices, "ISBN,Preis (D) netto|#,10", "no-column"},
                {prices, "ISBN,RRP,Availability|#,10,Reprinting in March", "1000"}});
-    for (const auto& [locale, cost] : {std::pair{"en-US", 1'000}, {"de-DE", 1'000}, {"de-AT", 1'100}}) {
-        CatalogFileOptions options = shop_in("EUR");
-        options.locale = locale;
-        CHECK(contents("Titel;Preis (A) €;Preis (D) €\nEmma;11;10", options).books.at(0).cost == cost);
+}
+
+TEST_CASE("only the shop's country chooses among the prices of countries", "[import]") {
+    const auto [names, locale, cost] =
+        GENERATE(table<std::string, std::string, int>({{"Preis (A) €;Preis (D) €", "de-DE", 1'000},
+                                                       {"Preis (A) €;Preis (D) €", "de-AT", 1'100},
+                                                       {"Preis (A) €;Preis (D) €", "en-US", 0},
+                                                       {"UVP (A);Ladenpreis (D)", "de", 0},
+                                                       {"UVP (A);Ladenpreis (D)", "de-LU", 0},
+                                                       {"UVP (A);Ladenpreis (D)", "de-AT", 1'100},
+                                                       {"Preis (Ö);Ladenpreis", "de", 0},
+                                                       {"Preis (Ö);Ladenpreis", "de-DE", 1'000},
+                                                       {"Prix (BE);Prix TTC (FR)", "fr", 0},
+                                                       {"UVP (CH);Preis (D)", "de", 1'000}}));
+    CatalogFileOptions options = shop_in("EUR");
+    options.locale = locale;
+    options.purpose = GENERATE(catalogue, prices, delivery, count);
+    CAPTURE(names, locale, options.purpose);
+    const std::string file = "Titel;Menge;" + names + "\nEmma;2;11;10";
+    if (cost == 0 && !lists_quantities(options.purpose)) {
+        CHECK(error_of(file, options).code == "ambiguous-columns");
+        CHECK(contents("Titel;" + names + "\nEmma;10;10", options).books.at(0).cost == 1'000);
+    } else {
+        const BookRow row = CatalogFile(bytes(file), options).next().value();
+        CHECK((row.problems.empty() && row.book.cost == cost && to_patch(row).has("cost") == (cost > 0)));
     }
+    options.columns = {{"price", names.substr(names.find(';') + 1)}};
+    CHECK(contents(file, options).books.at(0).cost == 1'000);
+}
+
+TEST_CASE("a tax and a unit's price are no quantities", "[import]") {
+    for (const std::string name : {"TaxAmount", "VAT amount", "Total tax", "MwSt-Betrag", "Montant TVA"})
+        check_all({{delivery, "ISBN,Quantity," + name + "|#,3,0|@,2,1", "3 2"}});
+    check_all({{delivery,
+                "ISBN,Quantity,UnitAmount,LineAmount,TaxAmount|#,3.00,6.00,18.00,0.00|@,2.00,5.00,10.00,0.00",
+                "3 2"},
+               {delivery, "ISBN,Quantity,Xy,LineAmount|#,3,2,18.00", "ambiguous-columns"},
+               {delivery, "ISBN,Quantity,Amount|#,3,2", "ambiguous-columns"},
+               {delivery, "ISBN,Quantity,Tax free amount sent|#,3,2", "ambiguous-columns"},
+               {prices, "ISBN,Price,TaxAmount|#,10.70,0.70", "1070"},
+               {prices, "ISBN,Ladenpreis (A),Neuer Preis (A)|#,10,11", "ambiguous-columns"}});
+}
+
+TEST_CASE("a total of something else is no wrong total", "[import]") {
+    const std::string top = "ISBN,Title,Ordered,Supplied,Value|#,Kim,4,2,20.00|@,Odes,3,3,30.00|";
+    for (const char* row : {"Total,,7,5,50.00", ",,7,5,50.00", ",2 titles,7,5,", ",,Total,50.00,",
+                            "Total ordered,,,7,", "Total to follow,,,2,", ",Total now due,,,50.00"})
+        check_all({{delivery, top + row, "2 3"}});
+    for (const char* row : {"Total,,7,7,50.00", "Total,,,6.00,50.00", "Total supplied,,,7,",
+                            ",Total books,,6,", ",Gesamtmenge,,6,"})
+        check_all({{delivery, top + row, "2 3 ?"}});
+    check_all({{delivery, "ISBN,Qty|#,2.00|Total,3.00", "2 ?"},
+               {delivery, "ISBN,Qty|#,5|Total to follow,2", "5 ?"}});
+}
+
+TEST_CASE("a packing slip may have several lines to a book", "[import]") {
+    const std::string top =
+        "PACKING SLIP|Order: 4711||Title:   Kim|ISBN:    #|Author:  R. Kipling|Qty:     3||";
+    for (const char* book :
+         {"Odes|ISBN @|Qty: 2||Thank you", "ISBN: @|Title: Odes|Qty shipped: 2|Price: 9.99",
+          "2. Odes|   EAN: @|   Ordered: 5   Shipped: 2   Backordered: 0"})
+        check_all({{delivery, top + book, "3 2"}});
+    for (const char* rest : {"Ordered: 2", "Qty: 2|Shipped: 1", "Qty: 2|one is wet", "Qty: 2|Backordered: 1",
+                             "Qty: 2|Pack size: 12", "Qty: 2 boxes", "Qty: 2|Title: Odes (to follow)",
+                             "Qty: 2|Condition: used", "Qty: -2", "Stock: 2"})
+        check_all({{delivery, top + "ISBN: @|" + rest, "3 ?"}});
+    check_all({{delivery, top + "Title: Emma|Qty: 2", "3 ?"},
+               {delivery, top + "Back orders||ISBN: @|Qty: 2", "3 ?"},
+               {delivery, "Credit note|" + top, "?"},
+               {delivery, "Titel: Kim|ISBN: #|Menge: 3|Titel: Oden|ISBN: @|Menge: 2", "3 2"},
+               {delivery, "Qty: 3|ISBN: #|Qty: 2|ISBN: @", "? ?"},
+               {delivery, "Carton,ISBN,Qty|1,#,2|1,@,1|2,#,3", "5 1"},
+               {delivery, "ISBN,Title,Qty|#,Kim,2|,by R. Kipling,|,Paperback,|@,Odes,3", "2 3"}});
 }
 
 TEST_CASE("an invoice may have its ISBNs among other codes or in a text", "[import]") {
