@@ -193,6 +193,32 @@ TEST_CASE("a sale is whole or missing, whenever a process dies", "[api][sales]")
                        70 * sales, 1000 * sales));
 }
 
+TEST_CASE_METHOD(Clerk, "an owed return is no refund yet, and its tax leaves the methods that will repay it",
+                 "[api][sales]") {
+    sell(R"({"lines": [{"item": 1, "quantity": 3}],
+             "payments": [{"method": "card", "amount": 1605}, {"method": "cash"}]})");
+    const auto rates = [&](const std::string& rows) {
+        shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=tax")
+            .expect(200, R"({"rows": )" + rows + "}");
+    };
+    const std::string owed = R"({"lines": [{"item": 1, "quantity": 1}], "refund": "later"})";
+    post("returns", R"({"lines": [{"item": 1, "quantity": 1}], "refund": 1070})").expect(201);
+    post("returns", owed).expect(201);
+    rates(
+        R"([{"rate": "none", "takings": 1070, "refunds": 0}, {"takings": 2140, "refunds": 1070, "tax": 70}])");
+    drawer(R"([{"method": "card", "refunds": 0, "tax": 70}, {"method": "cash", "refunds": 1070, "tax": 0}])");
+
+    post("undo").expect(200);
+    rates(R"([{"rate": "7", "takings": 3210, "refunds": 1070, "tax": 140}])");
+    drawer(R"([{"method": "card", "tax": 105}, {"method": "cash", "tax": 35}])");
+
+    post("returns", owed).expect(201);
+    post("returns", owed).expect(201);
+    post("returns", R"({"lines": [], "refund": 2140})").expect(201);
+    drawer(
+        R"([{"method": "card", "refunds": 1605, "tax": 0}, {"method": "cash", "refunds": 1605, "tax": 0}])");
+}
+
 TEST_CASE_METHOD(Clerk, "tax on top is added to the lowered price", "[api][sales]") {
     set(R"({"prices": "without-tax", "taxes": [{"class": "books", "rate": "6.25"}]})");
     sell(R"({"lines": [{"item": 1, "cost": 1800}], "discount": {"percent": "10"}})",
