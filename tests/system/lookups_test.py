@@ -1,5 +1,6 @@
 """POST /v1/book-lookups against a stand-in for Open Library, also one that misbehaves."""
 import re
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -40,6 +41,7 @@ class Lookups(unittest.TestCase):
                                                       authors=[{'author': {'key': '/authors/OL1A'}}]),
                            '/authors/OL1A.json': record(type={'key': '/type/redirect'}, location='/authors/OL2A'),
                            '/authors/OL2A.json': record(name='A. Writer')}
+        began = time.monotonic()    # the first request may reach the source late
         found = self.look_up('978-6-00-000001-1').json()
         self.assertEqual(picture(120, 180, number), self.shop.get('/' + found.pop('cover')).body)
         self.assertEqual({'title': '<b>Tides</b>', 'authors': ['A. Writer'], 'publisher': 'Quay',
@@ -47,11 +49,17 @@ class Lookups(unittest.TestCase):
         self.assertEqual(books, self.shop.get('/v1/books').json())
         self.assertEqual({'bookstored (Harbour Books; https://books.example)'}, {one[2] for one in source.asked})
         times = [at for at, path, _ in source.asked if re.match('/(isbn|works|authors)/', path)]
-        self.assertGreater(times[3] - times[0], 2, 'four records need three pauses')
+        self.assertGreater(times[3] - began, 2.99, 'four records need three pauses')
 
     def test_unknown_and_wrong_isbns(self) -> None:
         self.assertEqual([404, 400], [self.look_up(isbn).status for isbn in (ISBN, '9786000000012')])
         self.assertEqual([EDITION], [one[1] for one in self.source.asked])
+
+    def test_a_record_with_only_other_isbns_is_another_book(self) -> None:
+        self.source.add(ISBN, 'Tides', isbn_13=['9781000000016'])
+        self.assertEqual(404, self.look_up().status)
+        self.source.add(ISBN, 'Tides', isbn_13=['9781000000016'], isbn_10=[None, '6-00-000001-4'])
+        self.assertEqual('Tides', self.look_up().json()['title'])
 
     def test_a_part_that_fails_leaves_the_rest(self) -> None:
         source = self.source

@@ -81,6 +81,9 @@ std::optional<SourceRecord> read_source_record(std::string_view json) {
     for (const boost::json::value& author : each("authors"))
         if (std::string key = source_key(author, "/authors/"); !key.empty())
             found.author_keys.push_back(std::move(key));
+    for (const char* name : {"isbn_13", "isbn_10"})
+        for (const boost::json::value& code : each(name))
+            if (auto isbn = shop::parse_isbn(source_text(code))) found.isbns.push_back(std::move(*isbn));
     for (const boost::json::value& work : each("works"))
         if (found.work_key.empty()) found.work_key = source_key(work, "/works/");
     for (const boost::json::value& cover : each("covers")) // -1 and null stand for removed ones

@@ -163,6 +163,10 @@ Handling BookLookups::look_up(http::Request& request, WantedIsbn wanted) {
                                      "The source of book data takes no more requests now; try again later.");
     std::string key = "/isbn/" + *isbn;
     CO_TRY(edition, co_await read_record(key, request.deadline));
+    // A record without a valid ISBN contradicts nothing.
+    if (!edition.isbns.empty() && std::ranges::count(edition.isbns, *isbn) == 0)
+        co_return http::problem(404, "The source of book data answers with a book that has another ISBN.",
+                                "unknown-isbn");
     if (edition.cover_id != 0) key = "/id/" + std::to_string(edition.cover_id);
     key.insert(0, "/b");
     if (!context_.config.covers_url.empty()) co_await add_cover(edition.book, key, request.deadline);
