@@ -333,6 +333,18 @@ TEST_CASE("of two owners who remove each other at once, one stays", "[api][staff
     CHECK((shop.wait(first).status() == 204) != (shop.wait(second).status() == 204));
 }
 
+TEST_CASE("an employee reads only the report for today's drawer", "[api][staff]") {
+    Shop shop({.settings = with_office});
+    const Client clerk = device_of(shop, "clerk"), owner = device_of(shop, "ann", "owner");
+    clerk.get("/v1/reports/sales?from=2026-01-31&to=2026-01-31&by=method").expect(200);
+    for (const std::string query :
+         {"from=2026-01-31&to=2026-01-31&by=book", "from=2026-01-30&to=2026-01-31&by=method",
+          "from=2026-01-31&to=2026-02-01&by=method"}) {
+        clerk.get("/v1/reports/sales?" + query).expect(403);
+        owner.get("/v1/reports/sales?" + query).expect(200);
+    }
+}
+
 TEST_CASE("an employee works under a name, also on routes that are open to all", "[api][staff]") {
     Shop shop({.settings = with_office});
     const Client packer = device_of(shop, "Jörg M").in_public();

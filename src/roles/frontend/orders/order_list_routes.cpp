@@ -130,7 +130,7 @@ struct PendingReport {
     ReportRequest request;
     base::TimePoint deadline;
     http::Responder responder;
-    bool client_left = false;
+    bool by_owner = false, client_left = false;
 };
 
 Handling compile_report(const RouteContext& context, const PendingReport& pending) {
@@ -139,6 +139,11 @@ Handling compile_report(const RouteContext& context, const PendingReport& pendin
         return std::min(pending.deadline, node.scheduler.now() + node.config.http.request_time);
     };
     const auto view = co_await context.settings.read_or_last();
+    // Any employee may count the drawer.
+    const auto today = base::parse_day(base::local_day(node.scheduler.wall_now(), view->settings.time_zone));
+    if (const ReportRequest& asked = pending.request;
+        !pending.by_owner && (asked.by != "method" || asked.first != today || asked.last != today))
+        co_return http::owners_only();
     CO_CHECK(co_await context.levels.require(for_owners.level, call_deadline()));
 
     SalesSum sum;
@@ -172,10 +177,11 @@ boost::asio::awaitable<void> send_report(const RouteContext& context,
     std::move(pending->responder).send(std::move(reply));
 }
 
-void start_report(const RouteContext& context, http::Request&, http::Responder responder,
+void start_report(const RouteContext& context, http::Request& request, http::Responder responder,
                   ReportRequest wanted) {
+    const bool by_owner = http::is_owner(context.config.credentials, request);
     const auto pending = std::make_shared<PendingReport>(PendingReport{
-        std::move(wanted), context.node.scheduler.now() + report_time_max, std::move(responder)});
+        std::move(wanted), context.node.scheduler.now() + report_time_max, std::move(responder), by_owner});
     const auto on_close = [weak = std::weak_ptr(pending)] {
         if (const auto report = weak.lock()) report->client_left = true;
     };
@@ -226,7 +232,7 @@ void order_list_routes(Routes& routes, const RouteContext& context) {
     route(get, "/v1/overdue", for_staff, &answer_overdue);
     route(get, "/v1/ledger", for_owners, &answer_ledger);
     route(get, "/v1/invoices", {.access = http::Access::owner, .level = 11}, &answer_invoices);
-    route(get, "/v1/reports/sales", {http::Access::owner}, &start_report);
+    route(get, "/v1/reports/sales", {http::Access::administrator}, &start_report);
 }
 
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
