@@ -249,6 +249,31 @@ class Sales(AtTheCounter):
         self.confirm('The sale is voided.')
         self.assertEqual(('cancelled', 9), (self.newest()['status'], self.stock(item)))
 
+    def test_a_refused_sale_stays_apart_from_the_next_one(self) -> None:
+        office, held, item = self.office, Held(), self.add('Repriced', isbn=isbn(32))
+        self.addCleanup(held.release)
+        self.add('Next', 500, isbn=isbn(33))
+        self.open_counter()
+        office.scan(isbn(32))
+        office.fill(discount='0.70\n')
+        self.total('€10.00')
+        self.ask('PATCH', f'/v1/books/{item}', {'cost': 1270})
+        self.proxy.faults['POST'].append(held)
+        self.keys(F8)
+        self.assertTrue(held.arrived.wait(TIMEOUT_S))
+        office.scan(isbn(33))
+        office.wait_lines([('Next', 1)])
+        held.release()
+        office.find('.notice', 'Another sale is not finished: Repriced')
+        self.total('€5.00')
+        self.look('counter-refused')
+        for total in '€12.00', '€5.00':
+            office.click('.notice button', 'Switch to that sale')
+            self.total(total)
+            self.keys(F8)
+            office.find('.notice', f'Sold for {total}')
+        self.assertEqual([], office.all('.notice button'))
+
     def test_a_return_of_a_split_sale_asks_how_the_money_goes_back(self) -> None:
         office, item = self.office, self.add('Shirley')
         payments = [{'method': 'card', 'amount': 500}, {'method': 'cash'}]
@@ -473,8 +498,7 @@ class Faults(AtTheCounter):
         self.assertEqual('Cash €42.80 €0.00 €42.80', ' '.join(office.find('.day-takings tbody tr').text.split()))
         self.look('today-takings')
         self.join('Bob', 'staff')
-        office.find('.tiles')
-        self.assertEqual([], office.all('.day-takings'))
+        office.find('.day-takings', '€42.80')
 
 
 class BeforeTheUpgrade(AtTheCounter):

@@ -6,7 +6,7 @@ import {is_collected} from '../common/order';
 import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
 import {price} from '../common/settings';
-import {CounterField, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form} from './counter_paying';
+import {CounterField, ParkedSale, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form} from './counter_paying';
 import {is_embargoed} from './fields';
 import {GoodsButtons, NewGoods, useButtons} from './goods';
 import {count_text, parse_price, price_text} from './numbers';
@@ -121,6 +121,7 @@ function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {sh
                 <ScannedBooks list={list} details={details} adding={line => <NewGoods line={line} classes={tax_classes} />} />
                 {known.length > 0 && is_typed && !known.some(({book}) => is_short(book)) && <Trouble {...priced} />}
                 <Receipt has_next={!is_empty} is_priced={priced.current} />
+                <ParkedSale />
                 <ClearButton list={list} />
                 <GoodsButtons buttons={buttons} classes={tax_classes} />
                 <ReturnField />

@@ -11,7 +11,7 @@ import {ended} from './actions';
 import {parse_price, price_text, split_scan} from './numbers';
 import {OrderProblem, method_label, sum} from './order_parts';
 import {Field, focus_scanner} from './parts';
-import {Line, Tender, scan_lists} from './scans';
+import {Line, Tender, book_of, scan_lists} from './scans';
 import {Key, Outcome, make, new_key} from './session';
 import {t} from './texts';
 
@@ -71,10 +71,10 @@ async function finish(sale: Sale, sent_before: boolean) {
     const outcome = await make<Order>({method: 'POST', path: 'v1/sales', body: sale.body}, sale.key, 'order', sent_before);
     is_sending = false;
     if (pending.value?.key.key === sale.key.key) pending.value = null;
-    const {sent, key} = list.state.value;
+    const {sent, key, parked = []} = list.state.value;
     if (sent && key?.key === sale.key.key) { // else the sale is another tab's
-        if (outcome.problem) list.change({lines: [...list.lines, ...sent.lines], form: sent.form, tenders: sent.tenders});
-        list.change({sent: undefined, key: outcome.problem && outcome.open_key});
+        const refused = outcome.problem && {lines: sent.lines, form: sent.form, tenders: sent.tenders, key: outcome.open_key};
+        list.change({sent: undefined, key: undefined, ...refused && list.lines.length > 0 ? {parked: [...parked, refused]} : refused});
     }
     latest.value = outcome;
     ++ended.value;
@@ -91,6 +91,25 @@ function send(body: object) {
     const {lines, form, tenders, key: open_key} = list.state.value, key = open_key ?? new_key();
     list.change({lines: [], form: undefined, tenders: undefined, sent: {lines, note: '', form, tenders, body}, key}); // further scans belong to the next customer
     void finish({body, key}, open_key !== undefined);
+}
+
+/** A sale that is refused after the next customer's first scan waits here. The button exchanges it for the one in the list. */
+export function ParkedSale() {
+    const [first, ...others] = list.state.use().parked ?? [];
+    if (!first) return null;
+    const exchange = () => {
+        const {lines, form, tenders, key, sent} = list.state.value;
+        if (sent) return; // its answer needs the key
+        list.change({lines: first.lines, form: first.form, tenders: first.tenders, key: first.key, parked: lines.length > 0 ? [...others, {lines, form, tenders, key}] : others});
+        list.resume();
+        focus_scanner();
+    };
+    return (
+        <Notice kind="warn">
+            <p>{words.parked(first.lines.map(line => book_of(line)?.title ?? line.code).join(', '))}</p>
+            <button type="button" class="button" onClick={exchange}>{words.show_parked}</button>
+        </Notice>
+    );
 }
 
 /** The latest sale. `has_next`: the list has the next customer's books. `is_priced`: the stock has them. */

@@ -28,6 +28,7 @@ const Icon = ({path}: {path: string}) => <svg viewBox="0 0 24 24" aria-hidden="t
 function leave() {
     scan_lists.order.clear();
     scan_lists.counter.clear();
+    scan_lists.counter.change({parked: undefined});
     sign_out();
 }
 

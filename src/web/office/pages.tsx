@@ -41,7 +41,7 @@ function Rare({page}: {page: (pages: RarePages) => preact.JSX.Element}) {
 const rare = (page: (pages: RarePages) => preact.JSX.Element) => <Rare page={page} />;
 
 function show_today({shop, is_owner, person}: Visit) {
-    return <TodayPage shop={shop} is_owner={is_owner}>{is_owner && <><Health />{person && <LockOutWarning name={person} />}<Guide /></>}</TodayPage>;
+    return <TodayPage shop={shop}>{is_owner && <><Health />{person && <LockOutWarning name={person} />}<Guide /></>}</TodayPage>;
 }
 
 function show_orders({query, shop}: Visit) {

@@ -33,6 +33,8 @@ interface State {
     key?: Key;
     /** These lines were sent and have no answer yet. Further scans go to `lines`. */
     sent?: {lines: Line[]; note: string; takes?: boolean; body?: object} & Pick<State, 'form' | 'tenders'>;
+    /** The unfinished sales of other customers. */
+    parked?: Pick<State, 'lines' | 'form' | 'tenders' | 'key'>[];
 }
 
 /** The shop's limits for one request. */

@@ -65,7 +65,7 @@ function LateBooks({orders}: {orders: Order[]}) {
     );
 }
 
-/** For counting the drawer. Only owners may read reports. */
+/** For counting the drawer. All employees may read this one report. */
 function Tenders() {
     const path = `v1/reports/sales?${new URLSearchParams({from: today(), to: today(), by: 'method'})}`;
     const answer = useFresh(`${path} ${useTicks()}`, async options => await unless_upgrading(staff_request<{rows: ({method: string} & SalesFigures)[]}>(path, options)) ?? {rows: []});
@@ -106,7 +106,7 @@ function Work({shop}: {shop: Shop}) {
 }
 
 /** `children` are the owner's notices. They also show while `shop` is unknown: the findings then say why. */
-export function TodayPage({shop, is_owner, children}: {shop?: Shop; is_owner: boolean; children: ComponentChildren}) {
+export function TodayPage({shop, children}: {shop?: Shop; children: ComponentChildren}) {
     return (
         <div class="today">
             <PageHead title={words.title} hint={shop && date_text(new Date().toISOString())}>{shop && <OrderSearch words="" shop={shop} />}</PageHead>
@@ -114,7 +114,7 @@ export function TodayPage({shop, is_owner, children}: {shop?: Shop; is_owner: bo
                 {children}
                 {shop?.checkout && <><OverdueOrders /><Attention shop={shop} /></>}
                 {shop && <Work shop={shop} />}
-                {shop && is_owner && <Tenders />}
+                {shop && <Tenders />}
             </div>
         </div>
     );
