@@ -92,7 +92,11 @@ class Safeguards(unittest.TestCase):
         """A busy computer lets the reader's lease run out, which empties its cache. So does a restart."""
         self.begin('A stale read', '10')
         self.steps(2)
+        # A command returns before its effect, and a frontend that drains still answers from its cache.
+        self.demo.do('kill frontend-1')
+        self.demo.wait(lambda processes, _: not processes['frontend-1']['running'], 'the end of the reader')
         self.demo.do('restart frontend-1')
+        self.demo.wait(lambda processes, _: processes['frontend-1']['ready'], 'the new reader')
         self.assertRegex(self.steps(1), '^3 of 5.* shows 10 in stock, from its cache')
         self.browser.find('.repeated', 'has repeated its steps')
 
