@@ -183,14 +183,21 @@ class Checkout(unittest.TestCase):
         self.addCleanup(held.release)
         self.browser.find(BUTTON, 'pay €33.40')
         self.proxy.keys.clear()
-        self.proxy.faults['POST'].append(lost)      # forces a repetition, whichever frontend gets this attempt
+
+        def withheld(forward):
+            answer = forward()
+            if answer[0] < 300:
+                held(lambda: answer)
+            return page(502)(forward)
+        # No attempt succeeds before the second mishap is over. The page would leave for Stripe during its reload.
+        self.proxy.faults['POST'].extend([lost] + [withheld] * 1000)
         with self.paused('order'):
             self.browser.click(BUTTON)
             wait_until(lambda: any(self.proxy.keys), what='the first attempt')
-            self.proxy.faults['POST'].append(lambda forward: page(502)(held(forward)))
             mishap()
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
         mishap()
+        self.proxy.faults.clear()
         held.release()
 
     def from_cart_to_refund(self, payment, step):
