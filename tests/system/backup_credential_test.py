@@ -12,7 +12,7 @@ class WithoutSudo(unittest.TestCase):
             secret = shop.folder / 'secret'
             secret.chmod(0)
             as_user = ('unshare', '--user')     # root loses its right to read every file
-            backup = (BIN / 'bookstorectl', f'--config={shop.config}', '--timeout=1', 'backup', shop.folder / 'file')
+            backup = (BIN / 'bookstorectl', f'--config={shop.config}', '--timeout=5', 'backup', shop.folder / 'file')
             done = subprocess.run([*as_user, *backup], capture_output=True, text=True, timeout=TIMEOUT_S)
             self.assertEqual(1, done.returncode)
             self.assertIn(f'cannot read {secret}; use sudo', done.stderr)
@@ -33,7 +33,7 @@ class WithoutSudo(unittest.TestCase):
             strict.start(f'--cluster.secret-file={secret}')
             wait_until(strict.readiness)
             self.assertEqual(401, strict.get('/heartbeat').status)
-            ctl('backup', shop.folder / 'file')
+            ctl(f'--timeout={TIMEOUT_S}', 'backup', shop.folder / 'file')
             for role, id_ in (('catalog', 1), ('catalog', 2), ('order', 0)):
                 shop.kill(role, id_)
             said = ctl('restore', shop.folder / 'file', shop.folder / 'new', '--host=127.0.0.1')

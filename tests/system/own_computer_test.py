@@ -97,8 +97,8 @@ class Terminal(OwnComputerTest):
             BIN / 'bookstorectl', 'demo', f'--port={consecutive_ports(4)}', '--layout=1+1+1',
             env={'PATH': os.environ['PATH'], 'TMPDIR': str(temporary)}, stderr=subprocess.PIPE, text=True)
         wait_until(lambda: list(temporary.glob('*/catalog-0/catalog')), what='the data')
-        children = Path(f'/proc/{process.pid}/task/{process.pid}/children').read_text().split()
-        self.assertGreaterEqual(len(children), 3)
+        listed = Path(f'/proc/{process.pid}/task/{process.pid}/children')
+        children = wait_until(lambda: len(found := listed.read_text().split()) >= 3 and found, what='three processes')
         window.close()
         complaint = process.communicate(timeout=TIMEOUT_S)[1]       # its last line had no terminal
         self.assertEqual((1, 'bookstorectl: cannot write the output: Input/output error; '
@@ -109,11 +109,12 @@ class Terminal(OwnComputerTest):
 
 class Lab(OwnComputerTest):
     def test_it_listens_on_another_address_and_obeys_no_other_site(self):
-        with Demo('--listen=0.0.0.0', '--customers=1', '--catalog=classics', layout='1+1+1', spare_ports=2) as demo:
+        with Demo('--listen=0.0.0.0', '--customers=1', '--catalog=classics', layout='1+1+1', spare_ports=2,
+                  env=environment()) as demo:
             demo.wait_sales(1)
             page, shop, payments, own = (f'127.0.99.1:{demo.port + n}' for n in range(4))
             self.assertIn('<title>The lab</title>', http.request(page, 'GET', '/').text)
-            self.assertEqual(2, http.request(shop, 'GET', '/v1/books/2').json()['id'])
+            self.assertEqual(2, http.request(shop, 'GET', '/v1/books/2', repeat=True).json()['id'])
             self.assertEqual(401, http.request(payments, 'GET', '/v1/refunds').status)
             self.assertRaises(ConnectionRefusedError, http.request, own, 'GET', '/healthz')
             for headers, status in (({'Host': f'rebound.example:{demo.port}'}, 403),

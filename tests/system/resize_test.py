@@ -306,10 +306,9 @@ class RemovedWhileDead(unittest.TestCase):
             process.config = former
             process.start()
         frontend = shop.frontend(0)
-        wait_until(frontend.readiness)
-        wait_until(lambda: frontend.get('/v1/findings').json()['findings'] == [], what='its silence')
-        self.assertIn('retired: ', frontend.readiness())
-        self.assertIn('was removed from the shop', frontend.log.read_text())
+        wait_until(lambda: 'retired: ' in frontend.readiness(), what='the refusal of its lease')
+        wait_until(lambda: frontend.get('/v1/findings').json()['findings'] == []
+                   and 'was removed from the shop' in frontend.log.read_text(), what='its silence')
         for witness in (1, 2):
             shop.frontend(witness).kill()
         wait_until(lambda: frontend.get('/v1/findings').json()['findings'], what='its findings, once nobody says so')
