@@ -20,13 +20,15 @@ constexpr double restarts_min = 5; ///< an upgrade or a change to TLS needs fewe
 constexpr double start_time_max = 10;
 constexpr double failed_sales_min = 4;
 
-/// The frontends that see `process` in `state`.
-std::string seen_by(const Facts& facts, const Process& process, std::string_view state) {
+/// The frontends that see `process` in `state`. A cut link has its own finding.
+std::string seen_by(const Facts& facts, const Process& process, std::string_view state,
+                    const BadLinks& links) {
     const std::string address = net::to_string(process.endpoint);
     std::string names;
     for (const Process& frontend : facts.processes)
         for (const json::value& replica : list(frontend.status, "replicas"))
-            if (text(replica, "address") == address && text(replica, "state") == state)
+            if (text(replica, "address") == address && text(replica, "state") == state &&
+                !links.cut.contains(std::minmax(frontend.endpoint.host, process.endpoint.host)))
                 names += (names.empty() ? "" : ", ") + frontend.name;
     return names;
 }
@@ -51,12 +53,30 @@ std::optional<Finding> failed_handshake(const Process& process, bool reachable) 
     return finding;
 }
 
-/// `is_distant`: it answers probes over a bad link, so it runs, and that link explains its time-outs.
-std::optional<Finding> state_of(const Facts& facts, const Process& process, bool is_distant) {
+/// An isolated host cannot tell whether the others are down, so it must not advise replacing them.
+std::string remedy_for_silence(const Facts& facts, const Process& process, const BadLinks& links) {
+    std::string start = "on its host, systemctl start " + unit_of(process);
+    if (net::is_loopback(process.endpoint)) return start;
+    for (const std::string& host : links.isolated) {
+        const auto answers_elsewhere = [&](const Process& one) {
+            return one.failure.empty() && one.endpoint.host != host;
+        };
+        if (host != process.endpoint.host && std::ranges::none_of(facts.processes, answers_elsewhere))
+            return (host + " reaches no other host, so check its network first; otherwise, ").append(start);
+    }
+    return start + "; if it runs, open TCP port " + std::to_string(process.endpoint.port) +
+           " in the firewall; if the host is lost or reinstalled, bookstorectl host replace " +
+           process.endpoint.host + " [NEW] --run";
+}
+
+std::optional<Finding> state_of(const Facts& facts, const Process& process, const BadLinks& links) {
     using enum Severity;
+    // It answers probes over a bad link, so it runs, and that link explains its time-outs.
+    const bool is_distant = links.distant.contains(process.name);
     const std::string where = place_of(process),
                       log = "on its host, journalctl -u " + unit_of(process) + " says more";
-    const std::string reachable = seen_by(facts, process, "up"), down = seen_by(facts, process, "down");
+    const std::string reachable = seen_by(facts, process, "up", links),
+                      down = seen_by(facts, process, "down", links);
     const std::string repair_link =
         "check the network and the firewall between their hosts, and that both have the same secret-file";
     if (auto finding = failed_handshake(process, !reachable.empty())) return finding;
@@ -71,13 +91,7 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process, bool
                        "run this command on a host of the shop that reaches it"};
     if (!process.failure.empty())
         return Finding{"replica-down", error, where, "does not answer: " + process.failure,
-                       "on its host, systemctl start " + unit_of(process) +
-                           (net::is_loopback(process.endpoint)
-                                ? ""
-                                : "; if it runs, open TCP port " + std::to_string(process.endpoint.port) +
-                                      " in the firewall; if the host is lost or reinstalled, bookstorectl "
-                                      "host replace " +
-                                      process.endpoint.host + " [NEW] --run")};
+                       remedy_for_silence(facts, process, links)};
     // A frontend sees a process only at its next heartbeat.
     if (!down.empty() && !is_distant &&
         facts.now + process.ahead - total(process, "process_start_time_seconds") > start_time_max)
@@ -225,13 +239,12 @@ void check_roster(const Facts& facts, std::string_view group, Check& check) {
 } // namespace
 
 void check_processes(const Facts& facts, Check& check) {
-    const std::set<std::string> distant = behind_bad_links(facts);
+    const BadLinks links = find_bad_links(facts);
     for (const Process& process : facts.processes) {
-        if (auto finding = state_of(facts, process, distant.contains(process.name)))
-            check.findings.push_back(std::move(*finding));
+        if (auto finding = state_of(facts, process, links)) check.findings.push_back(std::move(*finding));
         check_recent_failures(facts, process, check);
     }
-    check_workarounds(facts, !distant.empty(), check);
+    check_workarounds(facts, !links.distant.empty(), check);
     const bool all_answer = std::ranges::all_of(facts.processes, &std::string::empty, &Process::failure);
     check.summary = all_answer ? "all " + std::to_string(facts.processes.size()) + " are ready"
                                : "some answer too late; see the links";

@@ -20,11 +20,12 @@ void check_trusted_time(const Facts& facts, Check& check) {
     const double pause = highest(facts, "bookstored_deadline_pause_seconds"),
                  orders = highest(facts, "bookstored_overdue_orders"),
                  customers = highest(facts, "bookstored_overdue_customers");
-    const std::set<std::string> distant = behind_bad_links(facts); // they hear the other clocks too late
+    const BadLinks links = find_bad_links(facts); // behind them, the other clocks are heard late or never
     std::string doubting;
     for (const Process& process : facts.processes)
         for (const Sample& sample : samples_of(process, "bookstored_clock_majority"))
-            if (sample.value == 0 && !distant.contains(process.name))
+            if (sample.value == 0 && !links.distant.contains(process.name) &&
+                !links.isolated.contains(process.endpoint.host))
                 doubting += (doubting.empty() ? "" : ", ") + process.name;
     if (!doubting.empty())
         check.warning("clocks-disagree", doubting,

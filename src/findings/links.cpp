@@ -83,6 +83,16 @@ std::string singled_out(const HostLinks& links, const HostLinks::key_type& ends)
     return is_alike(ends.first) ? ends.first : ends.second;
 }
 
+bool is_isolated(const HostLinks& links, const std::string& host) {
+    unsigned silent = 0;
+    for (const auto& [hosts, link] : links) {
+        if (hosts.first != host && hosts.second != host) continue;
+        if (!link.round_trips.empty()) return false;
+        ++silent;
+    }
+    return silent > 1;
+}
+
 } // namespace
 
 void check_links(const Facts& facts, Check& check) {
@@ -106,17 +116,20 @@ void check_links(const Facts& facts, Check& check) {
     }
 }
 
-std::set<std::string> behind_bad_links(const Facts& facts) {
-    std::set<std::string> names;
+BadLinks find_bad_links(const Facts& facts) {
+    BadLinks bad;
     const HostLinks links = judge_links(facts);
     for (const auto& [hosts, link] : links) {
+        for (const std::string& end : {hosts.first, hosts.second})
+            if (is_isolated(links, end)) bad.isolated.insert(end);
         if (link.code.empty()) continue;
+        if (link.code == "network-cut") bad.cut.insert(hosts);
         const std::string host = singled_out(links, hosts);
         for (const Process& process : facts.processes)
             if (link.processes.contains(process.name) && (host.empty() || process.endpoint.host == host))
-                names.insert(process.name);
+                bad.distant.insert(process.name);
     }
-    return names;
+    return bad;
 }
 
 boost::json::array links_to_json(const Facts& facts) {

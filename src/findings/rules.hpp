@@ -17,8 +17,13 @@ Rules check_entrance, check_time_zone;
 Rules check_limits;
 Rules check_links;
 
-/// The processes at the ends of a link that is slow or loses packets. That link explains their time-outs.
-std::set<std::string> behind_bad_links(const Facts& facts);
+/// The links that explain what would otherwise look like faults of processes or clocks.
+struct BadLinks {
+    std::set<std::string> distant; ///< the processes at the ends of a link that is slow or loses packets
+    std::set<std::pair<std::string, std::string>> cut; ///< between hosts that run; the lesser host first
+    std::set<std::string> isolated;                    ///< hosts with several links, none of which answers
+};
+BadLinks find_bad_links(const Facts& facts);
 
 /// By the frontends' requests to their own proxies.
 Effect effect_of_entrance(const Facts& facts);

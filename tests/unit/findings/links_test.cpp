@@ -73,6 +73,28 @@ TEST_CASE("a link without answers is cut only if both of its hosts run", "[findi
     CHECK(codes(facts) == Texts(3, "replica-down"));
 }
 
+TEST_CASE("an isolated host is not blamed on clocks or on healthy processes", "[findings][links]") {
+    Facts facts = with({2, 1}, {"ac", "bc"});
+    facts.processes[2].samples.push_back({"bookstored_clock_majority", {}, 0});
+    facts.processes[8].status = boost::json::object{
+        {"replicas", boost::json::array{boost::json::object{{"address", "a:8"}, {"state", "down"}}}}};
+    CHECK(places(facts) == Texts{"network-cut host c"});
+
+    SECTION("a fault between the other hosts is still reported") {
+        facts.processes[7].status = facts.processes[8].status;
+        CHECK(examine(facts).at(0).findings.at(0).problem == "cannot be reached by frontend-1");
+    }
+    SECTION("from that host, the others seem to be down") {
+        for (Process& process : facts.processes) {
+            if (process.endpoint.host == "c") continue;
+            process.failure = "timed out";
+            process.samples.clear();
+        }
+        CHECK(std::ranges::count(codes(facts), "clocks-disagree") == 0);
+        CHECK_THAT(examine(facts).at(0).findings.at(0).remedy, Catch::StartsWith("c reaches no other host"));
+    }
+}
+
 TEST_CASE("distance and busy processes are no fault of the network", "[findings][links]") {
     CHECK(places(with({0.09}, {"ac", "bc"})).empty());
     CHECK(places(with({0.2}, {"ab", "ac", "bc"})).empty());
