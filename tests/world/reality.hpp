@@ -104,7 +104,10 @@ struct Customer {
             all += worth(pile);
         return all;
     }
-    double bill() const { return is_forgiven ? std::min(worth(), static_cast<double>(spent())) : worth(); }
+    /// A write-off forgives only money that has never come. A lost dispute does not add to it.
+    double bill() const {
+        return is_forgiven ? std::min(worth(), static_cast<double>(spent() + loss())) : worth();
+    }
     /// The shop has delivered the books, and the bank has taken the money back.
     std::int64_t loss() const { return status == "cancelled" ? 0 : charged_back; }
     double debt() const { return bill() - static_cast<double>(spent() + loss()); }

@@ -112,6 +112,20 @@ TEST_CASE("a part payment after a write-off does not settle the shipping", "[wor
     check_mended("order 1, balance: -4668 in the shop, but really -5000", plot, 12);
 }
 
+TEST_CASE("the shop owes nothing for a dispute that it loses after a write-off", "[world]") {
+    Stage stage = bookshop;
+    stage.reality.tax_on_top = true;
+    const auto plot = [](Story& story) {
+        story.order({1, 0, 0}, false, true);
+        story.ship(0);
+        REQUIRE(story.correct_tax_class(0, book));
+        REQUIRE(story.write_off(0));
+        REQUIRE(story.dispute(0, true));
+        CHECK(story.reality().customers[0].debt() == 0);
+    };
+    CHECK_THAT(disagreement_in(stage, plot), Catch::Equals(""));
+}
+
 TEST_CASE("a suggested refund leaves out the money that was kept for another copy", "[world]") {
     const auto plot = [](Story& story) {
         story.order({1, 1, 0});
