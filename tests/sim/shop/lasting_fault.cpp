@@ -47,6 +47,13 @@ bool loses_packets(LastingFault fault) {
     return fault == LastingFault::lost_packets || fault == LastingFault::lossy_link;
 }
 
+/// For the median checkout. A factor of 2 covers the loss of the quicker follower, and the scatter of about
+/// ten samples. A detour gives each message a second hop, which can add the usual time once more.
+int slowdown_max(LastingFault fault) {
+    using enum LastingFault;
+    return fault == cut_link || fault == slow_link || fault == small_mtu ? 3 : 2;
+}
+
 /// Half of the round trips are between `low_ms` and `high_ms`, where the shop's rules change.
 Lag draw_delay(base::Random& random, std::uint64_t low_ms, std::uint64_t high_ms) {
     const std::uint64_t mean_ms =
@@ -132,7 +139,7 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
             median_checkout(seen_.visits, frontend.id(), began + first_wait_max, schedule_.now());
         if (!usual || !now) continue;
         ++stats.compared_medians;
-        if (*now > 2 * *usual)
+        if (*now > slowdown_max(fault) * *usual)
             fail("a checkout at " + frontend.name() + " takes " + in_ms(*now) + " instead of " +
                  in_ms(*usual));
     }
