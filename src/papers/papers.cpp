@@ -318,7 +318,7 @@ outside::Letter letter_to_staff(const Shop& settings, const shop::Entry& entry,
     // Stripe writes small letters.
     values.emplace("currency", entry.currency.empty()
                                    ? settings.currency
-                                   : boost::to_upper_copy(entry.currency, std::locale::classic()));
+                                   : boost::to_upper_copy(entry.currency.text(), std::locale::classic()));
     return write_letter(settings, "mail_to_staff.txt", values);
 }
 

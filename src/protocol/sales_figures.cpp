@@ -112,7 +112,7 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
                  .item = by_book ? SalesPart::no_order : shop::ItemId{},
                  .figures = {.takings = adjusts ? 0 : amount, .refunds = adjusts ? -amount : 0},
                  .method = std::string(shop::money_method::stripe),
-                 .currency = entry.currency}};
+                 .currency = entry.currency.text()}};
     }
     // An undo counts where its step did. The step's refunds are undone in earlier entries.
     const std::string refunded_by =

@@ -188,11 +188,11 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     if (type == order_withdrawn) order.withdrawn_at = at;
     if (type == withdrawal_settled) order.withdrawal_settled_at = at;
     if (type == order_returned && order.withdrawn_at) order.returns_since_withdrawal += sign;
-    if (type == tracking_changed) order.tracking = forwards ? entry.tracking : booking.former;
+    if (type == tracking_changed) order.tracking = forwards ? entry.tracking.text() : booking.former;
     if (type == refund_pending || type == refund_succeeded)
         for (Refund& refund : order.refunds)
             if (refund.id == entry.refund_id) refund.pending = forwards == (type == refund_pending);
-    if (entry.disputed) set_dispute(order, *entry.disputed, forwards ? entry.dispute : booking.former);
+    if (entry.disputed) set_dispute(order, *entry.disputed, forwards ? entry.dispute.text() : booking.former);
     if (entry.tax_change) set_taxation(order, forwards ? entry.tax_change->to : entry.tax_change->from);
     if (entry.invoice)
         push_or_pop(order.invoices ? *order.invoices : order.invoices.emplace(), forwards, *entry.invoice);

@@ -6,9 +6,13 @@
 
 #include <span>
 
+#include <bookstore/record/boxed.hpp>
 #include <bookstore/shop/account.hpp>
 
 namespace bookstore::shop {
+
+using record::Boxed;
+using record::BoxedText;
 
 /// 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever used.
 enum class EntryNumber : std::uint64_t {};
@@ -86,7 +90,7 @@ struct CheckoutTerms {
 
 /// The copies of line `i` that a reservation or a new order has from the stock.
 inline std::int64_t taken_copies(const auto& made, std::size_t i) {
-    const std::optional<CheckoutTerms>& terms = made.checkout;
+    const Boxed<CheckoutTerms>& terms = made.checkout;
     if (!terms) return made.lines[i].quantity;
     const std::optional<SaleFacts>& sale = terms->sale;
     if (!sale || i >= sale->lines.size()) return made.lines[i].quantity;
@@ -107,16 +111,16 @@ struct Reservation {
     base::WallTime at{}, expires_at{};
     std::vector<SoldLine> lines;
     std::int64_t total = 0; ///< with shipping
-    std::optional<CheckoutTerms> checkout = {};
+    Boxed<CheckoutTerms> checkout = {};
     std::string status = {};      ///< a reservation_status
     std::string session = {};     ///< Stripe's Checkout Session. Once it is set, the customer can pay.
     std::string payment_url = {}; ///< of that session
     OrderNumber order{};
     EntryNumber closed{}; ///< the entry that ordered or released it
     base::WallTime closed_at{};
-    std::uint64_t request = 0;          ///< hash of the request
-    std::uint32_t client = 0;           ///< Quota::client, while it is open
-    std::optional<Taxation> taxed = {}; ///< see EntryDetails
+    std::uint64_t request = 0;  ///< hash of the request
+    std::uint32_t client = 0;   ///< Quota::client, while it is open
+    Boxed<Taxation> taxed = {}; ///< see EntryDetails
 
     static constexpr auto fields() {
         using R = Reservation;

@@ -250,7 +250,7 @@ struct EntryDetails {
     std::string by;                ///< the administrator
     std::vector<StockDelta> stock; ///< each item once
     /// After the change; absent when only its stock changed. Has the description only if that is new.
-    std::optional<Book> book;
+    Boxed<Book> book;
     std::vector<std::string> changed; ///< members of `book` or `settings`
     std::optional<EntryNumber> kept;  ///< of shop.restored: the entry before it
     std::string key;                  ///< idempotency key
@@ -259,35 +259,35 @@ struct EntryDetails {
     std::string reason;               ///< of a stock change, a release, a cancellation or a stray payment
     bool of_several = false;          ///< made by ChangeStock, which is answered with a list
     EntryNumber reservation{};        ///< its id
-    std::optional<CheckoutTerms> checkout;    ///< of a new order or reservation, and of a release
+    Boxed<CheckoutTerms> checkout;    ///< of a new order or reservation, and of a release
     std::optional<base::WallTime> expires_at; ///< of a new reservation, or of the time to pay an order
-    std::string session, payment_url;         ///< of checkout.opened
+    BoxedText session, payment_url;           ///< of checkout.opened
     std::string payment_id;                   ///< of every entry that moves money at Stripe
-    std::string currency;                     ///< of a stray payment
+    BoxedText currency;                       ///< of a stray payment
     /// The money that goes back; for refund.failed, that did not. With a `payment_id` and without a
     /// `refund_id`, Stripe has to be asked for it.
     std::int64_t refund = 0;
     std::string refund_id;              ///< Refund::id, for order.refunded and refund.failed
     std::vector<ReturnedLine> returned; ///< of order.returned
-    std::string tracking, dispute;
-    std::optional<Booking> booking;      ///< of every change to an order with an account
-    std::optional<Invoice> invoice;      ///< of invoice.issued
-    std::optional<TaxChange> tax_change; ///< of tax.changed
-    std::optional<Dispute> disputed;     ///< of order.disputed
+    BoxedText tracking, dispute;
+    Boxed<Booking> booking;      ///< of every change to an order with an account
+    Boxed<Invoice> invoice;      ///< of invoice.issued
+    Boxed<TaxChange> tax_change; ///< of tax.changed
+    Boxed<Dispute> disputed;     ///< of order.disputed
     // After the change. A shop.restored that follows a gap in the journal has these, too.
-    std::optional<Settings> settings;
-    std::optional<StaffEntry> staff;
-    std::optional<ImportMark> import;
-    std::optional<PageEntry> page;
-    std::optional<Adjustment> adjustment; ///< of order.adjusted
-    std::optional<Taxation> taxed;        ///< of a plain purchase or reservation in a shop with tax rates
-    std::optional<Count> count;           ///< of an entry that sets a stock
-    std::optional<QueueChange> queue;
-    std::optional<Shortfall> shortfall;
-    std::optional<StaffStep> step; ///< that the entry begins or undoes
-    std::optional<Undone> undone;
-    std::optional<FormerCounts> former_counts;
-    std::optional<SupplyChange> supply;
+    Boxed<Settings> settings;
+    Boxed<StaffEntry> staff;
+    Boxed<ImportMark> import;
+    Boxed<PageEntry> page;
+    Boxed<Adjustment> adjustment; ///< of order.adjusted
+    Boxed<Taxation> taxed;        ///< of a plain purchase or reservation in a shop with tax rates
+    Boxed<Count> count;           ///< of an entry that sets a stock
+    Boxed<QueueChange> queue;
+    Boxed<Shortfall> shortfall;
+    Boxed<StaffStep> step; ///< that the entry begins or undoes
+    Boxed<Undone> undone;
+    Boxed<FormerCounts> former_counts;
+    Boxed<SupplyChange> supply;
 
     static constexpr auto fields() {
         using E = EntryDetails;

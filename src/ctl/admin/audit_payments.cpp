@@ -28,7 +28,7 @@ void PaymentComparison::add(const shop::Entry& entry) {
     if (std::ranges::count(payment.uses, use) == 0) payment.uses.push_back(use);
     if (is_stray ? payment.shop.amount == 0 : entry.type == type::order_placed) {
         payment.shop.amount = entry.total.value_or(0);
-        payment.shop.currency = entry.checkout ? entry.checkout->currency : entry.currency;
+        payment.shop.currency = entry.checkout ? entry.checkout->currency : entry.currency.text();
     }
     payment.order = entry.order;
     const bool takes_back = entry.type == type::refund_failed || entry.type == type::refund_covered;

@@ -39,7 +39,7 @@ void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std:
                         (line == 0 ? "" : " in line " + std::to_string(line)) + " returned");
     if (entry.refund > 0) parts.push_back("refund " + amount(entry.refund, decimals));
     if (!entry.payment_id.empty()) parts.push_back(entry.payment_id);
-    if (!entry.tracking.empty()) parts.push_back("tracking \"" + entry.tracking + "\"");
+    if (!entry.tracking.empty()) parts.push_back("tracking \"" + entry.tracking.text() + "\"");
     if (entry.booking && !entry.booking->method.empty()) parts.push_back(entry.booking->method);
     if (const auto& one = entry.adjustment)
         parts.push_back((one->surplus > 0 ? "keeps " : "by ") + amount(one->amount + one->surplus, decimals));
@@ -49,13 +49,13 @@ void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std:
         parts.push_back(change->to.country == change->from.country && !change->to.classes.empty()
                             ? "rates " + boost::join(change->to.rates, " and ")
                             : "country " + change->to.country);
-    if (!entry.dispute.empty()) parts.push_back("dispute " + entry.dispute);
+    if (!entry.dispute.empty()) parts.push_back("dispute " + entry.dispute.text());
 }
 
 /// "41  2026-01-31 12:00:00 UTC  order.placed   order 12, total 4.00, item 7 -2"
 std::string show_entry(const shop::Entry& entry, int decimals, const Style& style) {
     constexpr std::size_t type_width = 13;
-    const std::string currency = boost::to_upper_copy(entry.currency); // of a payment without an order
+    const std::string currency = boost::to_upper_copy(entry.currency.text()); // of a payment without an order
     if (!currency.empty()) decimals = base::decimals_of(currency);
     std::vector<std::string> parts;
     if (entry.order != shop::OrderNumber{}) parts.push_back("order " + decimal(entry.order));

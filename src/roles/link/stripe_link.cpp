@@ -307,7 +307,7 @@ Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, std::optional<sh
     refund.id = std::to_string(number(entry.number));
     refund.payment_id = entry.payment_id;
     refund.entry = entry.number;
-    refund.currency = is_stray ? entry.currency : shop_.context().config.currency;
+    refund.currency = is_stray ? entry.currency.text() : shop_.context().config.currency;
     if (order && !order->currency.empty()) refund.currency = order->currency;
     refund.amount = entry.refund;
 

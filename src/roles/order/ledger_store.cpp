@@ -267,7 +267,7 @@ void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, con
                              .type = entry.type,
                              .order = entry.order,
                              .payment_id = entry.payment_id,
-                             .currency = after.currency.empty() ? entry.currency : after.currency,
+                             .currency = after.currency.empty() ? entry.currency.text() : after.currency,
                              .test = after.test.value_or(false)};
     for (shop::Posting& posting : shop::postings(before, entry, first))
         posted.postings.push_back({std::move(posting)});

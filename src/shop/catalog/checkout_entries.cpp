@@ -98,9 +98,10 @@ void enact_payment(Catalog& catalog, const Entry& entry) {
     if (entry.type == entry_type::payment_adjusted) return count_gone(catalog, entry, 1);
     const StrayPayment* known = catalog.holdings.payment(entry.payment_id);
     StrayPayment payment =
-        known != nullptr ? *known
-                         : StrayPayment{entry.number,   entry.at, entry.payment_id, entry.total.value_or(0),
-                                        entry.currency, "",       entry.reason};
+        known != nullptr
+            ? *known
+            : StrayPayment{entry.number,          entry.at, entry.payment_id, entry.total.value_or(0),
+                           entry.currency.text(), "",       entry.reason};
     payment.entry = entry.number;
     payment.status = stray_status::unmatched;
     if (entry.type == entry_type::payment_settled) payment.status = stray_status::settled;

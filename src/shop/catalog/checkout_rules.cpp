@@ -166,9 +166,9 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
         if (sale && pays_on_arrival && !is_free) sale->pay_seconds = wanted->seconds;
         if (is_free || pays_on_arrival) entry.expires_at.reset();
         catalog.client = wanted->quota.client;
-        entry.checkout = {wanted->method,       wanted->delivery, quote.shipping,
-                          std::move(quote.tax), wanted->currency, wanted->url,
-                          wanted->customer,     std::move(sale),  wanted->settings};
+        entry.checkout = CheckoutTerms{wanted->method,       wanted->delivery, quote.shipping,
+                                       std::move(quote.tax), wanted->currency, wanted->url,
+                                       wanted->customer,     std::move(sale),  wanted->settings};
         if (wanted->method == payment_method::later || is_free) {
             if (waits && wanted->quota.client_max > 0 && catalog.rules_level() >= 12)
                 count_waiting_order(catalog, wanted->quota.client, entry.at);

@@ -134,7 +134,7 @@ CatalogOutcome OrderDecision::note_dispute(const std::string& status, const std:
         if (dispute->amount > order_.total + amount_max - (is_new ? order_.charged_back() : 0))
             return Refused{Reason::too_many_records};
         former = is_new ? "" : known->status;
-        made.disputed = {dispute->id, status, dispute->amount};
+        made.disputed = Dispute{dispute->id, status, dispute->amount};
     }
     if (status == former || (is_closed_dispute(former) && !is_closed_dispute(status))) return done();
     return commit(std::move(made), {.former = std::move(former)});

@@ -189,8 +189,8 @@ std::int64_t wrapping_sum(std::int64_t a, std::int64_t b, bool subtract = false)
 
 struct OrderState::Impl {
     OrderOutcome apply(const FollowJournal& command) {
-        std::vector<StoredEntry>& entries = followed;
-        entries.clear();
+        std::vector<StoredEntry> entries;
+        entries.reserve(std::min(command.page.entries.size(), JournalPage::entries_max));
         Cursor end = command.page.after;
         for (const std::string& bytes : command.page.entries) {
             auto& [entry, hash] = entries.emplace_back();
@@ -210,7 +210,6 @@ struct OrderState::Impl {
             complete(stored.entry, command.at);
             store(stored);
         }
-        entries.clear(); // while they are in the processor's cache
         return Done{};
     }
 
@@ -329,7 +328,6 @@ struct OrderState::Impl {
     Outbox outbox{tables};
     ImageStore images{tables};
     record::Table<Versioned<Settings>> settings{tables, {settings_table, "latest_settings", 10}};
-    std::vector<StoredEntry> followed; ///< the present page; entries are large, so its memory is used again
 };
 
 OrderState::OrderState() : impl_(std::make_unique<Impl>()) {}

@@ -18,11 +18,12 @@ static_assert(
         constexpr std::size_t shared_fields = 23;
         bool all = true;
         record::for_each_field<EntryDetails>([&]<typename F>(F) {
-            all = all && (F::index < shared_fields || requires(F::Type details) { details->fields(); });
+            all = all &&
+                  (F::index < shared_fields || requires(F::Type details) { details.unboxed()->fields(); });
         });
         return all;
     }(),
-    "a new member of EntryDetails is the optional record of one entry type");
+    "a new member of EntryDetails is the Boxed record of one entry type");
 
 } // namespace
 
