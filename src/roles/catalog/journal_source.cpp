@@ -23,7 +23,7 @@ bool concerns_sales(std::string_view bytes, bool has_queues) {
     };
     if (has_queues && is_one_of.operator()<Update, EditBook, ChangeStock, ImportBooks, UndoImport>())
         return true;
-    return is_one_of.operator()<Sell, SellAtTotal, Reserve, ChangeReservation, ConfirmPayment,
+    return is_one_of.operator()<Sell, SellAtTotal, SellAtCounter, Reserve, ChangeReservation, ConfirmPayment,
                                 ChangeStrayPayment, ChangeOrder, ServeQueues>();
 }
 

@@ -161,7 +161,7 @@ constexpr bool decides_by_time =
     std::is_same_v<Command, shop::Reserve> || std::is_same_v<Command, shop::ChangeReservation> ||
     std::is_same_v<Command, shop::ConfirmPayment> || std::is_same_v<Command, shop::StoreCustomer> ||
     std::is_same_v<Command, shop::ChangeOrder> || std::is_same_v<Command, shop::ChangeStrayPayment> ||
-    std::is_same_v<Command, shop::ResumeJournal>;
+    std::is_same_v<Command, shop::ResumeJournal> || std::is_same_v<Command, shop::SellAtCounter>;
 
 } // namespace
 

@@ -459,4 +459,16 @@ TEST_CASE("below level 13 the counter is refused, and deliveries go on", "[api][
     CHECK(old.stock(1) == 9);
 }
 
+TEST_CASE_METHOD(Clerk, "a new leader sells only after it has compared its journal", "[api][sales]") {
+    shop.kill("order-0");
+    shop.kill("catalog-0");
+    shop.start("catalog-0");
+    shop.run_until([&] { return shop.staff.patch("/v1/books/1", R"({"stock": 7})").response.status == 200; });
+    offer(copies_of(1), "early").expect(503);
+    CHECK(stock(1) == 7);
+    shop.restart("order-0");
+    offer(copies_of(1), "early").expect(201);
+    CHECK(stock(1) == 6);
+}
+
 } // namespace bookstore::api::sales_test

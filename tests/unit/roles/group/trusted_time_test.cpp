@@ -90,14 +90,17 @@ TEST_CASE_METHOD(Voter, "a leader refuses stamps that are over a minute off", "[
     const bool fits = std::abs(ahead) <= 60;
     const shop::Sell sell{"key", {{shop::ItemId{1}, 1}}, at};
     const shop::Reserve reserve{.key = "key", .lines = sell.lines, .author = {"", at}};
+    const shop::SellAtCounter sale{.lines = {}, .terms = {.author = {"", at}}};
     const auto takes = [&](const shop::CatalogCommand& command) {
         return is_timely(time, cluster::Role::catalog, shop::encode(command));
     };
     count({silent("b")}, true);
     CHECK(takes(sell) == fits);
     CHECK_FALSE(takes(reserve));
+    CHECK_FALSE(takes(sale)); // it may date an invoice
     count({vote("b")});
     CHECK(takes(reserve) == fits);
+    CHECK(takes(sale) == fits);
     CHECK(takes(shop::SellAtTotal{sell, 1}) == fits);
     CHECK(takes(shop::Update{shop::ItemId{1}, 1, {}, {.author = {"", at}}}) == fits);
     CHECK(takes(shop::HashKeys{}));
