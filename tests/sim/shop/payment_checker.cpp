@@ -207,7 +207,7 @@ private:
     }
 
     void check_session(const Entry& entry) const {
-        const auto session = std::ranges::find(sessions_, entry.session, &Session::id);
+        const auto session = std::ranges::find(sessions_, entry.session.text(), &Session::id);
         require(session != sessions_.end() && session->amount == made_by(entry).total, entry,
                 "names no session with the checkout's total");
     }
