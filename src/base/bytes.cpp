@@ -1,5 +1,7 @@
 #include <bookstore/base/bytes.hpp>
 
+#include <algorithm>
+
 namespace bookstore::base {
 namespace {
 
@@ -31,7 +33,7 @@ void ByteWriter::u64(std::uint64_t v) {
 
 void ByteWriter::long_varint(std::uint64_t v) {
     char bytes[varint_bytes_max];
-    out_.append(bytes, put_varint(bytes, v));
+    raw({bytes, put_varint(bytes, v)});
 }
 
 void ByteWriter::string(std::string_view v) {
@@ -44,7 +46,7 @@ std::string_view ByteReader::raw(std::size_t bytes) {
         fail();
         return {};
     }
-    const auto taken = in_.substr(0, bytes);
+    const auto taken = std::string_view(in_.data(), bytes);
     in_.remove_prefix(bytes);
     return taken;
 }
@@ -65,13 +67,15 @@ std::uint64_t ByteReader::u64() {
 
 std::uint64_t ByteReader::long_varint() {
     std::uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        const std::uint8_t byte = u8();
+    for (std::size_t i = 0; i < std::min(in_.size(), varint_bytes_max); ++i) {
+        const auto byte = static_cast<std::uint8_t>(in_[i]);
+        v |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * i);
+        if (byte >= 0x80) continue;
         // The tenth byte holds one bit.
-        if (failed_ || (shift == 63 && byte > 1)) break;
-        if (byte == 0 && shift > 0) break; // not the shortest form; each number has one encoding
-        v |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-        if (byte < 0x80) return v;
+        if (i == varint_bytes_max - 1 && byte > 1) break;
+        if (byte == 0 && i > 0) break; // not the shortest form; each number has one encoding
+        in_.remove_prefix(i + 1);
+        return v;
     }
     fail();
     return 0;

@@ -23,7 +23,7 @@ void append_string(std::string& out, std::string_view text) {
     out += '"';
     for (;;) {
         const auto escaped = std::find_if_not(text.begin(), text.end(), is_plain);
-        out.append(text.begin(), escaped);
+        out += std::string_view(text.begin(), escaped);
         if (escaped == text.end()) break;
         if (const auto byte = static_cast<unsigned char>(*escaped); byte >= 0x20)
             out.append({'\\', *escaped});
@@ -32,6 +32,14 @@ void append_string(std::string& out, std::string_view text) {
         text.remove_prefix(static_cast<std::size_t>(escaped - text.begin()) + 1);
     }
     out += '"';
+}
+
+void append_name(std::string& out, char separator, std::string_view name) {
+    const std::size_t start = out.size();
+    out.append(name.size() + 4, '"');
+    out[start] = separator;
+    name.copy(&out[start + 2], name.size());
+    out.back() = ':';
 }
 
 bool has_member(std::string_view text, std::string_view name) {

@@ -16,7 +16,7 @@ void append(std::string& text, auto integer) {
     constexpr std::size_t digits_max = 20;
     char digits[digits_max];
     const auto end = std::to_chars(digits, digits + digits_max, integer).ptr;
-    text.append(digits, end);
+    text += std::string_view(digits, end);
 }
 
 void append_line(std::string& text, ItemId item, std::int64_t quantity) {

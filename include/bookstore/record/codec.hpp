@@ -89,7 +89,7 @@ private:
 
 class Encoder : public Codec {
 public:
-    Encoder() { out_.reserve(usual_bytes); }
+    Encoder() : Encoder(usual_bytes) {}
 
     void operator()(const auto&... values) { (value(values), ...); }
 
@@ -158,10 +158,14 @@ public:
 private:
     static constexpr std::size_t usual_bytes = 128; ///< a purchase with one or two lines
 
-    void add(std::uint64_t position, std::size_t index, const auto& v, const Rules& rules) {
-        Encoder inner;
+    explicit Encoder(std::size_t reserved_bytes) { out_.reserve(reserved_bytes); }
+
+    template <typename T>
+    void add(std::uint64_t position, std::size_t index, const T& v, const Rules& rules) {
+        Encoder inner(requires { v->fields(); } ? usual_bytes : 0); // most other values fit a short string
         inner.value(v, rules);
         need(std::max(rules.since, inner.feature_level()));
+        if (added_.size() == 0) added_.reserve(usual_bytes);
         added_.varint(position);
         added_.varint(index);
         added_.string(inner.take());
@@ -178,14 +182,15 @@ public:
         in_ = base::ByteReader(bytes);
         value(v, rules);
         if (in_.failed() || in_.complete()) return in_.complete();
-        // The first pass has found where the added fields begin. The second gives them to their records.
+        // The first pass has found where the added fields begin. The second gives them to their records,
+        // and uses the memory of the first again.
         const std::size_t original_bytes = bytes.size() - in_.remaining();
         *this = Decoder();
         in_ = base::ByteReader(bytes.substr(0, original_bytes));
         added_ = base::ByteReader(bytes.substr(original_bytes));
-        v = T{};
+        read_added();
         value(v, rules);
-        return in_.complete() && added_.complete();
+        return in_.complete() && added_.complete() && !next_;
     }
 
     void operator()(auto&... values) { (value(values), ...); }
@@ -202,20 +207,23 @@ public:
         if constexpr (Record<T>) {
             const std::uint64_t position = code_original(*this, v);
             for_each_field<T>([&]<typename F>(F) {
-                if constexpr (F::rules.since > 0)
-                    if (take_added(position, F::index, F::of(v), F::rules)) require(!F::is_default(v));
+                if constexpr (F::rules.since > 0) {
+                    if (!next_ || next_->position != position || next_->index != F::index) return;
+                    take_added(next_->bytes, F::of(v), F::rules);
+                    require(!F::is_default(v));
+                }
             });
             if constexpr (requires { v.decodable(); }) require(v.decodable());
         } else if constexpr (is_list<T>) {
             const std::size_t length = in_.count();
             if (std::cmp_greater(length, rules.max)) return in_.fail();
             v.reserve(std::min(length, reserved_max));
-            while (v.size() < length && !in_.failed())
-                value(v.emplace_back());
+            for (std::size_t i = 0; i < length && !in_.failed(); ++i)
+                value(i < v.size() ? v[i] : v.emplace_back());
         } else if constexpr (is_optional<T>) {
-            if (in_.boolean()) value(v.emplace(), rules);
+            if (in_.boolean()) value(v ? *v : v.emplace(), rules);
         } else if constexpr (!Number<T>) {
-            v = in_.string();
+            if (const std::string_view text = in_.string(); !text.empty() || !v.empty()) v = text;
             need_value(v, rules);
         } else if constexpr (std::is_signed_v<Integer<T>>) {
             v = T{in_.zigzag()};
@@ -231,7 +239,7 @@ public:
     void value(std::variant<Alternatives...>& v, const Rules& = {}) {
         const std::size_t kind = in_.u8();
         require([&]<std::size_t... I>(std::index_sequence<I...>) {
-            return ((kind == I + 1 && (this->value(v.template emplace<I>()), true)) || ...);
+            return ((kind == I + 1 && (this->value(alternative<I>(v)), true)) || ...);
         }(std::index_sequence_for<Alternatives...>()));
     }
 
@@ -252,22 +260,34 @@ public:
 private:
     static constexpr std::size_t reserved_max = 256; ///< a damaged length may claim any number of elements
 
+    struct AddedField {
+        std::uint64_t position, index;
+        std::string_view bytes;
+    };
+
+    template <std::size_t I, typename Variant>
+    static std::variant_alternative_t<I, Variant>& alternative(Variant& v) {
+        return v.index() == I ? std::get<I>(v) : v.template emplace<I>();
+    }
+
     void require(bool valid) {
         if (!valid) in_.fail();
     }
 
-    /// False when the next added field is another one.
-    bool take_added(std::uint64_t position, std::size_t index, auto& v, const Rules& rules) {
-        base::ByteReader next = added_;
-        if (next.remaining() == 0 || next.varint() != position || next.varint() != index) return false;
+    void read_added() {
+        next_.reset();
+        if (added_.remaining() > 0) next_ = AddedField{added_.varint(), added_.varint(), added_.string()};
+    }
+
+    void take_added(std::string_view bytes, auto& v, const Rules& rules) {
         Decoder inner;
-        require(inner.decode(next.string(), v, rules));
+        require(inner.decode(bytes, v, rules));
         need(std::max(rules.since, inner.feature_level()));
-        added_ = next;
-        return true;
+        read_added();
     }
 
     base::ByteReader in_{{}}, added_{{}};
+    std::optional<AddedField> next_; ///< read from added_, and not yet given to its record
 };
 
 std::string encode(const auto& value) {

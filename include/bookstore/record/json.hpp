@@ -15,6 +15,8 @@ namespace bookstore::record {
 enum class Hidden : bool { left_out, written };
 
 void append_string(std::string& out, std::string_view text); ///< UTF-8, quoted and escaped
+/// Begins a member of an object. `name` needs no escapes.
+void append_name(std::string& out, char separator, std::string_view name);
 
 /// Times are ISO 8601, and an empty std::optional is null unless its field is Rules::optional.
 template <typename T>
@@ -23,8 +25,8 @@ void append_json(std::string& out, const T& value, Hidden hidden = Hidden::left_
         char separator = '{';
         for_each_field<decltype(value.values)>([&]<typename F>(F) {
             if (!value.has(F::name)) return;
-            append_string(out += std::exchange(separator, ','), F::name);
-            append_json(out += ':', F::of(value.values));
+            append_name(out, std::exchange(separator, ','), F::name);
+            append_json(out, F::of(value.values));
         });
         out += separator == '{' ? "{}" : "}";
     } else if constexpr (Record<T>) {
@@ -34,19 +36,18 @@ void append_json(std::string& out, const T& value, Hidden hidden = Hidden::left_
                 if (F::rules.hidden && hidden == Hidden::left_out) return;
                 if constexpr (F::rules.optional)
                     if (F::is_default(value)) return;
-                out += std::exchange(separator, ',');
-                ((out += '"') += F::name) += "\":";
+                append_name(out, std::exchange(separator, ','), F::name);
                 if constexpr (F::rules.or_word != nullptr)
                     if (F::of(value) == word_number) return append_string(out, F::rules.or_word);
                 append_json(out, F::of(value), hidden);
             }
         });
-        out += separator == '{' ? "{}" : "}";
+        separator == '{' ? out += "{}" : out += '}';
     } else if constexpr (is_list<T>) {
         char separator = '[';
         for (const auto& element : value)
             append_json(out += std::exchange(separator, ','), element, hidden);
-        out += separator == '[' ? "[]" : "]";
+        separator == '[' ? out += "[]" : out += ']';
     } else if constexpr (is_optional<T>) {
         value ? append_json(out, *value, hidden) : void(out += "null");
     } else if constexpr (std::is_same_v<T, bool>) {
@@ -57,7 +58,7 @@ void append_json(std::string& out, const T& value, Hidden hidden = Hidden::left_
         append_json(out, static_cast<std::underlying_type_t<T>>(value));
     } else if constexpr (Number<T>) {
         char digits[20];
-        out.append(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);
+        out += std::string_view(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);
     } else {
         append_string(out, value);
     }
