@@ -83,8 +83,22 @@ void RowChanges::append(const RowChanges& more) {
     large_bytes_ += more.large_bytes_;
 }
 
+void RowChanges::clear() {
+    entries_.clear();
+    cells_.clear();
+    texts_.clear();
+    large_bytes_ = 0;
+}
+
+/// The rows usually come table by table, and those of the large tables in order.
 void RowChanges::sort() {
-    std::ranges::sort(entries_, [this](const Entry& a, const Entry& b) { return less(a, b); });
+    const auto by_key = [this](const Entry& a, const Entry& b) { return less(a, b); };
+    if (!std::ranges::is_sorted(entries_, {}, &Entry::table)) std::ranges::sort(entries_, by_key);
+    for (auto first = entries_.begin(); first != entries_.end();) {
+        const auto end = std::ranges::upper_bound(first, entries_.end(), first->table, {}, &Entry::table);
+        if (!std::is_sorted(first, end, by_key)) std::sort(first, end, by_key);
+        first = end;
+    }
 }
 
 void Selection::sort_and_cut(std::vector<Row>& rows) const {
@@ -120,7 +134,7 @@ std::uint64_t row_hash(std::uint8_t table, const Row& row) {
 }
 
 std::uint64_t row_hash(const RowChanges::Change& row) {
-    RowHasher hasher;
+    thread_local RowHasher hasher; // keeps its buffer
     hasher.begin(row.table(), row.size());
     for (std::size_t i = 0; i < row.size(); ++i)
         std::visit([&](const auto& value) { hasher.add(value); }, row[i]);

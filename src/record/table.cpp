@@ -75,7 +75,15 @@ void AnyArchive::erase_until(std::int64_t last) {
 
 void AnyArchive::take_changes(base::RowChanges& into) {
     into.append(changed_.rows);
-    in_store_ = std::exchange(changed_, {});
+    in_store_.clear();
+    std::swap(in_store_, changed_);
+}
+
+/// A busy table keeps its buffers, because the kernel clears each page of a new one. A quiet one frees them.
+void AnyArchive::changes_stored() {
+    if (!changed_.rows.empty()) return in_store_.clear();
+    for (Changes* changes : {&in_store_, &changed_})
+        std::exchange(*changes, {}); // an assignment would keep the memory of a string
 }
 
 std::vector<base::Row> AnyArchive::not_stored(const base::Selection& selection) const {

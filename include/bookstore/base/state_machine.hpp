@@ -80,6 +80,7 @@ public:
     void add(std::string_view value);
 
     void append(const RowChanges& more);
+    void clear(); ///< keeps the allocated memory
 
     /// By table and key: SQLite writes neighbouring rows fastest. Changes of one row keep their order.
     void sort();

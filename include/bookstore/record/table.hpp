@@ -196,7 +196,7 @@ public:
     void load(RowReader& in) override { in.reject_row("is archived, and cannot be loaded"); }
     void take_changes(base::RowChanges& into) override;
     std::size_t changed_rows() const override { return changed_.rows.weight(); }
-    void changes_stored() override { in_store_ = {}; }
+    void changes_stored() override;
     std::uint64_t digest() const override { return digest_ == nullptr ? 0 : *digest_; }
     std::vector<base::Row> not_stored(const base::Selection& selection) const override;
 
@@ -209,6 +209,11 @@ protected:
         bool sorted = true;
 
         void note(std::int64_t key) { sorted = std::exchange(last, key) <= key && sorted; }
+        void clear() {
+            rows.clear();
+            last = 0;
+            sorted = true;
+        }
     };
 
     std::uint64_t* const digest_;

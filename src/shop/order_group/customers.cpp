@@ -56,7 +56,7 @@ Customers::Rows::Rows(record::Tables& tables, std::uint64_t& digest)
 std::uint64_t Customers::Rows::put(const CustomerRow& row, std::uint64_t old_hash) {
     record::write_row(changed_.rows, index_, row);
     changed_.note(static_cast<std::int64_t>(row.row));
-    const std::uint64_t hash = hash_of(row);
+    const std::uint64_t hash = base::row_hash(changed_.rows[changed_.rows.size() - 1]);
     *digest_ += hash - old_hash;
     return hash;
 }
@@ -187,12 +187,13 @@ void Customers::unindex(const Key& key) {
 }
 
 void Customers::set_use(const Key& key, Use use, base::WallTime at) {
-    unindex(key);
+    const bool changes_all_indexes = use == Use::refused || key.use == Use::refused;
+    changes_all_indexes ? unindex(key) : void(by_need_.erase({key.needed_until(), key.id}));
     keys_.change(key.id, [&](Key& changed) {
         changed.use = use;
         changed.since = std::max(changed.since, at);
     });
-    index(key);
+    changes_all_indexes ? index(key) : void(by_need_.emplace(key.needed_until(), key.id));
 }
 
 Customers::Use Customers::use_after(const Entry& entry, Use before) {
