@@ -61,6 +61,12 @@ class BookstoredCheckouts(Bookstored):
                '"address":{"line1":"1 Main Street","postal_code":"10115","city":"Berlin","country":"DE"}}}')
 
 
+class BookstoredSales(BookstoredCheckouts):
+    name = 'counter sales at bookstored, 3 catalogs, 3 orders'
+    request = ('POST /v1/sales HTTP/1.1\r\nHost: b\r\nIdempotency-Key: %K\r\nContent-Type: application/json\r\n'
+               'Content-Length: %L\r\n\r\n{"lines":[{"item":%I}],"payments":[{"method":"cash"}]}')
+
+
 class Original(Peer):
     """Five processes as in its report: two catalogs, two orders, a frontend."""
     name, durable = 'the original’s design in Flask', 'none: never synced'
