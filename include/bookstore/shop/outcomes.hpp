@@ -40,10 +40,11 @@ struct Sold {
     std::vector<SoldLine> lines;
     std::int64_t total = 0;
     base::WallTime at{};
-    EntryNumber entry{}; ///< 0: there is no journal yet, so the caller records the order
+    EntryNumber entry{};             ///< 0: there is no journal yet, so the caller records the order
+    Boxed<OrderView> completed = {}; ///< of SellAtCounter, whose answer then needs no order server
     static constexpr auto fields() {
         return list(&Sold::number, field(&Sold::lines, lines_rules), &Sold::total, &Sold::at,
-                    field(&Sold::entry, {.since = 6}));
+                    field(&Sold::entry, {.since = 6}), field(&Sold::completed, {.since = 13}));
     }
 
     bool operator==(const Sold&) const = default;

@@ -124,8 +124,10 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     Entry further; // without the key, which belongs to the order
     further.at = entry.at;
     further.by = entry.by;
-    OrderDecision(catalog, std::move(order), std::move(further), false).complete_sale(payments, sale.invoice);
-    return Sold{entry.order, std::move(entry.lines), quote.total, entry.at, catalog.journal.head().number};
+    OrderView completed = OrderDecision(catalog, std::move(order), std::move(further), false)
+                              .complete_sale(payments, sale.invoice);
+    const EntryNumber last = catalog.journal.head().number;
+    return Sold{entry.order, std::move(entry.lines), quote.total, entry.at, last, std::move(completed)};
 }
 
 void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number) {
@@ -147,12 +149,14 @@ void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number
     OrderDecision(catalog, std::move(order), std::move(further), false).complete_sale(payments, sale.invoice);
 }
 
-void OrderDecision::complete_sale(const std::vector<Payment>& payments, const std::optional<Issuer>& issuer) {
+OrderView OrderDecision::complete_sale(const std::vector<Payment>& payments,
+                                       const std::optional<Issuer>& issuer) {
     for (const Payment& payment : payments)
         pay(payment);
     step_ = StaffStep{std::string(step_kind::shipment)};
     track(entry_type::order_shipped, "");
     if (issuer) invoice(*issuer, 0);
+    return order_;
 }
 
 CatalogOutcome OrderDecision::void_sale(const StaffStep& handover) {

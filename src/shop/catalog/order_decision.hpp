@@ -55,7 +55,7 @@ public:
     CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing);
 
     /// Pays a new order at the counter, and hands it over.
-    void complete_sale(const std::vector<Payment>& payments, const std::optional<Issuer>& issuer);
+    OrderView complete_sale(const std::vector<Payment>& payments, const std::optional<Issuer>& issuer);
 
 private:
     CatalogOutcome done() const { return outcome_; }

@@ -459,6 +459,17 @@ TEST_CASE("below level 13 the counter is refused, and deliveries go on", "[api][
     CHECK(old.stock(1) == 9);
 }
 
+TEST_CASE("the catalog alone answers a sale, with the order that the order group then has", "[api][sales]") {
+    Clerk clerk(GENERATE("", "seller = The Shop\ninvoices = always\n"));
+    const std::string body = merged(book_and_map, R"({"discount": {"percent": "10"}, "tendered": 5000})");
+    clerk.shop.kill("order-0");
+    const Answer first = clerk.offer(body, "once").expect(201);
+    clerk.shop.restart("order-0");
+    const Answer repeated = clerk.offer(body, "once").expect(201);
+    CHECK(first.json() == repeated.json());
+    CHECK(first.header("ETag") == repeated.header("ETag"));
+}
+
 TEST_CASE_METHOD(Clerk, "a new leader sells only after it has compared its journal", "[api][sales]") {
     shop.kill("order-0");
     shop.kill("catalog-0");

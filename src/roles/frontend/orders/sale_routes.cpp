@@ -25,14 +25,13 @@ Handling price_sale(const RouteContext& context, shop::SellAtCounter sale, base:
     co_return priced;
 }
 
-/// Returns the read that gives the sale's order.
-Checking<ReadOrder> make_sale(const RouteContext& context, shop::SellAtCounter sale,
-                              base::TimePoint deadline) {
+Checking<shop::OrderView> make_sale(const RouteContext& context, shop::SellAtCounter sale,
+                                    base::TimePoint deadline) {
     shop::CatalogCommand command = sale;
     const auto outcome = co_await context.link.propose(std::move(command), deadline);
     if (!outcome) co_return change_failure(outcome.error(), true);
-    if (const auto* sold = std::get_if<shop::Sold>(&*outcome))
-        co_return ReadOrder{sold->number, "", sold->entry};
+    if (const auto* sold = std::get_if<shop::Sold>(&*outcome); sold != nullptr && sold->completed)
+        co_return *sold->completed;
     const auto* repeated = std::get_if<shop::AlreadySold>(&*outcome);
     if (repeated == nullptr) co_return reservation_refusal(*outcome);
     const RecallReservation ordered{{}, repeated->number};
@@ -40,7 +39,10 @@ Checking<ReadOrder> make_sale(const RouteContext& context, shop::SellAtCounter s
     // Empty after a gap in the journal. A refusal would make the clerk sell again.
     if (!found || found->reservations.empty()) co_return change_failure(base::Errc::outcome_unknown, true);
     if (!sale.has_made(found->reservations.front())) co_return refusal_response(shop::KeyReused().refusal());
-    co_return ReadOrder{repeated->number};
+    const ReadOrder wanted{repeated->number};
+    auto read = co_await context.link.read(wanted, deadline);
+    if (!read || !read->order) co_return change_failure(base::Errc::outcome_unknown, true);
+    co_return std::move(read->order).value_or(shop::OrderView());
 }
 
 Handling sell_at_counter(const RouteContext& context, http::Request& request, json::NewSale body,
@@ -62,10 +64,8 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
     const std::string key = sale.terms.key;
     auto made = co_await make_sale(context, std::move(sale), request.deadline);
     if (!made) co_return http::Response(made.error()).with("Idempotency-Key", key);
-    auto found = co_await context.link.read(*made, request.deadline);
-    if (!found || !found->order)
-        co_return change_failure(base::Errc::outcome_unknown, true).with("Idempotency-Key", key);
-    co_return shown_order(context, std::move(*found), request, 201)
+    ReadOrderAnswer found{*made};
+    co_return shown_order(context, std::move(found), request, 201)
         .with("Location", "/v1/orders/" + std::to_string(number(made->number)))
         .with("Idempotency-Key", key);
 }
