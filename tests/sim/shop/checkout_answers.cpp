@@ -148,7 +148,7 @@ private:
         return shown.at("checkout") == number(hold.made->number) &&
                shown.at("status").as_string() == status && shown.at("total") == *hold.made->total &&
                member_is(shown, "order", status == "ordered" ? number(hold.ordered->order) : 0) &&
-               member_is(shown, "payment_url", json::string(payable ? hold.opened->payment_url : ""));
+               member_is(shown, "payment_url", json::string(payable ? hold.opened->payment_url.text() : ""));
     }
 
     bool fits_new_hold() const {
@@ -177,7 +177,8 @@ private:
         if (sent_.kind == Exchange::Kind::read_checkout) return sent_.status == 200 && shows_checkout(hold);
         if (sent_.status == 204) return status == "expired";
         const bool is_being_paid = sent_.kind == Exchange::Kind::give_up && status == "open" &&
-                                   hold.opened != nullptr && stripe_.was_submitted(hold.opened->session);
+                                   hold.opened != nullptr &&
+                                   stripe_.was_submitted(hold.opened->session.text());
         return sent_.status == 409 && (status == "ordered" || is_being_paid);
     }
 

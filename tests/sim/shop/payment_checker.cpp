@@ -253,7 +253,7 @@ private:
         if (hold.opened == nullptr) return; // nobody can pay
         if (entry.reason == "forced")
             return require(was_sent(Kind::force_release, entry.reservation), entry, "belongs to no request");
-        const auto closed_after = stripe_.closed_after(hold.opened->session);
+        const auto closed_after = stripe_.closed_after(hold.opened->session.text());
         require(closed_after && *closed_after < number(entry.number), entry,
                 "releases copies that can still be paid");
     }
