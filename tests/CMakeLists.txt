@@ -98,7 +98,7 @@ target_link_libraries(unit_api PRIVATE api_shop)
 set_source_files_properties(unit/cluster/config_manual_test.cpp PROPERTIES
                             COMPILE_DEFINITIONS "PROJECT_FOLDER=\"${CMAKE_SOURCE_DIR}\"")
 set(Python3_ROOT_DIR /usr CACHE PATH "Where to look for Python first; the distribution's is optimised")
-foreach(part sim world scenario fuzz browser containers hosts model system) # long compilations first
+foreach(part sim world costs scenario fuzz browser containers hosts model system) # long compilations first
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})
   endif()
