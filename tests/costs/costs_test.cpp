@@ -63,29 +63,29 @@ Approx within_a_tenth_of(double figure) {
 TEST_CASE("the types that each purchase and checkout copies do not grow", "[costs]") {
     CHECK(sizeof(shop::StoredEntry) <= 600);
     CHECK(sizeof(shop::Order) <= 96);
-    CHECK(sizeof(roles::Purchase) <= 1);
-    CHECK(sizeof(roles::PurchaseAnswer) <= 1);
-    CHECK(sizeof(shop::CatalogCommand) <= 1);
-    CHECK(sizeof(shop::CatalogOutcome) <= 1);
-    CHECK(sizeof(shop::OrderCommand) <= 1);
-    CHECK(sizeof(shop::Reserve) <= 1);
-    CHECK(sizeof(shop::CheckoutTerms) <= 1);
-    CHECK(sizeof(shop::Reservation) <= 1);
-    CHECK(sizeof(shop::OrderView) <= 1);
+    CHECK(sizeof(roles::Purchase) <= 72);
+    CHECK(sizeof(roles::PurchaseAnswer) <= 168);
+    CHECK(sizeof(shop::CatalogCommand) <= 2344);
+    CHECK(sizeof(shop::CatalogOutcome) <= 816);
+    CHECK(sizeof(shop::OrderCommand) <= 672);
+    CHECK(sizeof(shop::Reserve) <= 1064);
+    CHECK(sizeof(shop::CheckoutTerms) <= 784);
+    CHECK(sizeof(shop::Reservation) <= 240);
+    CHECK(sizeof(shop::OrderView) <= 1336);
 }
 
 TEST_CASE("a purchase allocates as much as it did", "[costs]") {
-    const Allocated cost = cost_of("", "/v1/orders", copies_of(1));
-    CHECK(cost.times == within_a_tenth_of(1));
-    CHECK(cost.bytes == within_a_tenth_of(2));
+    const Allocated cost = cost_of("", "/v1/orders", copies_of(179));
+    CHECK(cost.times == within_a_tenth_of(179));
+    CHECK(cost.bytes == within_a_tenth_of(30'500));
 }
 
 TEST_CASE("a checkout allocates as much as it did", "[costs]") {
     const Allocated cost =
         cost_of(pay_later + "unpaid-per-client-max = 0\nunpaid-max = 0\nmails-per-address-max = 0\n",
                 "/v1/checkouts", cart());
-    CHECK(cost.times == within_a_tenth_of(3));
-    CHECK(cost.bytes == within_a_tenth_of(4));
+    CHECK(cost.times == within_a_tenth_of(622));
+    CHECK(cost.bytes == within_a_tenth_of(99'100));
 }
 
 } // namespace bookstore::api::costs_test

@@ -18,7 +18,8 @@ shop::Entry payment_entry(std::string_view kind, std::uint64_t order, std::int64
     entry.refund = refund;
     if (order == 0 || kind == type::order_placed) entry.total = 500;
     if (order == 0) entry.currency = "EUR";
-    if (kind == type::order_placed) entry.checkout = {.method = "stripe", .delivery = "", .currency = "EUR"};
+    if (kind == type::order_placed)
+        entry.checkout = shop::CheckoutTerms{.method = "stripe", .delivery = "", .currency = "EUR"};
     return entry;
 }
 
@@ -77,8 +78,8 @@ TEST_CASE("audit names a refund that was paid again after a restore", "[ctl][aud
     shop::Entry restored{{}, shop::EntryNumber{100}, {}, std::string(type::shop_restored)};
     shop::Entry lost = payment_entry(type::order_refunded, 3, 200),
                 covered = payment_entry(type::refund_covered, 3, 200);
-    lost.booking = {.unexplained = 200};
-    covered.booking = {.unexplained = -200};
+    lost.booking = shop::Booking{.unexplained = 200};
+    covered.booking = shop::Booking{.unexplained = -200};
     PaymentComparison comparison("");
     for (const auto& entry :
          {payment_entry(type::order_placed, 3), restored, payment_entry(type::order_returned, 3, 200), lost})

@@ -31,7 +31,7 @@ shop::Entry return_entry(std::int64_t copies, std::int64_t put_back, std::int64_
 shop::Entry checkout_entry() {
     shop::Entry entry = change_entry(step::order_placed, -2);
     entry.total = 250;
-    entry.checkout = {"later", "post", 50};
+    entry.checkout = shop::CheckoutTerms{"later", "post", 50};
     return entry;
 }
 
@@ -138,14 +138,14 @@ TEST_CASE("the failed refund of a cancelled order can be repeated, without copie
 }
 
 shop::Entry booked(shop::Entry entry, std::vector<std::int64_t> charges = {}) {
-    entry.booking = {std::move(charges), "bank"};
+    entry.booking = shop::Booking{std::move(charges), "bank"};
     entry.total = 250;
     return entry;
 }
 
 shop::Entry invoice_entry(std::string invoice, std::int64_t total) {
     shop::Entry entry = booked(change_entry(step::invoice_issued));
-    entry.invoice = {.number = std::move(invoice), .total = total};
+    entry.invoice = shop::Invoice{.number = std::move(invoice), .total = total};
     return entry;
 }
 
@@ -154,7 +154,7 @@ using Cases = std::vector<std::pair<History, std::string>>; ///< with the end of
 /// Each history follows the checkout, under the rule of charges of that feature level.
 void check_cases(int level, const Cases& cases) {
     for (auto [history, fault] : cases) {
-        shop::Booking& first = history.front().booking.value();
+        shop::Booking& first = *history.front().booking;
         first.by_totals = level >= 11;
         if (level >= 12 && !first.purposes && !history.front().queue &&
             history.front().type != step::order_shipped)
@@ -191,7 +191,7 @@ TEST_CASE("an account that does not balance is named", "[ctl][audit]") {
 
 /// With the discount of the novels that are left, and the money that is kept for returned ones.
 shop::Entry with_purposes(shop::Entry entry, std::int64_t discount, std::int64_t kept = 0) {
-    entry.booking.value().purposes = {{discount, 0}, {kept, 0}};
+    entry.booking->purposes = {{discount, 0}, {kept, 0}};
     return entry;
 }
 
@@ -208,7 +208,7 @@ TEST_CASE("a discount, a refund or a write-off that loses its purpose is named",
     const shop::Entry back = booked(return_entry(1, 1, 100), {-100, 0});
     const shop::Entry forgiven = adjusting_entry({.write_off = true, .amount = -250}, {-200, -50});
     shop::Entry waiving = with_purposes(booked(paid, {-20, 0}), 0);
-    waiving.booking.value().purposes.value().waived_tax = 20;
+    waiving.booking->purposes.value().waived_tax = 20;
     check_cases(
         12,
         {{{lowered, with_purposes(booked(return_entry(1, 1, 0), {-90, 0}), 10)}, ""},
@@ -226,7 +226,7 @@ TEST_CASE("a discount, a refund or a write-off that loses its purpose is named",
 /// Undoes entry 2.
 shop::Entry undoing_entry(std::string_view kind, std::int64_t delta, std::vector<std::int64_t> charges) {
     shop::Entry entry = booked(change_entry(step::order_undone, delta), std::move(charges));
-    entry.undone = {std::string(kind), "", shop::EntryNumber{2}, {{novel}}};
+    entry.undone = shop::Undone{std::string(kind), "", shop::EntryNumber{2}, {{novel}}};
     return entry;
 }
 
@@ -246,9 +246,9 @@ TEST_CASE("an undoing or a shortfall that makes or loses copies or money is name
     shop::Entry counted = change_entry(step::stock_changed, 2);
     counted.order = {};
     shop::Entry prepaid = booked(change_entry(step::order_paid));
-    prepaid.booking.value().prepays = true;
+    prepaid.booking->prepays = true;
     shop::Entry unrefunded = booked(change_entry(step::refund_undone, 0, 10));
-    unrefunded.booking.value().method = "stripe";
+    unrefunded.booking->method = "stripe";
     check_cases(
         12, {{{cancelled, undoing_entry(cancellation, -2, {200, 50})}, ""},
              {{cancelled, undoing_entry(cancellation, 0, {200, 50})}, "it moves other copies than the step"},
@@ -273,12 +273,12 @@ constexpr shop::ItemId card{4};
 History counter_sale(const History& further = {}) {
     shop::Entry placed = change_entry(step::order_placed, -2), paid = booked(change_entry(step::order_paid));
     placed.total = paid.total = 200;
-    placed.checkout = {"later", ""};
+    placed.checkout = shop::CheckoutTerms{"later", ""};
     placed.checkout->sale = {.lines = {{}, {}, {.untracked = true}},
                              .by_totals = true,
                              .counter = shop::CounterFacts{"", 500, 300}};
-    paid.booking.value().method = "cash";
-    paid.booking.value().purposes = {{0, 0, 0, 0}, {0, 0, 0, 0}};
+    paid.booking->method = "cash";
+    paid.booking->purposes = {{0, 0, 0, 0}, {0, 0, 0, 0}};
     History history{placed, paid, booked(change_entry(step::order_shipped))};
     history.insert(history.end(), further.begin(), further.end());
     return history;
@@ -315,10 +315,10 @@ TEST_CASE("a sale at the counter or its void with wrong copies or money is named
     const shop::Entry reopened = undoing_entry(shop::step_kind::shipment, 0, {});
     shop::Entry unpaid = booked(change_entry(step::order_unpaid));
     unpaid.total = 200;
-    unpaid.booking.value().payment = shop::Payment{200, "cash"};
+    unpaid.booking->payment = shop::Payment{200, "cash"};
     const auto voided = [&](History before, std::int64_t copies) {
         before.push_back(reopened);
-        before.back().undone.value() = {std::string(shop::step_kind::shipment), "", shop::EntryNumber{3}};
+        *before.back().undone = {std::string(shop::step_kind::shipment), "", shop::EntryNumber{3}};
         before.push_back(unpaid);
         before.push_back(booked(change_entry(step::order_cancelled, copies), {-100, -60, -40, 0}));
         before.back().reason = shop::entry_reason::voided;
@@ -337,7 +337,7 @@ TEST_CASE("a sale at the counter or its void with wrong copies or money is named
          {changed(0, [](shop::Entry& one) { one.stock.push_back({card, -1}); }),
           "other copies than the order has"},
          {changed(1, [](shop::Entry& one) { one.total = 190; }), "do not add up to the total"},
-         {changed(1, [](shop::Entry& one) { one.booking.value().method = "voucher"; }), "less the paid one"},
+         {changed(1, [](shop::Entry& one) { one.booking->method = "voucher"; }), "less the paid one"},
          {voided({}, 2), ""},
          {voided({}, 3), "other copies are put back than it has"},
          {voided({}, 0), "other copies are put back than it has"},
@@ -351,14 +351,14 @@ TEST_CASE("a change of level 13 that does not fit its order or its book is named
         shop::Entry entry = booked(change_entry(step::order_returned, 1), {0, kept - 60, 0, 0});
         entry.returned = {line};
         entry.reason = std::move(reason);
-        entry.booking.value().purposes = {{0, 0, 0, 0}, {0, kept, 0, 0}};
+        entry.booking->purposes = {{0, 0, 0, 0}, {0, kept, 0, 0}};
         return entry;
     };
     const shop::Entry owed = back({novel, 1, 2}, "owed", 0);
     const auto lowered = [](std::int64_t line, std::int64_t amount, std::int64_t first, std::int64_t second) {
         shop::Entry entry =
             adjusting_entry({.item = novel, .amount = -amount, .line = line}, {-first, -second, 0, 0});
-        entry.booking.value().purposes = {{first, second, 0, 0}, {0, 0, 0, 0}};
+        entry.booking->purposes = {{first, second, 0, 0}, {0, 0, 0, 0}};
         return entry;
     };
     const auto keeps = [](std::int64_t surplus) {
@@ -366,7 +366,7 @@ TEST_CASE("a change of level 13 that does not fit its order or its book is named
     };
     const auto corrected = [](std::vector<std::string> rates) {
         shop::Entry entry = booked(change_entry(step::tax_changed));
-        entry.tax_change = {{"", {"7", "7", "7"}, {}}, {"", std::move(rates), {}}};
+        entry.tax_change = shop::TaxChange{{"", {"7", "7", "7"}, {}}, {"", std::move(rates), {}}};
         entry.tax_change->to.collected = true;
         entry.tax_change->to.classes = {"", "", "goods"};
         return entry;

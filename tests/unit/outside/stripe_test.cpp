@@ -24,7 +24,7 @@ shop::Reservation checkout_of(std::int64_t cost, const std::string& currency = "
                                noon,
                                later_by(noon, 1'800),
                                {{shop::ItemId{1}, "Émile & Co", 2, cost}}};
-    checkout.checkout = {"stripe", "post", 0, {}, currency, "https://books.example"};
+    checkout.checkout = shop::CheckoutTerms{"stripe", "post", 0, {}, currency, "https://books.example"};
     checkout.total = 2 * cost;
     return checkout;
 }

@@ -35,7 +35,7 @@ public:
         auto order = shop::OrderView::of({shop::OrderNumber{1}, "k", {}, quote.lines, quote.total, shipping});
         shop::Entry placed;
         placed.type = happened::order_placed;
-        placed.checkout = {"later", "post", shipping, quote.tax};
+        placed.checkout = shop::CheckoutTerms{"later", "post", shipping, quote.tax};
         shop::advance(order, placed);
         add(day, order);
         return order;
