@@ -115,7 +115,7 @@ public:
 
     const std::filesystem::path& path() const { return lock_.path(); }
     /// Makes `finished`, which is in a ScratchFolder here, the newest set, atomically. Throws AnotherShop.
-    /// Unless it is known that `finished` `continues` the newest set, marks that set if it is ahead.
+    /// If `continues` is false and the previous set has changes that `finished` lacks, marks it as ahead.
     BackupSet add(const BackupSet& finished, const std::string& day, bool continues = false);
     /// Keeps the sets of the last `days` days that have one, and those that are ahead. Returns the others.
     std::vector<BackupSet> remove_old(std::size_t days);

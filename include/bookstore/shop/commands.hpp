@@ -298,7 +298,7 @@ struct ImportedChange {
 
     /// Nothing unless `import` has made the entry.
     static std::optional<ImportedChange> of(const Entry& entry, EntryNumber import);
-    /// `text` is that of ImportMark::description_version. Without this call, the imported description stays.
+    /// `text` is the description from before the import. Without this call, the imported one stays.
     void restore_description(std::string text);
 };
 

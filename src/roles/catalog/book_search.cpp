@@ -264,7 +264,7 @@ private:
         }
     }
 
-    /// By id. `ranked` were offered already.
+    /// Offers the matches in the order of their ids, skipping those in `ranked`.
     void offer_matches(std::uint64_t after, const std::vector<std::uint64_t>& ranked = {}) {
         const auto direction =
             query_.sort == Sort::newest ? TextIndex::Direction::falling : TextIndex::Direction::rising;
