@@ -116,15 +116,18 @@ boost::asio::awaitable<http::Response> ShopClient::send(http::ClientRequest requ
             const auto deadline = retry.attempt_deadline(now);
             auto attempt = co_await http_.send(endpoints_[index], request, deadline);
             const auto failure = failure_of(attempt);
-            const bool lacks_level = failure && attempt && now - started >= level_patience_ &&
-                                     attempt->body.find("needs feature level") != std::string::npos;
-            if (!failure || lacks_level) {
+            const bool lacks_level =
+                failure && attempt && attempt->body.find("needs feature level") != std::string::npos;
+            if (!failure || (lacks_level && now - started >= level_patience_)) {
                 preferred_ = index;
                 co_return std::move(*attempt);
             }
             failures.note(index, attempt, scheduler_.now() >= deadline);
             retry.record(*failure);
-            may_repeat = retry.may_repeat(*failure);
+            // A frontend waits for the level before it refuses. An attempt that is cut short would hide why.
+            const base::Duration next_attempt = pause_between_rounds + 2 * (scheduler_.now() - now);
+            may_repeat = retry.may_repeat(*failure) &&
+                         !(lacks_level && scheduler_.now() + next_attempt > retry.deadline());
         }
         if (!may_repeat || !failures.worth_waiting()) break;
         co_await net::sleep_until(scheduler_, retry.next_round(scheduler_.now()));

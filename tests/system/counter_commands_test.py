@@ -16,8 +16,8 @@ GOODS = 'id,title,topic,price,sku,tax_class,untracked\n3,Card,goods,3.50,0123456
 
 
 class CounterCommands(unittest.TestCase):
-    def ctl(self, command, text=None, status=0):
-        done = subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', f'--timeout={TIMEOUT_S}',
+    def ctl(self, command, text=None, status=0, timeout=TIMEOUT_S):
+        done = subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', f'--timeout={timeout}',
                                *command.split()], input=text, capture_output=True, text=True, timeout=3 * TIMEOUT_S)
         self.assertEqual(status, done.returncode, f'{command}: {done.stdout}{done.stderr}')
         return done.stderr if status else done.stdout
@@ -25,6 +25,13 @@ class CounterCommands(unittest.TestCase):
     def follow(self, *steps):
         for command, expected in steps:
             self.assertRegex(self.ctl(command), re.compile(expected, re.S), command)
+
+    def test_a_sale_during_an_upgrade_is_refused_with_the_reason(self):
+        """The frontend waits two heartbeats for the level, so the time-out would end a third attempt."""
+        slow = '[consensus]\nfeature-level-max = 12\n[health]\ninterval-ms = 2000\n'
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS + slow, books=BOOKS))
+        self.shop.start()
+        self.assertIn('finish the upgrade', self.ctl('counter 1 --pay=cash', status=1, timeout=10))
 
     def test_a_day_ends_with_a_clean_audit_and_ledger(self):
         self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
