@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "shop/money/arithmetic.hpp"
-
 namespace bookstore::roles {
 namespace {
 
@@ -48,38 +46,6 @@ bool counts_as_refund(const shop::OrderView& before, const shop::Entry& entry, c
            after.status == shop::order_status::completed;
 }
 
-/// Whether `entry` is a return whose refund is owed, or its undoing.
-bool is_owed_return(const shop::OrderView& before, const shop::Entry& entry, const shop::OrderView& after) {
-    if (!entry.undone) return !entry.returned.empty() && entry.reason == shop::entry_reason::owed;
-    return entry.undone->type == shop::entry_type::order_returned && entry.step &&
-           entry.step->methods.empty() && before.owed_returns > 0 &&
-           shop::balance_of(before) < shop::balance_of(after);
-}
-
-/// Moves the tax of an owed return to the methods by which its refund would go back.
-void divide_owed_tax(std::vector<SalesPart>& parts, const shop::OrderView& before,
-                     const shop::OrderView& after) {
-    auto [earlier, debt] = std::minmax({-shop::balance_of(before), -shop::balance_of(after)});
-    if (debt <= 0 || debt == earlier) return;
-    const std::vector<shop::Payment> ways = shop::ways_back(after, debt);
-    std::vector<std::int64_t> weights(ways.size());
-    for (std::size_t i = 0; i < ways.size(); ++i) {
-        const std::int64_t amount = ways[i].amount.value_or(0);
-        weights[i] = amount - std::clamp<std::int64_t>(earlier, 0, amount);
-        earlier -= amount;
-    }
-    for (std::size_t p = 0, count = parts.size(); p < count && !ways.empty(); ++p) {
-        const auto taxes = shop::apportion(std::exchange(parts[p].figures.tax, 0), weights);
-        for (std::size_t i = 0; i < ways.size(); ++i) {
-            SalesPart part = parts[p];
-            part.orders = 0;
-            part.figures = {.tax = taxes[i]};
-            part.method = ways[i].method;
-            if (taxes[i] != 0) parts.push_back(std::move(part));
-        }
-    }
-}
-
 bool has_no_sales(const SalesPart& part) {
     return part.orders == 0 && part.figures == SalesFigures{};
 }
@@ -117,9 +83,7 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
     // An undo counts where its step did. The step's refunds are undone in earlier entries.
     const std::string refunded_by =
         entry.undone && entry.step && !entry.step->methods.empty() ? entry.step->methods.front() : "";
-    // Owed money stays in the takings, without a rate, until it is refunded.
-    const bool is_owed = basis == shop::Basis::paid && is_owed_return(before, entry, after);
-    const auto column = !refunded_by.empty() || (!is_owed && counts_as_refund(before, entry, after, basis))
+    const auto column = !refunded_by.empty() || counts_as_refund(before, entry, after, basis)
                             ? &SalesFigures::refunds
                             : &SalesFigures::takings;
     SalesSum sum;
@@ -131,7 +95,6 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
         part.currency = after.currency;
         part.test = after.test.value_or(false);
     }
-    if (is_owed && !by_book) divide_owed_tax(parts, before, after);
     return parts;
 }
 

@@ -55,9 +55,10 @@ struct Customer {
     std::int64_t surplus = 0;                          ///< the part that the shop keeps for nothing
     std::int64_t charged_back = 0;
     bool is_at_counter = false;
-    bool has_later_step = false; ///< a return, a refund or an adjustment has followed the sale
-    bool has_other_tax = false;  ///< a correction has changed the tax on top
-    bool is_forgiven = false;    ///< the shop asks for no more money
+    bool has_later_step = false;  ///< a return, a refund or an adjustment has followed the sale
+    bool has_owed_return = false; ///< a refund was left for later
+    bool has_other_tax = false;   ///< a correction has changed the tax on top
+    bool is_forgiven = false;     ///< the shop asks for no more money
     bool has_invoice = false, was_complete = false;
     bool is_preorder = false; ///< it has waited from the start, and no copy of it was lost since
     double slack = 0;         ///< the cents by which the shop may have rounded the bill

@@ -260,6 +260,7 @@ bool Story::bring_back(std::size_t who, std::size_t which, std::int64_t copies, 
     amount -= fee;
     pile.fee += static_cast<double>(fee);
     const std::string lines = "[{" + name_of(customer, pile) + filled(R"(, "quantity": $}])", copies);
+    customer.has_owed_return = customer.has_owed_return || money == Money::owed;
     if (money == Money::owed)
         post(customer, "returns", R"({"refund": "later", "lines": )" + lines + "}");
     else

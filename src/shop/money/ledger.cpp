@@ -25,20 +25,39 @@ Charges prices_after(const OrderView& order, std::int64_t refunded) {
                 -1);
 }
 
-/// Leaves out money beyond the charges, except that of failed refunds.
+/// The money that the shop has yet to refund for each line's returned copies. Refunds pay the oldest debts.
+Charges owed_for_copies(const OrderView& order) {
+    Charges owed(order.charges.size()), later = order.charges;
+    if (order.owed_returns == 0) return owed;
+    const Charges ordered = ordered_prices(order);
+    const std::int64_t overpaid = std::max<std::int64_t>(order.received() - sum_of(ordered), 0);
+    std::int64_t debt = order.refundable() - sum_of(order.charges) - overpaid;
+    for (auto step = order.steps.rbegin(); step != order.steps.rend(); ++step) {
+        if (step->charges.size() != owed.size()) continue;
+        const Charges fall =
+            plus(step->charges, lesser(std::exchange(later, step->charges), step->charges), -1);
+        if (!step->methods.empty()) continue; // it came with its refund
+        const Charges part = part_of(debt, fall);
+        debt -= sum_of(part);
+        if (step->kind == step_kind::take_back) owed = plus(std::move(owed), part);
+    }
+    return lesser(std::move(owed), plus(ordered, order.charges, -1));
+}
+
+/// Leaves out money beyond the charges, except that of owed and of failed refunds.
 Charges amounts_on(const OrderView& order, Basis basis) {
     if (basis == Basis::charged || (basis == Basis::supplied && order.status == order_status::completed))
         return charges_of(order);
-    const std::int64_t money = order.refundable(), charged = sum_of(order.charges);
+    const Charges held = plus(owed_for_copies(order), order.charges);
+    const std::int64_t money = order.refundable(), charged = sum_of(held);
     if (!order.has_account()) return prices_after(order, sum_of(ordered_prices(order)) - money);
     // A dispute may take money that was refunded already. Its tax has come back then.
     if (money < 0 && order.by_totals) return Charges(order.charges.size());
-    if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : order.charges);
+    if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : held);
     std::int64_t failed = 0;
     for (const Refund& refund : order.refunds)
         if (refund.failed) failed = std::min(failed + refund.amount, sum_of(ordered_prices(order)) - charged);
-    return plus(order.charges,
-                apportion(std::min(money - charged, failed), plus(ordered_prices(order), order.charges, -1)));
+    return plus(held, apportion(std::min(money - charged, failed), plus(ordered_prices(order), held, -1)));
 }
 
 bool records_rates(const OrderView& order) {

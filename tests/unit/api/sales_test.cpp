@@ -193,30 +193,39 @@ TEST_CASE("a sale is whole or missing, whenever a process dies", "[api][sales]")
                        70 * sales, 1000 * sales));
 }
 
-TEST_CASE_METHOD(Clerk, "an owed return is no refund yet, and its tax leaves the methods that will repay it",
-                 "[api][sales]") {
-    sell(R"({"lines": [{"item": 1, "quantity": 3}],
-             "payments": [{"method": "card", "amount": 1605}, {"method": "cash"}]})");
-    const auto rates = [&](const std::string& rows) {
-        shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=tax")
-            .expect(200, R"({"rows": )" + rows + "}");
+TEST_CASE_METHOD(Clerk, "the money of an owed return stays with its book until the refund", "[api][sales]") {
+    sell(R"({"lines": [{"item": 1, "quantity": 3}, {"item": 2}],
+             "payments": [{"method": "card", "amount": 200}, {"method": "cash"}]})");
+    const auto book_and_map_have = [&](int book_refunds, int book_tax, int map_refunds, int map_tax) {
+        const std::string report = "/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=";
+        const std::string rows = filled(R"({"rows": [{"takings": 3210, "refunds": $, "tax": $},
+                                                     {"takings": 1190, "refunds": $, "tax": $}]})",
+                                        book_refunds, book_tax, map_refunds, map_tax);
+        for (const char* by : {"book", "tax"})
+            shop.staff.get(report + by).expect(200, rows);
     };
-    const std::string owed = R"({"lines": [{"item": 1, "quantity": 1}], "refund": "later"})";
-    post("returns", R"({"lines": [{"item": 1, "quantity": 1}], "refund": 1070})").expect(201);
-    post("returns", owed).expect(201);
-    rates(
-        R"([{"rate": "none", "takings": 1070, "refunds": 0}, {"takings": 2140, "refunds": 1070, "tax": 70}])");
-    drawer(R"([{"method": "card", "refunds": 0, "tax": 70}, {"method": "cash", "refunds": 1070, "tax": 0}])");
-
+    const std::string later = R"({"refund": "later"})";
+    post("returns", copies_of(1, 1, later)).expect(201);
+    book_and_map_have(0, 210, 0, 190);
+    post("returns", R"({"lines": [], "refund": 1070})").expect(201);
+    book_and_map_have(1070, 140, 0, 190);
+    post("returns", copies_of(2, 1, later)).expect(201);
+    book_and_map_have(1070, 140, 0, 190);
     post("undo").expect(200);
-    rates(R"([{"rate": "7", "takings": 3210, "refunds": 1070, "tax": 140}])");
-    drawer(R"([{"method": "card", "tax": 105}, {"method": "cash", "tax": 35}])");
+    book_and_map_have(1070, 140, 0, 190);
+    post("returns", copies_of(2, 1, later)).expect(201);
+    post("returns", copies_of(1, 2, R"({"refund": 3330})")).expect(201);
+    book_and_map_have(3210, 0, 1190, 0);
+}
 
-    post("returns", owed).expect(201);
-    post("returns", owed).expect(201);
-    post("returns", R"({"lines": [], "refund": 2140})").expect(201);
+TEST_CASE_METHOD(Clerk, "a tender that is refunded after an owed return keeps no tax", "[api][sales]") {
+    sell(R"({"lines": [{"item": 1, "quantity": 3}],
+             "payments": [{"method": "card", "amount": 214}, {"method": "cash"}]})");
+    post("returns", copies_of(1, 1, R"({"refund": "later"})")).expect(201);
+    drawer(R"([{"method": "card", "refunds": 0, "tax": 14}, {"method": "cash", "refunds": 0, "tax": 196}])");
+    post("returns", copies_of(1, 2, R"({"refund": 3210})")).expect(201);
     drawer(
-        R"([{"method": "card", "refunds": 1605, "tax": 0}, {"method": "cash", "refunds": 1605, "tax": 0}])");
+        R"([{"method": "card", "refunds": 214, "tax": 0}, {"method": "cash", "refunds": 2996, "tax": 0}])");
 }
 
 TEST_CASE_METHOD(Clerk, "tax on top is added to the lowered price", "[api][sales]") {
