@@ -75,7 +75,7 @@ TEST_CASE("the types that each purchase and checkout copies do not grow", "[cost
 }
 
 TEST_CASE("a purchase allocates as much as it did", "[costs]") {
-    const Allocated cost = cost_of("", "/v1/orders", copies_of(179));
+    const Allocated cost = cost_of("", "/v1/orders", copies_of(1));
     CHECK(cost.times == within_a_tenth_of(179));
     CHECK(cost.bytes == within_a_tenth_of(30'500));
 }
