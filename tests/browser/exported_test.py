@@ -61,6 +61,7 @@ class Exported(unittest.TestCase):
             seen = self.browser.driver.execute_async_script(PLAY)
             self.assertEqual(({'', DAMAGE.get(title, '')}, ''), (set(seen), seen[-1]), title)
             self.browser.find('.solution', 'You guessed')
+            self.browser.find('.solution', 'without the safeguard:' if title in DAMAGE else 'Answer:')
             self.browser.click('.onward button', 'All lessons')
         self.assertEqual([], self.browser.run('return performance.getEntriesByType("resource").map(one => one.name)'))
         self.assertEqual([], self.browser.errors())

@@ -44,6 +44,19 @@ RAISE_TERMS = """const {fetch} = window;
 let term = 100;
 window.fetch = async (...request) => new Response((await (await fetch(...request)).text()).replace(/"term":\\d+/g, `"term":${++term}`));
 """
+# Pads the first part of the timeline, holds the next one back until endHistory(), and counts the frames since.
+LONG_HISTORY = """{
+const {fetch, setInterval} = window, ended = new Promise(end => { window.endHistory = end; });
+let held = false;
+window.drawn = 0;
+window.setInterval = (draw, ms) => setInterval(() => { draw(); if (held) ++window.drawn; }, ms);
+window.fetch = async (address, options) => {
+    if (/after=-1/.test(address)) return new Response(' '.repeat(200000) + await (await fetch(address)).text());
+    held ||= /after=/.test(address);
+    if (held) await ended;
+    return fetch(address, options);
+};
+}"""
 
 
 class Lab(unittest.TestCase):
@@ -162,12 +175,23 @@ class Lab(unittest.TestCase):
             self.assertEqual('customers to frontend-0: purchase', browser.driver.execute_async_script(STEP_BACK, 'purchase'))
             self.assertEqual([], browser.errors())
 
+    def test_the_history_is_not_shown_as_the_present(self):
+        with Demo('--customers=1', layout='1+1+1', env=environment()) as demo, LabBrowser(demo) as browser:
+            demo.wait_sales(1)
+            browser.run_first(LONG_HISTORY)
+            browser.open()
+            wait_until(lambda: browser.run('return window.drawn') > 1, what='two frames')
+            browser.find('.opening')
+            self.assertEqual([], browser.all('.sentence'))
+            browser.run('window.endHistory()')
+            browser.find('.sentence')
+
     def test_a_starved_demo_says_so_and_has_not_ended(self):
         with Demo('--customers=1', layout='1+1+1', env=environment()) as demo, LabBrowser(demo) as browser:
             demo.wait_sales(1)
             browser.open()
             browser.click('aside .main', 'Take a lesson')
-            browser.find('.lessons')
+            browser.find('.lessons', 'needs exactly 3 catalog servers')
             demo.process.send_signal(signal.SIGSTOP)
             browser.find('.overload', 'answers late. Close other programs')
             self.assertEqual([], browser.all('.ended'))

@@ -34,7 +34,7 @@ class Safeguards(unittest.TestCase):
         for _ in range(ROUNDS):
             self.begin(title, guess)
             yield
-            self.browser.find('.solution', 'You guessed right.')
+            self.browser.find('.solution', f'Answer for the run without the safeguard: {guess}. You guessed right.')
             self.assertEqual(SOUND, counts(self.browser))
             self.assertEqual(9, self.get('/v1/books/2').json()['stock'])
             self.assertEqual([], self.browser.errors())
@@ -99,6 +99,8 @@ class Safeguards(unittest.TestCase):
         self.demo.wait(lambda processes, _: processes['frontend-1']['ready'], 'the new reader')
         self.assertRegex(self.steps(1), '^3 of 5.* shows 10 in stock, from its cache')
         self.browser.find('.repeated', 'has repeated its steps')
+        self.begin('A double order', 'Two')     # its question appears only after the repair
+        self.assertEqual(SOUND, counts(self.browser))
 
     def test_5_another_site_buys_nothing(self):
         buy = """const shop = arguments[0], send = method => fetch(`${shop}/buy?item=3`, {method, mode: 'no-cors'});

@@ -32,10 +32,12 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
     const [taken, setTaken] = useState<Taken[]>([]);
     const [done, setDone] = useState(0); ///< fewer than were taken, after "Previous step"
     const [busy, setBusy] = useState(true);
+    const [prepared, setPrepared] = useState(Boolean(recorded)); ///< the page shows no earlier damage
     const [failure, setFailure] = useState('');
     const [repeated, setRepeated] = useState(false); ///< the latest step has needed that
     const ending = useMemo(() => new AbortController(), []);
-    const course = useMemo(() => recorded ? recordedCourse(recorded) : liveCourse(new Control(player.recording, ending.signal), lesson), []);
+    const lab = useMemo(() => new Control(player.recording, ending.signal), []);
+    const course = useMemo(() => recorded ? recordedCourse(recorded) : liveCourse(lab, lesson), []);
 
     const work = async (task: () => Promise<void>) => {
         setBusy(true);
@@ -52,6 +54,8 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
         void work(async () => {
             const began_us = await course.begin();
             if (recorded) player.showCluster(began_us);
+            else await lab.until(() => player.mode.value !== 'live' || player.now_ms * 1000 >= began_us);
+            setPrepared(true);
         });
         return () => ending.abort();
     }, []);
@@ -68,15 +72,18 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
     const finished = done === lesson.steps.length, step = taken[done - 1], outcome = step?.outcome;
     return <section class="lesson" aria-busy={busy}>
         <h2>{lesson.title}</h2>
-        <p class={`question ${done > 0 ? 'asked' : ''}`}>{lesson.question}</p>
-        {done === 0 && <div class="choices" role="group" aria-label="Your guess">
+        {prepared ? <p class={`question ${done > 0 ? 'asked' : ''}`}>{lesson.question}</p> : <p class="soft">The lesson first repairs all faults.</p>}
+        {prepared && done === 0 && <div class="choices" role="group" aria-label="Your guess">
             {lesson.choices.map((choice, place) => <button type="button" key={choice} class="button" aria-pressed={guess === place} onClick={() => setGuess(place)}>{choice}</button>)}
         </div>}
         <div role="status">
             {repeated && !failure && <p class="soft repeated">The cluster was disturbed, perhaps by a busy computer. So the lesson {busy ? 'repeats' : 'has repeated'} its steps.</p>}
             {outcome && <p class="outcome"><small>{done} of {lesson.steps.length}: {lesson.steps[done - 1]}</small> {unbroken(outcome.text)}</p>}
             {outcome?.words?.map(word => <p class="definition" key={word}><dfn>{word}</dfn>: {glossary[word]}</p>)}
-            {finished && <p class="solution">Answer: {lesson.choices[lesson.right]}.{guess !== undefined && (guess === lesson.right ? ' You guessed right.' : ` You guessed: ${lesson.choices[guess]}.`)}</p>}
+            {finished && <p class="solution">
+                Answer{lesson.fails_first && ' for the run without the safeguard'}: {lesson.choices[lesson.right]}.
+                {guess !== undefined && (guess === lesson.right ? ' You guessed right.' : ` You guessed: ${lesson.choices[guess]}.`)}
+            </p>}
         </div>
         {failure && <p role="alert">{failure}</p>}
         <div class="onward">

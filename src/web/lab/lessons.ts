@@ -27,6 +27,7 @@ export interface Lesson {
     question: string;
     choices: string[];
     right: number; ///< of the choices
+    fails_first?: boolean; ///< the question is about a first run without a safeguard
     needs?: {catalog?: number; order?: number; frontend?: number}; ///< exactly so many servers, at least so many frontends
     steps: string[]; ///< the labels of their buttons
     /** One outcome for each step. */
@@ -399,19 +400,19 @@ export const lessons: Lesson[] = [
     {
         title: 'A stale read',
         question: `Invalidation is switched off. One frontend has cached “${copies} in stock”, and somebody buys a copy at another. What does the first one show next?`,
-        choices: [`${copies}`, `${copies - 1}`, 'An error'], right: 0, needs: {frontend: 2},
+        choices: [`${copies}`, `${copies - 1}`, 'An error'], right: 0, fails_first: true, needs: {frontend: 2},
         steps: ['Switch it off, and look the book up', 'Buy at the other frontend', 'Look it up again', 'Repeat with invalidation', 'Look it up again'], run: staleRead,
     },
     {
         title: 'A double order',
         question: 'A customer buys without a key, gets no answer, and tries again. The first try had succeeded. How many copies are sold?',
-        choices: ['None', 'One', 'Two'], right: 2,
+        choices: ['None', 'One', 'Two'], right: 2, fails_first: true,
         steps: ['Buy, and lose the answer', 'Try again', 'Repeat with a key', 'Try again'], run: doubleOrder,
     },
     {
         title: 'A lost order',
         question: 'Two of three servers die after a sale that the third has missed. The operator forces the third to continue alone. What happens to the order?',
-        choices: ['It stays, as it was confirmed', 'It is lost', 'It returns with the other two'], right: 1, needs: {catalog: 3, order: 3},
+        choices: ['It stays, as it was confirmed', 'It is lost', 'It returns with the other two'], right: 1, fails_first: true, needs: {catalog: 3, order: 3},
         steps: ['Buy while two servers are away', 'Kill the other four', 'Force the recovery', 'Find the cause', 'Repeat until the four are dead', 'Restart one of each group'],
         run: lostOrder,
     },
@@ -420,6 +421,6 @@ export const lessons: Lesson[] = [
 /** The reason why the cluster cannot run a lesson. */
 export function lack({needs = {}}: Lesson, moment: Moment): string | undefined {
     for (const group of ['catalog', 'order'] as const)
-        if (needs[group] && named(moment, group).filter(process => process.standing !== 'leaving').length !== needs[group]) return `needs ${needs[group]} ${group} servers`;
+        if (needs[group] && named(moment, group).filter(process => process.standing !== 'leaving').length !== needs[group]) return `needs exactly ${needs[group]} ${group} servers`;
     return needs.frontend && named(moment, 'frontend').length < needs.frontend ? `needs ${needs.frontend} frontends` : undefined;
 }

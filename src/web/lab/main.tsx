@@ -100,7 +100,8 @@ function Lab({player, recorded}: {player: Player; recorded?: RecordedLesson[]}) 
         return () => removeEventListener('keydown', onKey);
     }, [shown]);
 
-    if (!moment) return <p class="opening">{contact === 'good' ? 'The cluster starts.' : 'The demo program does not answer.'}</p>;
+    const opening = recording.lines.length > 0 ? 'The page loads the lab’s history.' : 'The cluster starts.';
+    if (!moment) return <p class="opening">{contact === 'good' ? opening : 'The demo program does not answer.'}</p>;
     const choosing = {...clicked, chosen: clicked.chosen.filter(number => moment.processes[number] && exists(moment.processes[number]))};
     const toggle = (kind: string) => setHidden(new Set(hidden.has(kind) ? [...hidden].filter(one => one !== kind) : [...hidden, kind]));
     const choose = (process: number) => {

@@ -37,7 +37,7 @@ export class Player {
     advance() {
         const time = performance.now(), passed_ms = time - this.drawn;
         this.drawn = time;
-        if (this.mode.value === 'stopped') return;
+        if (this.mode.value === 'stopped' || (this.mode.value === 'live' && !this.recording.caught_up)) return;
         const last = this.recording.last_ms;
         if (this.mode.value === 'live') this.now_ms = Math.max(0, Math.min(time - this.present - delay_ms, last));
         if (this.mode.value === 'playing') {

@@ -138,6 +138,7 @@ export class Recording {
     events: Happening[] = [];
     latest = signal<Moment | undefined>(undefined);
     contact = signal<'good' | 'slow' | 'lost'>('good'); ///< with the demo program
+    caught_up = false; ///< `follow` has read the moments from before the page was opened
     readonly customers: number;
     readonly lines: string[] = []; ///< the moments as JSON
     private parsed = new Map<number, Moment>(); ///< a few: all of them would take a lot of memory
@@ -211,6 +212,7 @@ export class Recording {
 
     /** Reads new moments for ever. */
     async follow(added: () => void) {
+        const backlog_bytes = 200_000; // more moments may follow a response of this size
         for (let failures = 0; ;) {
             let size = 0;
             const late = setTimeout(() => { this.contact.value = 'slow'; }, 5000);
@@ -221,13 +223,14 @@ export class Recording {
                 failures = 0;
                 if (this.contact.value !== contact) this.contact.value = contact;
                 if (response.ok) this.add(text.split('\n').filter(Boolean));
+                this.caught_up ||= response.ok && size < backlog_bytes;
             } catch (failure) {
                 // A busy program is late, or drops a connection. One that has ended refuses them all.
                 if (failure instanceof TypeError && ++failures >= 3) this.contact.value = 'lost';
             }
             clearTimeout(late);
             added();
-            if (size < 200_000) await pause(100);
+            if (size < backlog_bytes) await pause(100);
         }
     }
 

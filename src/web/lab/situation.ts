@@ -153,7 +153,7 @@ export function sentenceOf(moment: Moment, detours: Detour[]): Sentence {
     const behind = processes.filter(process => exists(process) && !process.ready).map(process => process.name);
     if (behind.length > 0) return {tone: 'warn', text: `${listed(behind.slice(0, 3))} ${behind.length > 1 ? 'catch' : 'catches'} up. ${waits || 'The shop sells.'}`};
     if (waits) return {tone: 'warn', text: waits};
-    if (moment.no_invalidation) return {tone: 'warn', text: 'Invalidation is off: a cache keeps its answer when the book changes.'};
+    if (moment.no_invalidation) return {tone: 'warn', text: 'Invalidation is off, so caches keep outdated answers. Starting a lesson switches it on.'};
     if (resting && request?.kind === 'buy' && request.status === 0)
         return {tone: 'warn', text: 'A customer has no answer, and does not know whether the book is bought.'};
     return {tone: 'good', text: `All is well: ${leader} leads the catalog, and ${resting ? 'the customers are stopped' : 'the shop sells'}.`};
