@@ -306,7 +306,8 @@ class DemoTest(unittest.TestCase):
             refused = command(port, *arguments)
             self.assertEqual(2, refused.returncode)
             self.assertIn(text, refused.stderr)
-        self.assertIn('start one: bookstorectl demo', command(port, 'kill', 'catalog-0').stderr)
+        self.assertIn('--listen and --port of a running demo, or start one: bookstorectl demo',
+                      command(port, 'kill', 'catalog-0').stderr)
         with Demo(layout='1+1+1') as demo:
             for words, text in ((['break', 'catalog-0'], 'allowed is one of kill'), (['kill'], 'and a process'),
                                 (['kill', 'catalog-7'], 'allowed are frontend-0, order-0, catalog-0'), (['heal'], 'is not split'),
@@ -319,7 +320,7 @@ class DemoTest(unittest.TestCase):
                 refused = command(demo.port, *words)
                 self.assertEqual(1, refused.returncode)
                 self.assertIn(text, refused.stderr)
-            self.assertIn(str(demo.port), command(demo.port).stderr)     # the port is in use
+            self.assertRegex(command(demo.port).stderr, f'{demo.port}.*choose other ports with --port')
             foreign = http.request(demo.address, 'POST', '/command', body=b'kill catalog-0', headers={'Content-Type': 'text/plain'})
             self.assertEqual(415, foreign.status)
 

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <optional>
 #include <span>
+#include <system_error>
 
 #include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/join.hpp>
@@ -511,8 +512,9 @@ awaitable<int> command(Context& context) {
     auto request = request_to(http::Verb::post, "/command", json::serialize(body));
     const auto response = co_await context.send(page, std::move(request), context.options.timeout);
     if (!response)
-        throw CommandFailed("no demo answers at " + net::to_string(page) + " (" + response.error().message() +
-                            "); start one: bookstorectl demo");
+        throw CommandFailed(
+            "no demo answers at " + net::to_string(page) + " (" + response.error().message() +
+            "); give the --listen and --port of a running demo, or start one: bookstorectl demo");
     require_success(*response);
     const std::string done = with_json(
         *response, [](const json::value& result) { return std::string(result.at("done").as_string()); });
@@ -522,10 +524,15 @@ awaitable<int> command(Context& context) {
 
 awaitable<int> run_demo(Context& context) {
     if (!context.options.arguments.empty()) co_return co_await command(context);
-    if (const auto file = context.options.setting("replay"); file && !context.options.has("export"))
-        co_return co_await replay(context, *file);
-    Demo demo(context);
-    co_return co_await demo.run();
+    try {
+        if (const auto file = context.options.setting("replay"); file && !context.options.has("export"))
+            co_return co_await replay(context, *file);
+        Demo demo(context);
+        co_return co_await demo.run();
+    } catch (const std::system_error& e) {
+        if (e.code() != std::errc::address_in_use) throw;
+        throw CommandFailed(std::string(e.what()) + "; choose other ports with --port");
+    }
 }
 
 constexpr CommandOption demo_options[] = {
