@@ -128,8 +128,9 @@ class Guide(ProxyTest):
             finally:
                 broken.shutdown()
 
-    def try_example(self, start_proxy, has_noticed=lambda: True) -> None:
-        """`has_noticed`: whether the proxy knows that no frontend can sell."""
+    def try_example(self, start_proxy, has_noticed=lambda: True, has_settled=lambda: True) -> None:
+        """`has_noticed`: whether the proxy knows that no frontend can sell. `has_settled`: whether it knows that
+        shop-1 is down. At that moment HAProxy ends the requests that it was about to send there."""
         def shows_pages_until_it_has_noticed() -> bool:
             is_last = http.request(self.public, 'GET', '/v1/shop/ready').status == 503 and has_noticed()
             self.assertEqual({200}, {answer.status for answer in ask_all(address, [('GET', '/')] * 8)})
@@ -137,6 +138,7 @@ class Guide(ProxyTest):
 
         self.assert_avoids_a_half_broken_frontend(start_proxy)
         address = start_proxy()
+        wait_until(has_settled, what="the proxy's first checks")
         self.assert_serves_only_the_public(address)
         self.shop.kill('order', 0)
         wait_until(shows_pages_until_it_has_noticed)
@@ -153,7 +155,9 @@ class Guide(ProxyTest):
         config = HAPROXY.split('frontend web')[0] + '  log stdout format raw daemon\n' + self.local(
             block_with('frontend shop')).replace('frontend shop', 'frontend shop\n  bind 127.0.0.1:{port}')
         self.try_example(lambda: self.proxy('haproxy', ['haproxy', '-f', '{folder}/config'], config),
-                         lambda: 'backend selling has no server' in self.proxy_log.read_text())
+                         lambda: 'backend selling has no server' in self.proxy_log.read_text(),
+                         lambda: all(f'{backend}/shop-1 is DOWN' in self.proxy_log.read_text()
+                                     for backend in ('selling', 'pages')))
         self.assertIn('GET /office 200', self.proxy_log.read_text())
 
     def test_caddy(self) -> None:
