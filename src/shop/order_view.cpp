@@ -77,7 +77,6 @@ void count_returns(OrderView& order, const Entry& entry, std::int64_t sign) {
     const std::vector<std::int64_t> copies = copies_by_line(order, entry.returned);
     for (std::size_t i = 0; i < order.lines.size(); ++i)
         order.lines[i].returned = order.lines[i].returned.value_or(0) + sign * copies[i];
-    if (entry.reason == entry_reason::owed) order.owed_returns += sign;
 }
 
 void count_refund(OrderView& order, const Entry& entry, bool forwards) {
@@ -98,6 +97,9 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
             {.id = id, .amount = entry.refund, .lost = entry.booking && entry.booking->unexplained > 0});
         if (order.by_totals) order.refunds.back().method = method_of(order, entry);
         order.refunds.back().gives_back = entry.booking && entry.booking->gives_back;
+        if (entry.booking)
+            for (const std::int64_t change : entry.booking->owed)
+                order.refunds.back().repaid.push_back(std::abs(change));
     }
     std::uint64_t sum = 0; // wraps around only for a damaged entry
     for (const Refund& refund : order.refunds)
@@ -170,6 +172,11 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     order.charges = plus(std::move(order.charges), booking.charges, sign);
     order.unexplained += sign * booking.unexplained;
     order.unsent += sign * booking.unsent;
+    if (!booking.owed.empty()) {
+        order.owed.resize(order.charges.size());
+        order.owed = plus(std::move(order.owed), booking.owed, sign);
+        if (sum_of(order.owed) == 0) order.owed.clear();
+    }
     if (entry.adjustment) push_or_pop(order.adjustments, forwards, *entry.adjustment);
     if (entry.expires_at) order.pay_by = entry.expires_at;
     if (booking.purposes) order.purposes = forwards ? booking.purposes : booking.former_purposes;
@@ -215,6 +222,13 @@ record::Problem OrderView::problem() const {
     };
     if (!fits(purposes) || !std::ranges::all_of(steps, fits, &StaffStep::purposes))
         return "purposes are not those of the lines";
+    const auto are_debts = [&](const Charges& amounts) {
+        return std::ranges::all_of(amounts,
+                                   [&](std::int64_t n) { return n >= 0 && n - total <= amount_max; });
+    };
+    if (!are_debts(owed) || !std::ranges::all_of(steps, are_debts, &StaffStep::owed) ||
+        !std::ranges::all_of(refunds, are_debts, &Refund::repaid))
+        return "an owed refund is negative, or too large";
     const Charges prices = ordered_prices(*this);
     for (std::size_t i = 0; i < charges.size(); ++i)
         if (charges[i] < 0 || charges[i] > prices[i]) return "a charge is negative, or above its price";

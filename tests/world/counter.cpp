@@ -162,6 +162,7 @@ bool Story::correct_tax_class(std::size_t who, std::size_t which) {
     pile.rate = rate;
     pile.tag *= factor;
     pile.postage *= factor;
+    pile.promised *= factor;
     customer.has_other_tax = reality_.tax_on_top;
     customer.slack *= std::max(factor, 1.0);
     return check();

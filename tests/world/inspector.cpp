@@ -220,12 +220,9 @@ void Inspector::inspect_report(bool by_supply) {
             taxable +=
                 reality_.part_at(rate, customer, by_supply && customer.has_parcel() ? customer.bill() : paid);
             slack += slack_of_tax(customer, rate);
-            if (!customer.has_owed_return || (by_supply && customer.has_parcel())) continue;
-            // An owed refund keeps its tax until it is paid. A purse does not say what a debt is for, so
-            // anything from none to all of it may have this rate.
-            const double half = (static_cast<double>(customer.spent()) - paid) / 2;
-            taxable += half;
-            slack += tax_within(half, rate);
+            if (by_supply && customer.has_parcel()) continue;
+            for (const Pile& pile : customer.piles) // an owed refund keeps its tax until it is paid
+                taxable += pile.rate == rate ? customer.owed_for(pile) : 0;
         }
         std::int64_t tax = 0;
         for (const Json* day : days)

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace bookstore::api::world {
@@ -38,9 +39,10 @@ struct Pile {
     std::size_t title = 0;
     int rate = 7;
     std::int64_t copies = 0, missing = 0;
-    double tag = 0;     ///< the agreed price of one copy
-    double postage = 0; ///< the part of the shipping that has this title's rate
-    double fee = 0;     ///< the money that the shop keeps for returned copies
+    double tag = 0;      ///< the agreed price of one copy
+    double postage = 0;  ///< the part of the shipping that has this title's rate
+    double fee = 0;      ///< the money that the shop keeps for returned copies
+    double promised = 0; ///< the refunds for returned copies that were left for later
 };
 
 struct Customer {
@@ -54,11 +56,11 @@ struct Customer {
     std::vector<std::string> methods = {};             ///< of the payments to the staff, the last one first
     std::int64_t surplus = 0;                          ///< the part that the shop keeps for nothing
     std::int64_t charged_back = 0;
+    std::int64_t last_spent = 0; ///< at the last check_purse()
     bool is_at_counter = false;
-    bool has_later_step = false;  ///< a return, a refund or an adjustment has followed the sale
-    bool has_owed_return = false; ///< a refund was left for later
-    bool has_other_tax = false;   ///< a correction has changed the tax on top
-    bool is_forgiven = false;     ///< the shop asks for no more money
+    bool has_later_step = false; ///< a return, a refund or an adjustment has followed the sale
+    bool has_other_tax = false;  ///< a correction has changed the tax on top
+    bool is_forgiven = false;    ///< the shop asks for no more money
     bool has_invoice = false, was_complete = false;
     bool is_preorder = false; ///< it has waited from the start, and no copy of it was lost since
     double slack = 0;         ///< the cents by which the shop may have rounded the bill
@@ -112,6 +114,21 @@ struct Customer {
     /// The shop has delivered the books, and the bank has taken the money back.
     std::int64_t loss() const { return status == "cancelled" ? 0 : charged_back; }
     double debt() const { return bill() - static_cast<double>(spent() + loss()); }
+
+    /// The money for the returned copies of `pile` that the shop still has. It pays its other debts first.
+    double owed_for(const Pile& pile) const {
+        double promised = 0;
+        for (const Pile& any : piles)
+            promised += any.promised;
+        return promised > 0 ? pile.promised * std::clamp(-debt() / promised, 0.0, 1.0) : 0;
+    }
+    /// Money that has come back, or that the shop keeps, ends promises.
+    void check_purse() {
+        if (std::exchange(last_spent, spent()) <= spent()) return;
+        const Customer before = *this;
+        for (Pile& pile : piles)
+            pile.promised = before.owed_for(pile);
+    }
 
     void cancel() {
         status = "cancelled";

@@ -71,6 +71,7 @@ bool Story::check() {
             customer.by_card -= credit.amount;
     }
     reality_.sort_shelves();
+    std::ranges::for_each(reality_.customers, &Customer::check_purse);
     inspector_.inspect_counter();
     if (stage_.level >= 12) inspector_.inspect_accounts();
     if (stage_.level >= 13) inspector_.inspect_supplies();
@@ -260,7 +261,8 @@ bool Story::bring_back(std::size_t who, std::size_t which, std::int64_t copies, 
     amount -= fee;
     pile.fee += static_cast<double>(fee);
     const std::string lines = "[{" + name_of(customer, pile) + filled(R"(, "quantity": $}])", copies);
-    customer.has_owed_return = customer.has_owed_return || money == Money::owed;
+    if (money == Money::owed)
+        pile.promised += std::clamp(-customer.debt(), 0.0, static_cast<double>(copies) * pile.tag);
     if (money == Money::owed)
         post(customer, "returns", R"({"refund": "later", "lines": )" + lines + "}");
     else
@@ -288,10 +290,10 @@ bool Story::transfer(std::size_t who, std::int64_t amount) {
     return check();
 }
 
-bool Story::pay_back(std::size_t who) {
+bool Story::pay_back(std::size_t who, std::int64_t most) {
     Customer& customer = reality_.customers.at(who);
     if (inspector_.balance(customer) >= 0) return false;
-    refund(customer, "[]", -inspector_.balance(customer));
+    refund(customer, "[]", std::min(-inspector_.balance(customer), most));
     return check();
 }
 

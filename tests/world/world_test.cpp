@@ -248,7 +248,8 @@ private:
             {"kept return", 2, event(&Story::bring_back, who, pile, 1, Money::kept, 0)},
             {"kept surplus", 2, event(&Story::keep_surplus, who)},
             {"end of waiting", 2, event(&Story::stop_waiting, who, title)},
-            {"refund", 1, event(&Story::pay_back, who)},
+            {"refund", 1, [=, &story] { return story.pay_back(who); }},
+            {"part of a refund", 2, event(&Story::pay_back, who, cents)},
             {"discount", 3, event(&Story::lower, who, pile, cents)},
             {"cheaper shipping", 4, event(&Story::lower_shipping, who, cents / 3)},
             {"write-off", 1, event(&Story::write_off, who)}};

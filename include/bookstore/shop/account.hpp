@@ -299,6 +299,7 @@ struct Booking {
     bool gives_back = false;                                     ///< see Refund
     std::optional<Purposes> purposes = {}, former_purposes = {}; ///< if they change
     std::optional<bool> prepays = {};                            ///< OrderView::prepays, if it changes
+    std::vector<std::int64_t> owed = {}; ///< added to OrderView::owed; empty: it stays
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -311,7 +312,9 @@ struct Booking {
             field("gives_back", &B::gives_back, hidden_since(11)),
             field("purposes", &B::purposes, optional_since(12)),
             field("former_purposes", &B::former_purposes, hidden_since(12)),
-            field("prepays", &B::prepays, optional_since(12)));
+            field("prepays", &B::prepays, optional_since(12)),
+            field("owed", &B::owed,
+                  {.max = lines_rules.max + 1, .since = 13, .optional = true, .hidden = true}));
     }
     bool operator==(const Booking&) const = default;
 };

@@ -206,13 +206,15 @@ struct Refund {
     bool lost = false;       ///< the shop has made it, but a restore has lost its entry
     std::string method = {}; ///< a money_method; only with OrderView::by_totals
     bool gives_back = false; ///< it returned a part payment of an unpaid order, and so lowers no charge
+    std::vector<std::int64_t> repaid = {}; ///< the part of OrderView::owed that this refund has paid
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
                     field("failed", &Refund::failed, {.optional = true}),
                     field("pending", &Refund::pending, optional_since(10)),
                     field("lost", &Refund::lost, hidden_since(10)),
                     field("method", &Refund::method, optional_since(11)),
-                    field("gives_back", &Refund::gives_back, hidden_since(11)));
+                    field("gives_back", &Refund::gives_back, hidden_since(11)),
+                    field("repaid", &Refund::repaid, hidden_since(13)));
     }
     bool operator==(const Refund&) const = default;
 };
@@ -263,6 +265,7 @@ struct StaffStep {
     std::int64_t unsent = 0;
     bool prepays = false;
     std::vector<std::int64_t> basis = {}; ///< sums that a later change alters if it depends on the step
+    std::vector<std::int64_t> owed = {};  ///< OrderView::owed before the step
     static constexpr auto fields() {
         using S = StaffStep;
         constexpr record::Rules optional{.optional = true};
@@ -270,7 +273,7 @@ struct StaffStep {
                     field("lines", &S::lines, optional), field("methods", &S::methods, optional),
                     field("charges", &S::charges, optional), field("purposes", &S::purposes, optional),
                     field("unsent", &S::unsent, optional), field("prepays", &S::prepays, optional),
-                    field("basis", &S::basis, optional));
+                    field("basis", &S::basis, optional), field("owed", &S::owed, optional_since(13)));
     }
     bool operator==(const StaffStep&) const = default;
 };
@@ -339,7 +342,9 @@ struct OrderView {
     bool at_counter = false; ///< see CounterFacts for the next three
     std::string clerk = {};
     std::optional<std::int64_t> tendered = {}, change = {};
-    std::int64_t owed_returns = 0; ///< its entries order.returned whose refund was left for later
+    /// The refunds for returned copies that were left for later, and are not paid yet. Laid out like
+    /// `charges`; empty: none. They count only as far as the shop has more money than it charges.
+    std::vector<std::int64_t> owed = {};
     std::optional<base::WallTime> withdrawal_settled_at = {};
     std::vector<std::string> tax_classes =
         {}; ///< of each line, if the staff has corrected any; empty: its book's
@@ -391,8 +396,7 @@ struct OrderView {
             field("at_counter", &O::at_counter, optional_since(13)),
             field("clerk", &O::clerk, {.since = 13, .optional = true, .free_text = true}),
             field("tendered", &O::tendered, optional_since(13)),
-            field("change", &O::change, optional_since(13)),
-            field("owed_returns", &O::owed_returns, hidden_since(13)),
+            field("change", &O::change, optional_since(13)), field("owed", &O::owed, hidden_since(13)),
             field("withdrawal_settled_at", &O::withdrawal_settled_at, optional_since(13)),
             field("tax_classes", &O::tax_classes, hidden_since(13)));
     }

@@ -28,10 +28,6 @@ bool has_refunded_surplus(const OrderView& order) {
            order.adjustments.back().surplus > 0 && order.refunded > order.received();
 }
 
-std::int64_t shop_debt(const OrderView& order) {
-    return std::max<std::int64_t>(order.unexplained - balance_of(order), 0);
-}
-
 std::int64_t customer_debt(const OrderView& order) {
     return std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
 }

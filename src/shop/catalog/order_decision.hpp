@@ -27,8 +27,6 @@ std::int64_t keepable_surplus(const OrderView& order);
 /// Whether the last step has kept a surplus, and a refund at Stripe has then sent back more than the rest.
 bool has_refunded_surplus(const OrderView& order);
 
-/// The money that the shop owes, apart from lost refunds.
-std::int64_t shop_debt(const OrderView& order);
 /// The money that the customer owes, apart from lost refunds.
 std::int64_t customer_debt(const OrderView& order);
 /// `names_amount`: money that has really arrived is booked even when the order is paid, and with
@@ -125,6 +123,8 @@ private:
     void book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const;
     /// Replaces the change of the charges in `booking` by the one of charges.cpp or level11_charges.cpp.
     void book_charges(const Entry& made, Booking& booking, OrderView& after);
+    /// Sets Booking::owed. Call it when Booking::charges is final.
+    void book_owed(const Entry& made, Booking& booking, OrderView& after) const;
     /// Completes `step`, which begins with `made`.
     StaffStep recorded(StaffStep step, const Entry& made, const Booking& booking,
                        const OrderView& after) const;

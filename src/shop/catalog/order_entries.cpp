@@ -46,6 +46,12 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
     }
 }
 
+void OrderDecision::book_owed(const Entry& made, Booking& booking, OrderView& after) const {
+    after.charges = plus(order_.charges, booking.charges);
+    Charges change = plus(owed_after(order_, after, made), order_.owed, -1);
+    if (std::ranges::any_of(change, std::identity())) booking.owed = std::move(change);
+}
+
 StaffStep OrderDecision::recorded(StaffStep step, const Entry& made, const Booking& booking,
                                   const OrderView& after) const {
     // A void returns the copies by its cancellation.
@@ -58,6 +64,7 @@ StaffStep OrderDecision::recorded(StaffStep step, const Entry& made, const Booki
     step.charges = order_.charges;
     if (by_purposes()) step.purposes = purposes_of(order_);
     step.unsent = order_.unsent;
+    step.owed = order_.owed;
     step.prepays = order_.prepays;
     return step;
 }
@@ -71,6 +78,7 @@ void OrderDecision::complete(Entry& made, Booking& booking) {
     OrderView after = order_;
     advance(after, made);
     if (by_totals_ && !made.undone) book_charges(made, booking, after);
+    if (by_totals_ && catalog_.rules_level() >= 13) book_owed(made, booking, after);
     if (order_.prepays && after.is_open() && !after.waits()) booking.prepays = false;
     if (auto step = std::exchange(step_, std::nullopt))
         made.step = recorded(std::move(*step), made, booking, after);

@@ -56,6 +56,9 @@ std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, 
                                const Charges& returned);
 /// OrderView::unsent for `after`, which follows `before`.
 std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies);
+/// Returns OrderView::owed after `entry`, which leads from `before` to `after`. A refund pays the shop's
+/// other debts first, and then those for returned copies in proportion.
+Charges owed_after(const OrderView& before, const OrderView& after, const Entry& entry);
 /// Sets the members of a new payment that later charges depend on. `level`: that of the shop's rules.
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level);
 /// Adjustment::lowers; empty if all adjustments together would exceed the price.
@@ -70,6 +73,8 @@ std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund);
 
 // ---- ledger.cpp ----
 
+/// The money that the shop owes, apart from lost refunds.
+std::int64_t shop_debt(const OrderView& order);
 /// The largest debt that corrected addresses can explain.
 std::int64_t further_tax(const OrderView& order);
 /// Whether the order waits, although a dispute or a refund in Stripe's dashboard has taken all its money.

@@ -374,6 +374,28 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::
     return std::max<std::int64_t>(std::min(granted_refunds(before) + for_copies - sent, failed), 0);
 }
 
+Charges owed_after(const OrderView& before, const OrderView& after, const Entry& entry) {
+    const bool restores = entry.undone && entry.step && entry.step->kind != step_kind::shipment;
+    Charges owed = plus(Charges(after.charges.size()), restores ? entry.step->owed : before.owed);
+    if (entry.type == entry_type::order_returned && entry.reason == entry_reason::owed)
+        return plus(std::move(owed),
+                    part_of(shop_debt(after) - shop_debt(before),
+                            plus(before.charges, lesser(before.charges, after.charges), -1)));
+    if (entry.type == entry_type::refund_undone || entry.type == entry_type::refund_failed)
+        for (const Refund& refund : before.refunds)
+            if (refund.id == entry.refund_id) owed = plus(std::move(owed), refund.repaid);
+    if (entry.tax_change) {
+        const Charges former = ordered_prices(before), prices = ordered_prices(after);
+        for (std::size_t i = 0; i < owed.size(); ++i)
+            owed[i] = fraction(prices[i], owed[i], former[i]);
+    }
+    // A payment that is taken back, a dispute or a higher tax hides the debt, but may be corrected again.
+    const auto settled = [](const OrderView& order) {
+        return order.refunded.value_or(0) - order.unexplained + order.kept_surplus();
+    };
+    return settled(after) > settled(before) ? part_of(shop_debt(after), owed) : owed;
+}
+
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level) {
     payment.reduced = order.purposes ? 0 : reduction_by_totals(order);
     // A payment takes a write-off back, so it pays in full only if it covers the forgiven debt, too.

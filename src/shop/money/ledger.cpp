@@ -25,39 +25,22 @@ Charges prices_after(const OrderView& order, std::int64_t refunded) {
                 -1);
 }
 
-/// The money that the shop has yet to refund for each line's returned copies. Refunds pay the oldest debts.
-Charges owed_for_copies(const OrderView& order) {
-    Charges owed(order.charges.size()), later = order.charges;
-    if (order.owed_returns == 0) return owed;
-    const Charges ordered = ordered_prices(order);
-    const std::int64_t overpaid = std::max<std::int64_t>(order.received() - sum_of(ordered), 0);
-    std::int64_t debt = order.refundable() - sum_of(order.charges) - overpaid;
-    for (auto step = order.steps.rbegin(); step != order.steps.rend(); ++step) {
-        if (step->charges.size() != owed.size()) continue;
-        const Charges fall =
-            plus(step->charges, lesser(std::exchange(later, step->charges), step->charges), -1);
-        if (!step->methods.empty()) continue; // it came with its refund
-        const Charges part = part_of(debt, fall);
-        debt -= sum_of(part);
-        if (step->kind == step_kind::take_back) owed = plus(std::move(owed), part);
-    }
-    return lesser(std::move(owed), plus(ordered, order.charges, -1));
-}
-
 /// Leaves out money beyond the charges, except that of owed and of failed refunds.
 Charges amounts_on(const OrderView& order, Basis basis) {
     if (basis == Basis::charged || (basis == Basis::supplied && order.status == order_status::completed))
         return charges_of(order);
-    const Charges held = plus(owed_for_copies(order), order.charges);
-    const std::int64_t money = order.refundable(), charged = sum_of(held);
+    const std::int64_t money = order.refundable();
+    const Charges held = plus(order.charges, part_of(money - sum_of(order.charges), order.owed));
+    const std::int64_t charged = sum_of(held);
     if (!order.has_account()) return prices_after(order, sum_of(ordered_prices(order)) - money);
     // A dispute may take money that was refunded already. Its tax has come back then.
     if (money < 0 && order.by_totals) return Charges(order.charges.size());
     if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : held);
+    const Charges ordered = ordered_prices(order), room = plus(ordered, lesser(ordered, held), -1);
     std::int64_t failed = 0;
     for (const Refund& refund : order.refunds)
-        if (refund.failed) failed = std::min(failed + refund.amount, sum_of(ordered_prices(order)) - charged);
-    return plus(held, apportion(std::min(money - charged, failed), plus(ordered_prices(order), held, -1)));
+        if (refund.failed) failed = std::min(failed + refund.amount, sum_of(room));
+    return plus(held, apportion(std::min(money - charged, failed), room));
 }
 
 bool records_rates(const OrderView& order) {
@@ -266,6 +249,10 @@ bool is_closed_dispute(std::string_view status) {
     return std::ranges::count(closed, status) > 0;
 }
 
+std::int64_t shop_debt(const OrderView& order) {
+    return std::max<std::int64_t>(order.unexplained - balance_of(order), 0);
+}
+
 std::int64_t further_tax(const OrderView& order) {
     if (order.added_tax.empty()) return 0;
     // The payment, or a refund since, may have followed a wrong address without any tax.
@@ -303,7 +290,7 @@ std::vector<std::string> flags_of(const OrderView& order) {
     if (order.withdrawn_at && !order.withdrawal_settled_at && !order.is_cancelled() && !is_repaid)
         flags.emplace_back("withdrawn");
     const bool is_due = order.by_totals && !order.lapsed &&
-                        (order.is_cancelled() || order.owed_returns > 0 ||
+                        (order.is_cancelled() || !order.owed.empty() ||
                          std::ranges::any_of(order.lines, &OrderLine::unsupplied));
     if (owes && !failed) flags.emplace_back(is_due ? "refund_due" : "overpaid");
     if (!order.is_unpaid() && further_tax(order) > 0 && balance_of(order) > order.unexplained)

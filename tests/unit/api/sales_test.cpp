@@ -8,6 +8,7 @@ using namespace counter;
 using Catch::Contains;
 
 const std::string in_cash = R"({"payments": [{"method": "cash"}]})";
+const std::string later = R"({"refund": "later"})";
 
 struct Clerk : Counter {
     using Counter::Counter;
@@ -33,6 +34,14 @@ struct Clerk : Counter {
     void drawer(const std::string& rows, Where where = Where::current()) const {
         shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=method")
             .expect(200, R"({"rows": )" + rows + "}", where);
+    }
+    /// The report has a row for the book, and then one for the map, both by book and by rate.
+    void book_and_map_report(const std::string& book, const std::string& map,
+                             Where where = Where::current()) const {
+        const std::string report = "/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=";
+        const std::string rows = R"({"rows": [)" + book + ", " + map + "]}";
+        for (const char* by : {"book", "tax"})
+            shop.staff.get(report + by).expect(200, rows, where);
     }
     std::int64_t suggested(const std::string& query) const {
         return shop.staff.get(path + "/suggested-refund" + query).expect(200).number("/refund");
@@ -104,7 +113,7 @@ TEST_CASE_METHOD(Clerk, "an adjustment of an item passes over a line that has co
 
 TEST_CASE_METHOD(Clerk, "a surplus that Stripe has refunded after all can be given up", "[api][sales]") {
     by_card(book_and_map);
-    post("returns", copies_of(2, 1, R"({"refund": "later"})")).expect(201);
+    post("returns", copies_of(2, 1, later)).expect(201);
     post("adjustments", R"({"write_off": true})").expect(201);
     REQUIRE(stripe.refund(session, 2260, shop.now()));
     shows(R"({"refunded": 2260, "undoes": "write_off"})");
@@ -197,14 +206,9 @@ TEST_CASE_METHOD(Clerk, "the money of an owed return stays with its book until t
     sell(R"({"lines": [{"item": 1, "quantity": 3}, {"item": 2}],
              "payments": [{"method": "card", "amount": 200}, {"method": "cash"}]})");
     const auto book_and_map_have = [&](int book_refunds, int book_tax, int map_refunds, int map_tax) {
-        const std::string report = "/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=";
-        const std::string rows = filled(R"({"rows": [{"takings": 3210, "refunds": $, "tax": $},
-                                                     {"takings": 1190, "refunds": $, "tax": $}]})",
-                                        book_refunds, book_tax, map_refunds, map_tax);
-        for (const char* by : {"book", "tax"})
-            shop.staff.get(report + by).expect(200, rows);
+        book_and_map_report(filled(R"({"takings": 3210, "refunds": $, "tax": $})", book_refunds, book_tax),
+                            filled(R"({"takings": 1190, "refunds": $, "tax": $})", map_refunds, map_tax));
     };
-    const std::string later = R"({"refund": "later"})";
     post("returns", copies_of(1, 1, later)).expect(201);
     book_and_map_have(0, 210, 0, 190);
     post("returns", R"({"lines": [], "refund": 1070})").expect(201);
@@ -218,10 +222,80 @@ TEST_CASE_METHOD(Clerk, "the money of an owed return stays with its book until t
     book_and_map_have(3210, 0, 1190, 0);
 }
 
+TEST_CASE_METHOD(Clerk, "an order remembers more owed returns than steps", "[api][sales]") {
+    sell(R"({"lines": [{"item": 1, "quantity": 8}, {"item": 2}]})");
+    post("returns", copies_of(2, 1, later)).expect(201);
+    for (int copy = 0; copy < 7; ++copy)
+        post("returns", copies_of(1, 1, later)).expect(201);
+    book_and_map_report(R"({"copies": 1, "takings": 8560, "refunds": 0, "tax": 560})",
+                        R"({"copies": 0, "takings": 1190, "refunds": 0, "tax": 190})");
+    post("returns", R"({"lines": [], "refund": 4340})").expect(201);
+    book_and_map_report(R"({"takings": 8560, "refunds": 3745, "tax": 315})",
+                        R"({"takings": 1190, "refunds": 595, "tax": 95})");
+    post("returns", R"({"lines": [], "refund": 4340})").expect(201);
+    book_and_map_report(R"({"takings": 8560, "refunds": 7490, "tax": 70})",
+                        R"({"takings": 1190, "refunds": 1190, "tax": 0})");
+}
+
+TEST_CASE_METHOD(Clerk, "a refund that is taken back is owed for its book again", "[api][sales]") {
+    sell(R"({"lines": [{"item": 1, "quantity": 3}, {"item": 2}]})");
+    post("returns", copies_of(2, 1, later)).expect(201);
+    const std::string id =
+        post("returns", R"({"lines": [], "refund": 1190})").expect(201).text("/refunds/0/id");
+    post("returns", copies_of(1, 1, later)).expect(201);
+    shop.staff.remove(path + "/refunds/" + id).expect(200, R"({"balance": -2260})");
+    book_and_map_report(R"({"takings": 3210, "refunds": 0, "tax": 210})",
+                        R"({"takings": 1190, "refunds": 0, "tax": 190})");
+}
+
+TEST_CASE_METHOD(Clerk, "an owed return outlasts the correction of a payment or a shipment", "[api][sales]") {
+    place(book_and_map);
+    post("payment", R"({"method": "cash"})").expect(200);
+    post("returns", copies_of(2, 1, later)).expect(201);
+    SECTION("the payment had another method") {
+        shop.staff.remove(path + "/payment").expect(200);
+        reports(R"({"takings": 0, "tax": 0})");
+        post("payment", R"({"amount": 2260, "method": "card"})").expect(200);
+    }
+    SECTION("neither the refund nor the parcel has left") {
+        const std::string id = post("returns", R"({"lines": [], "refund": 1190})").text("/refunds/0/id");
+        post("shipment").expect(200);
+        shop.staff.remove(path + "/refunds/" + id).expect(200);
+        post("undo").expect(200, R"({"status": "open"})");
+    }
+    shows(R"({"balance": -1190, "flags": ["refund_due"]})");
+    reports(R"({"takings": 2260, "refunds": 0, "tax": 260})");
+}
+
+TEST_CASE_METHOD(Clerk, "with tax on top, an owed return follows a corrected tax class", "[api][sales]") {
+    set(R"({"prices": "without-tax"})");
+    sell(R"({"lines": [{"item": 1, "cost": 1000}, {"item": 2, "cost": 1000}]})");
+    post("returns", copies_of(2, 1, later)).expect(201);
+    post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200, R"({"balance": -1070})");
+    reports(R"({"takings": 2260, "tax": 361})");
+    post("tax-class", R"({"item": 1, "tax_class": "books"})").expect(200, R"({"balance": -1190})");
+    reports(R"({"takings": 2260, "tax": 260})");
+    post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200, R"({"balance": -1190})");
+    reports(R"({"takings": 2260, "tax": 140})");
+}
+
+TEST_CASE_METHOD(Clerk, "an owed return and an overpayment stay apart", "[api][sales]") {
+    sell(book_and_map);
+    post("payment", R"({"amount": 500})").expect(200);
+    post("returns", R"({"lines": [], "refund": 500})").expect(201);
+    post("returns", copies_of(2, 1, later)).expect(201);
+    shows(R"({"flags": ["refund_due"]})");
+    reports(R"({"takings": 2760, "refunds": 500, "tax": 260})");
+    post("returns", R"({"lines": [], "refund": 1190})").expect(201);
+    post("payment", R"({"amount": 300})").expect(200);
+    shows(R"({"flags": ["overpaid"]})");
+    reports(R"({"takings": 3060, "refunds": 1690, "tax": 70})");
+}
+
 TEST_CASE_METHOD(Clerk, "a tender that is refunded after an owed return keeps no tax", "[api][sales]") {
     sell(R"({"lines": [{"item": 1, "quantity": 3}],
              "payments": [{"method": "card", "amount": 214}, {"method": "cash"}]})");
-    post("returns", copies_of(1, 1, R"({"refund": "later"})")).expect(201);
+    post("returns", copies_of(1, 1, later)).expect(201);
     drawer(R"([{"method": "card", "refunds": 0, "tax": 14}, {"method": "cash", "refunds": 0, "tax": 196}])");
     post("returns", copies_of(1, 2, R"({"refund": 3210})")).expect(201);
     drawer(
@@ -346,7 +420,7 @@ TEST_CASE_METHOD(Clerk, "a refund that is sent later is owed", "[api][sales]") {
     post("shipment").expect(200);
     post("returns", R"({"lines": [], "refund": "later"})").expect(400);
     post("returns", R"({"refund": "soon"})").expect(400);
-    post("returns", copies_of(2, 1, R"({"refund": "later"})"))
+    post("returns", copies_of(2, 1, later))
         .expect(201, R"({"balance": -1190, "refunded": 0, "flags": ["refund_due"]})");
     shop.staff.get("/v1/orders?needs=refund").expect(200, R"({"orders": [{"order": 1}]})");
     CHECK(suggested("?lines=") == 1190);
@@ -458,7 +532,7 @@ TEST_CASE("below level 13 the counter is refused, and deliveries go on", "[api][
     old.shop.staff.patch("/v1/settings", R"({"staff_payments": ["cash", "voucher"]})").expect(503);
     old.place(book_and_map);
     old.post("payment", R"({"amount": 2300})").expect(200);
-    old.post("returns", copies_of(1, 1, R"({"refund": "later"})")).expect(503);
+    old.post("returns", copies_of(1, 1, later)).expect(503);
     old.post("adjustments", R"({"write_off": true})").expect(409);
     const std::string delivery = R"({"delivery": true, "changes": [{"item": 1, "delta": 1}]})";
     old.shop.staff.key("box").post("/v1/stock-changes", delivery).expect(200);
