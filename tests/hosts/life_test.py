@@ -21,7 +21,7 @@ from guide import ALL, HOSTS, TIMEOUT_S, blocks_of, follow_block, on, run, wait_
 from shop_guide_test import STAND_IN, start_mail_server
 from upgrade_test import packages_of
 
-RELEASE = '5e50876d'
+RELEASE = 'c7e912d0'
 SPARES = 5, 6
 FOLLOWER_LAG_S = 2
 INSTALL = blocks_of('From one host to three')[0]
@@ -121,7 +121,7 @@ class Life(DomainTest):
             answer_yes(host, INSTALL)
         answer_yes(1, 'apt-get install ./new/bookstorectl_*.deb')
         add = blocks_of('From one host to three')[1].strip()
-        self.assertIn('upgrade it first', on(1, 'bookstorectl setup --withdrawal=no 2>&1', 2))
+        self.assertIn('upgrade it first', on(1, 'bookstorectl setup --book-data=http://127.0.0.1:9 2>&1', 2))
         self.assertIn('add --ssh-user', on(1, f'{add} 2>&1', 1))
         add = as_admin(add)
         close_port(2, 3212, 'drop')
@@ -162,9 +162,9 @@ class Life(DomainTest):
         self.pay_by_card(ALL)
 
     def refuse_a_key_of_the_new_release(self):
-        on(1, f"(cat {CONFIG}; printf '[checkout]\\nwithdrawal = no\\n') >new.conf")
+        on(1, f"(cat {CONFIG}; printf '[mail]\\ngreeting = shop-1\\n') >new.conf")
         said = on(1, as_admin('bookstorectl --config=new.conf host configure --run 2>&1'), 1)
-        self.assertRegex(said, 'cannot start with the new files.*checkout.withdrawal')
+        self.assertRegex(said, 'cannot start with the new files.*mail.greeting')
         for host in ALL:
             on(host, f'bookstored --check-config --config={CONFIG}')
 

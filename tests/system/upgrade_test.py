@@ -1,7 +1,7 @@
 """Three hosts are upgraded from the last release, one by one, while customers check out and the staff works on orders.
 An upgrade that keeps the feature level is also undone.
 
-RELEASED_BIN is the folder with the programs of that release, 0.3.0, or of 0.2.0. `scripts/test --all` builds them.
+RELEASED_BIN is the folder with the programs of that release, 0.4.0, or of 0.3.0. `scripts/test --all` builds them.
 """
 import itertools
 import os
