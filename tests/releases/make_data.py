@@ -21,8 +21,9 @@ from typing import Any
 from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'system'))
-entries, http, releases, shops, stripes = (importlib.import_module(f'support.{name}')
-                                           for name in ('entries', 'http', 'releases', 'shop', 'stripe'))
+entries, http, released_orders, releases, shops, stripes = (
+    importlib.import_module(f'support.{name}')
+    for name in ('entries', 'http', 'released_orders', 'releases', 'shop', 'stripe'))
 
 BOOKS = [{'id': 1, 'title': 'RPCs for Dummies', 'topic': 'ds', 'cost': 200, 'stock': 100},
          {'id': 2, 'title': 'Die Blechtrommel: "Größe" @ 3 x 2', 'topic': 'Romane', 'cost': 1250, 'stock': 3},
@@ -53,6 +54,7 @@ class Story:
         self.shop, self.folder = shop, folder
         self.has_checkouts = 22 in releases.COMMANDS[folder.name]['catalog']
         self.has_settings = 29 in releases.COMMANDS[folder.name]['catalog']
+        self.has_counter = 36 in releases.COMMANDS[folder.name]['catalog']
         self.office: dict[str, Any] = {}    # see Office.use()
         self.has_journal = folder.name not in ('c3dabca', 'ce5ceac')
         self.purchases: list[dict[str, Any]] = []
@@ -309,7 +311,7 @@ class Checkouts:
 
 
 class Office:
-    """The additions of feature levels 10 to 12."""
+    """The additions of feature levels 10 to 13."""
 
     def __init__(self, checkouts: Checkouts) -> None:
         self.checkouts, self.send = checkouts, checkouts.send
@@ -422,6 +424,40 @@ class Office:
         assert self.send('POST', f'{first}/undo')['taken_from_orders']
         self.send('PATCH', '/v1/books/6', {'delta': 1})
 
+    def sell(self, sale: dict[str, Any], *steps: tuple[str, Any]) -> str:
+        target = f'/v1/orders/{self.send("POST", "/v1/sales", {"payments": [{"method": "cash"}], **sale})["order"]}'
+        for step, body in steps:
+            self.send('POST', f'{target}/{step}', body)
+        return target
+
+    def use_level_13(self) -> None:
+        self.send('PATCH', '/v1/settings', {
+            'staff_payments': ['bank', 'cash', 'voucher'], 'withdrawal': True,
+            'taxes': [{'class': 'books', 'rate': '7'}, {'class': 'books', 'rate': '10', 'countries': ['AT']},
+                      {'class': 'goods', 'rate': '19'}]})
+        self.send('POST', '/v1/books', {'id': 8, 'title': 'Calendar', 'topic': 'Goods', 'cost': 1190, 'stock': 9,
+                                        'counter_only': True})
+        self.send('POST', '/v1/books', {'id': 9, 'title': 'Card', 'topic': 'Goods', 'cost': 0, 'stock': 0,
+                                        'untracked': True, 'tax_class': 'goods'})
+        self.send('PATCH', '/v1/books/8/supply', {'supplier': 'Depot', 'minimum': 12})
+        self.send('POST', '/v1/supplier-orders', {'supplier': 'Depot', 'lines': [{'item': 8, 'quantity': 5}]})
+        self.send('POST', '/v1/stock-changes', {'delivery': True, 'changes': [{'item': 8, 'delta': 2}]})
+
+        invoice = 'invoices', None
+        self.sell({'lines': [{'item': 8, 'quantity': 2, 'discount': {'percent': '10'}}, {'item': 8, 'cost': 900},
+                             {'item': 9, 'cost': 350}],
+                   'discount': {'amount': 100}, 'tendered': 5000,
+                   'payments': [{'method': 'voucher', 'amount': 1000}, {'method': 'cash'}]},
+                  invoice, ('tax-class', {'line': 1, 'tax_class': 'goods'}))
+        self.sell({'lines': [{'item': 8}]}, ('undo', None))
+        owed = 'returns', {'lines': [{'line': 1, 'quantity': 1}], 'refund': 'later'}
+        self.sell({'lines': [{'item': 8, 'quantity': 3}]},
+                  invoice, owed, ('returns', {'lines': [], 'refund': 1190}), owed)
+        order = self.checkouts.order('surplus', invoice, ('payment', {'amount': 900}), ('shipment', None),
+                                     ('adjustments', {'write_off': True}))
+        self.send('POST', f'{order}/withdrawal', key=self.send('GET', order)['key'])
+        self.send('POST', f'{order}/withdrawal/settlement', {})
+
     def use(self, days: int) -> None:
         """Nothing listens at the mail server's port, so the mails stay in the outbox."""
         self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',
@@ -433,6 +469,8 @@ class Office:
             self.use_level_11()
         if self.checkouts.story.folder.name not in ('level10', 'level11'):
             self.use_level_12()
+        if self.checkouts.story.has_counter:
+            self.use_level_13()
         shops.wait_until(lambda: self.send('GET', '/v1/mails')['mails'])
         self.send('POST', '/v1/mails/retry')
 
@@ -505,6 +543,8 @@ def make_stopped_shop(story: Story) -> None:
     story.wait_whole()
     story.buy('after-the-restore', (4, 3))
     shown = story.shown()
+    if story.has_counter:
+        story.save('accounts', released_orders.accounts_of(story.shop))
     for process in reversed(story.shop.processes.values()):
         process.stop()
     story.save('stopped', shown)

@@ -104,7 +104,7 @@ class Ce5ceac(ReleaseTest):
         """One group at a time: together they would record the order of the last sale."""
         for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
             # At a higher level the catalog would change its rules for keys or invoices, and with them its digest.
-            level = {'ce5ceac': 4, 'level11': 11, 'level12': 12}.get(self.release, 10)
+            level = {'ce5ceac': 4, 'level11': 11, 'level12': 12, 'level13': 13}.get(self.release, 10)
             for process in processes:
                 process.start(f'--consensus.feature-level-max={level}')
             for process in shop.of(role):
@@ -175,7 +175,7 @@ class Level8(Level7):
                 added = {'pay_more', 'adjust', 'write_off', 'replace_invoice', 'settle_withdrawal',
                          'correct_tax_class'} - set(former['actions'])
                 order['actions'] = [action for action in order['actions'] if action not in added]
-            self.assertEqual(former, order)
+            self.assertEqual(without_positions(former), order)
         self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
         new_types = super().check_shop(shop, shown, later_keys)
         unpaid, = read(shop, '/v1/orders?status=open&email=open@example.org')['orders']
@@ -223,7 +223,7 @@ class Level10(Level9):
         orders = read(shop, '/v1/orders')['orders']
         numbers = [paper['number'] for order in orders for paper in order.get('invoices', [])]
         self.assertCountEqual(set(numbers), numbers)
-        kept = shown['answers']['/v1/imports']['imports'][{'level10': 1, 'level11': 2, 'level12': 6}[self.release]]
+        kept = shown['answers']['/v1/imports']['imports'][{'level10': 1, 'level11': 2}.get(self.release, 6)]
         undone = shop.post(f'/v1/imports/{kept["id"]}/undo', headers={'Idempotency-Key': 'undo'})
         self.assertNotIn('publisher', read(shop, '/v1/books/2'), undone.text)
         return new_types
@@ -254,7 +254,7 @@ class Level12(Level11):
         self.assertEqual([0, 0, 'shipment'], [undone.get(name) for name in ('refunded', 'balance', 'undoes')], undone)
         return new_types
 
-    def test_its_papers_stay_and_its_clients_read_a_sale_at_the_counter(self):
+    def test_its_papers_stay_and_clients_of_0_4_0_read_a_sale_at_the_counter(self):
         shop, _ = self.unpacked('stopped')
         shop.start()
         wait_until(lambda: shop.post('/v1/sales?dry_run=true', {'lines': [{'item': 1}]}).status == 200, what='level 13')
@@ -262,10 +262,28 @@ class Level12(Level11):
         self.assertEqual(releases.shown(self.release, 'accounts'), accounts_of(shop))
         sale = send(shop, 'POST', '/v1/sales', lines=[{'item': 1}, {'item': 1, 'cost': 1}], tendered=100_000,
                     payments=[{'method': 'cash'}])
-        document = releases.shown(self.release, 'order_schema')
+        document = releases.shown('level12', 'order_schema')
         schema = document['components']['schemas']['Order']
         for order in sale, read(shop, f'/v1/orders/{sale["order"]}'):
             self.assertEqual([], mismatches(document, order, schema, allows_more=True))
+
+
+class Level13(Level12):
+    """It has sales at the counter, goods, copies on order, and a return whose refund is owed."""
+    release = 'level13'
+
+    def check_shop(self, shop, shown, later_keys=()):
+        new_types = super().check_shop(shop, shown, later_keys)
+        calendar, card = read(shop, '/v1/books/8'), read(shop, '/v1/books/9')
+        self.assertEqual((7, True, True), (calendar['stock'], calendar['counter_only'], card['untracked']))
+        supply = read(shop, '/v1/books/8/supply')
+        self.assertEqual(['Depot', 12, 3], [supply[name] for name in ('supplier', 'minimum', 'on_order')])
+        owing, = (order for order in shown['checkouts'] if order.get('at_counter') and order['balance'] < 0)
+        path = f'/v1/orders/{owing["order"]}'
+        for balance, flags in ((0, None), (-1190, ['refund_due'])):     # the second return, and then the refund
+            undone = send(shop, 'POST', f'{path}/undo')
+            self.assertEqual((balance, flags), (undone['balance'], undone.get('flags')), undone)
+        return new_types
 
 
 class C3dabca(ReleaseTest):

@@ -53,5 +53,7 @@ def explained_journal(test, shop):
         before = entry['number']
         for change in entry['stock']:
             sums[change['item']] += change['delta']
-    test.assertEqual(stock_of(shop), dict(sums))
+    listed = stock_of(shop)
+    goods = {item: read(shop, f'/v1/books/{item}')['stock'] for item in sums if item not in listed}
+    test.assertEqual({**listed, **goods}, dict(sums))
     return entries
