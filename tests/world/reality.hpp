@@ -122,12 +122,15 @@ struct Customer {
             promised += any.promised;
         return promised > 0 ? pile.promised * std::clamp(-debt() / promised, 0.0, 1.0) : 0;
     }
-    /// Money that has come back, or that the shop keeps, ends promises.
-    void check_purse() {
-        if (std::exchange(last_spent, spent()) <= spent()) return;
+    /// A promise ends when its money is gone, and then claims nothing of a new debt.
+    void end_promises() {
         const Customer before = *this;
         for (Pile& pile : piles)
             pile.promised = before.owed_for(pile);
+    }
+    /// Notices money that has come back, or that the shop keeps.
+    void check_purse() {
+        if (std::exchange(last_spent, spent()) > spent()) end_promises();
     }
 
     void cancel() {

@@ -246,6 +246,7 @@ bool Story::bring_back(std::size_t who, std::size_t which, std::int64_t copies, 
     const bool is_whole_parcel = are_last && std::ranges::any_of(customer.piles, &Pile::postage);
     if (is_whole_parcel && (keeps || money == Money::owed)) return false;
 
+    customer.end_promises();
     pile.copies -= copies;
     if (!exchanges) reality_.shelve(pile.title, copies);
     std::int64_t amount = customer.spent();
@@ -286,6 +287,7 @@ bool Story::transfer(std::size_t who, std::int64_t amount) {
     Customer& customer = reality_.customers.at(who);
     if (amount <= 0 || customer.charged_back > 0) return false;
     post(customer, "payment", filled(R"({"amount": $})", amount));
+    if (inspector_.balance(customer) <= 0) customer.end_promises();
     customer.pay("bank", amount);
     return check();
 }
@@ -306,6 +308,7 @@ bool Story::lower(std::size_t who, std::size_t which, std::int64_t amount) {
     if (pile.tag - off < 100) return false; // a copy is always worth more than a fee
     post(customer, "adjustments", "{" + name_of(customer, pile) + filled(R"(, "amount": $})", -amount));
     customer.has_later_step = true;
+    customer.end_promises();
     pile.tag -= off;
     ++customer.slack;
     return check();
@@ -318,6 +321,7 @@ bool Story::lower_shipping(std::size_t who, std::int64_t amount) {
         shown += pile.postage / reality_.with_tax(pile.rate, 1);
     if (customer.copies() == 0 || customer.charged_back > 0 || amount >= std::llround(shown)) return false;
     post(customer, "adjustments", filled(R"({"shipping": true, "amount": $})", -amount));
+    customer.end_promises();
     for (Pile& pile : customer.piles)
         pile.postage *= 1 - static_cast<double>(amount) / shown;
     return check();
@@ -327,6 +331,7 @@ bool Story::write_off(std::size_t who) {
     Customer& customer = reality_.customers.at(who);
     if (!customer.has_parcel() || inspector_.balance(customer) <= 0) return false;
     post(customer, "adjustments", R"({"write_off": true})");
+    customer.end_promises();
     customer.is_forgiven = customer.has_later_step = true;
     return check();
 }

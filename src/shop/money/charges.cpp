@@ -375,13 +375,19 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::
 }
 
 Charges owed_after(const OrderView& before, const OrderView& after, const Entry& entry) {
+    using namespace entry_type;
     const bool restores = entry.undone && entry.step && entry.step->kind != step_kind::shipment;
     Charges owed = plus(Charges(after.charges.size()), restores ? entry.step->owed : before.owed);
-    if (entry.type == entry_type::order_returned && entry.reason == entry_reason::owed)
+    // A payment that is taken back, a dispute or a higher tax hides the debt. It shows again if that is
+    // corrected, but it claims nothing of a new debt.
+    if (entry.type == order_returned || entry.type == order_adjusted || entry.type == order_cancelled ||
+        (entry.type == order_paid && balance_of(before) <= 0))
+        owed = part_of(shop_debt(before), owed);
+    if (entry.type == order_returned && entry.reason == entry_reason::owed)
         return plus(std::move(owed),
                     part_of(shop_debt(after) - shop_debt(before),
                             plus(before.charges, lesser(before.charges, after.charges), -1)));
-    if (entry.type == entry_type::refund_undone || entry.type == entry_type::refund_failed)
+    if (entry.type == refund_undone || entry.type == refund_failed)
         for (const Refund& refund : before.refunds)
             if (refund.id == entry.refund_id) owed = plus(std::move(owed), refund.repaid);
     if (entry.tax_change) {
@@ -389,7 +395,6 @@ Charges owed_after(const OrderView& before, const OrderView& after, const Entry&
         for (std::size_t i = 0; i < owed.size(); ++i)
             owed[i] = fraction(prices[i], owed[i], former[i]);
     }
-    // A payment that is taken back, a dispute or a higher tax hides the debt, but may be corrected again.
     const auto settled = [](const OrderView& order) {
         return order.refunded.value_or(0) - order.unexplained + order.kept_surplus();
     };

@@ -25,6 +25,15 @@ Charges prices_after(const OrderView& order, std::int64_t refunded) {
                 -1);
 }
 
+/// The money of failed refunds that was not sent again. Below level 11, orders do not record a repetition.
+std::int64_t unsent_refunds(const OrderView& order) {
+    if (order.by_totals) return order.unsent;
+    std::int64_t failed = 0;
+    for (const Refund& refund : order.refunds)
+        if (refund.failed) failed = std::min(failed + refund.amount, order.total);
+    return failed;
+}
+
 /// Leaves out money beyond the charges, except that of owed and of failed refunds.
 Charges amounts_on(const OrderView& order, Basis basis) {
     if (basis == Basis::charged || (basis == Basis::supplied && order.status == order_status::completed))
@@ -37,10 +46,7 @@ Charges amounts_on(const OrderView& order, Basis basis) {
     if (money < 0 && order.by_totals) return Charges(order.charges.size());
     if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : held);
     const Charges ordered = ordered_prices(order), room = plus(ordered, lesser(ordered, held), -1);
-    std::int64_t failed = 0;
-    for (const Refund& refund : order.refunds)
-        if (refund.failed) failed = std::min(failed + refund.amount, sum_of(room));
-    return plus(held, apportion(std::min(money - charged, failed), room));
+    return plus(held, part_of(std::min(money - charged, unsent_refunds(order)), room));
 }
 
 bool records_rates(const OrderView& order) {
@@ -271,10 +277,10 @@ std::vector<std::string> flags_of(const OrderView& order) {
         return !status.empty() && (!is_closed_dispute(status) || (status == "lost" && order.is_open()));
     };
     const auto waits = [](const Refund& refund) { return refund.pending && !refund.failed; };
-    const bool owes = balance_of(order) < 0, failed = std::ranges::any_of(order.refunds, &Refund::failed);
+    const bool owes = balance_of(order) < 0, failed = unsent_refunds(order) > 0;
     // Below level 10, a failed refund raised the charges again.
     const bool failed_earlier =
-        failed && !order.country && order.refunds.back().failed && order.refundable() > 0;
+        !order.country && !order.refunds.empty() && order.refunds.back().failed && order.refundable() > 0;
 
     std::vector<std::string> flags;
     if (matters(order.dispute) || std::ranges::any_of(order.disputes, matters, &Dispute::status))

@@ -267,6 +267,50 @@ TEST_CASE_METHOD(Clerk, "an owed return outlasts the correction of a payment or 
     reports(R"({"takings": 2260, "refunds": 0, "tax": 260})");
 }
 
+TEST_CASE_METHOD(Clerk, "an owed return that was never paid for claims no later debt", "[api][sales]") {
+    place(book_and_map);
+    post("payment").expect(200);
+    post("returns", copies_of(2, 1, later)).expect(201);
+    shop.staff.remove(path + "/payment").expect(200);
+    post("payment", R"({"amount": 1070})").expect(200, R"({"balance": 0})");
+    SECTION("another return") {
+        post("shipment").expect(200);
+        post("returns", copies_of(1, 1, later)).expect(201);
+        reports(R"({"takings": 1070, "tax": 70})");
+    }
+    SECTION("a second payment") {
+        post("payment", R"({"amount": 1070})").expect(200, R"({"flags": ["overpaid"]})");
+        reports(R"({"takings": 2140, "tax": 70})");
+    }
+    SECTION("a discount") {
+        post("adjustments", R"({"item": 1, "amount": -535})");
+        reports(R"({"takings": 1070, "tax": 35})");
+    }
+    SECTION("a cancellation") {
+        post("cancellation", later).expect(200);
+        reports(R"({"takings": 1070, "tax": 0})");
+    }
+}
+
+TEST_CASE_METHOD(Clerk, "a failed refund that was paid again explains no later debt", "[api][sales]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    post("returns", copies_of(2, 1, later)).expect(201);
+    post("returns", R"({"lines": [], "refund": 1190})").expect(201);
+    shop.settle();
+    stripe.fail_refund(session, stripe.sessions().back().refunds.at(0).id, shop.now());
+    shows(R"({"balance": -1190, "flags": ["refund_failed"]})");
+    reports(R"({"takings": 2260, "refunds": 0, "tax": 260})");
+    post("returns", R"({"lines": [], "refund": 1190, "method": "cash"})").expect(201);
+    SECTION("another return") {
+        post("returns", copies_of(1, 1, later)).expect(201, R"({"flags": ["refund_due"]})");
+    }
+    SECTION("an overpayment") {
+        post("payment", R"({"amount": 500})").expect(200, R"({"flags": ["overpaid"]})");
+    }
+    reports(R"({"refunds": 1190, "tax": 70})");
+}
+
 TEST_CASE_METHOD(Clerk, "with tax on top, an owed return follows a corrected tax class", "[api][sales]") {
     set(R"({"prices": "without-tax"})");
     sell(R"({"lines": [{"item": 1, "cost": 1000}, {"item": 2, "cost": 1000}]})");
