@@ -283,9 +283,17 @@ class Sales(AtTheCounter):
         office.click(CONFIRM, 'refund €10.70')
         office.find('.action .notice', 'Choose how the money goes back.')
         office.click('[name=method][value=""]')
+        office.find('.action', 'in this order: Cash €5.70, Card terminal €5.00.')
         self.confirm('taken out of the order')
+        office.find('.history li', '€5.70 refunded · Cash')
+        office.find('.history li', '€5.00 refunded · Card terminal')
         self.assertEqual([('cash', 570), ('card', 500)],
                          [(one['method'], one['amount']) for one in self.newest()['refunds']])
+
+    def test_a_return_begins_with_the_long_number_of_a_restored_shop(self) -> None:
+        self.open_counter()
+        self.office.fill(receipt='6333657100002\n')
+        wait_until(lambda: 'order=6333657100002' in self.office.driver.current_url, what='the page of that order')
 
     def test_a_count_leaves_out_goods_without_stock(self) -> None:
         office, book = self.office, self.add('Counted', isbn=isbn(31))
@@ -408,6 +416,7 @@ class Sales(AtTheCounter):
         self.assertEqual((-1190, ['refund_due']), (self.newest()['balance'], self.newest()['flags']))
         self.begin('Refund money')
         office.find(CONFIRM, 'Refund €11.90')
+        self.assertEqual(['debt'], [one.get_attribute('value') for one in office.all('[name=purpose]')])
         office.fill(refund='12\n')
         office.find('.action .invalid', 'owes only €11.90')
         office.fill(refund='11.90')

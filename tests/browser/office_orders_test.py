@@ -170,8 +170,8 @@ class Orders(unittest.TestCase):
         office.click(CONFIRM, 'Take back 2 copies and refund €27.39')
         office.find('.notice', 'The books are taken out')     # the history may load before the order
         self.wait_texts('.history li > :first-child', [
-            '2 copies returned · not back in stock · €27.39 refunded',
-            '1 copy returned · back in stock · €10.50 refunded', 'Tracking number corrected · 00340435',
+            '2 copies returned · not back in stock · €27.39 refunded · Bank transfer',
+            '1 copy returned · back in stock · €10.50 refunded · Bank transfer', 'Tracking number corrected · 00340435',
             'Shipped · 00340434', '€37.89 received · Bank transfer', 'Ordered'])
         self.assertEqual(['Shipped', 'Refunded'], self.texts('.order .pill'))
         self.assertFalse({'Take a return', 'Refund money'} & set(self.texts('.next-step .button')))

@@ -9,7 +9,7 @@ import {price} from '../common/settings';
 import {CounterField, ParkedSale, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form} from './counter_paying';
 import {is_embargoed} from './fields';
 import {GoodsButtons, NewGoods, useButtons} from './goods';
-import {count_text, parse_price, price_text} from './numbers';
+import {count_text, parse_order_number, parse_price, price_text} from './numbers';
 import {Trouble, sum, useFresh} from './order_parts';
 import {PageHead, focus_scanner} from './parts';
 import {ClearButton, ScannedBooks} from './scanning';
@@ -65,11 +65,11 @@ function PutAsideQuestion({line, book, orders}: {line: Line; book: Book; orders:
 }
 
 function ReturnField() {
-    const [typed, setTyped] = useState(''), [is_checked, setChecked] = useState(false), order = /^#?(\d{1,7})$/.exec(typed.trim())?.[1];
+    const [typed, setTyped] = useState(''), [is_checked, setChecked] = useState(false), order = parse_order_number(typed);
     const open = () => order ? go(link({order, action: 'return'})) : setChecked(true);
     return (
         <section class="card padded counter-return">
-            <CounterField name="receipt" label={words.receipt_number} value={typed} inputMode="numeric" change={setTyped} done={open} problem={is_checked && !order ? words.bad_receipt : undefined} />
+            <CounterField name="receipt" label={words.receipt_number} value={typed} inputMode="numeric" any_digits change={setTyped} done={open} problem={is_checked && !order ? words.bad_receipt : undefined} />
             <button type="button" class="button" onClick={open}>{t.orders.actions.return}</button>
         </section>
     );

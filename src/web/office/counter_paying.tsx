@@ -34,14 +34,14 @@ export function focus_field(selector: string) {
     return field !== null;
 }
 
-/** Enter calls `done`, unless it ends a scan: a barcode is no price, and must not finish a sale. */
-export function CounterField({done = focus_scanner, ...field}: ComponentProps<typeof Field> & {done?: () => void}) {
+/** Enter calls `done`, unless it ends a scan: a barcode is no price, and must not finish a sale. With `any_digits`, only an ISBN is a scan. */
+export function CounterField({done = focus_scanner, any_digits, ...field}: ComponentProps<typeof Field> & {done?: () => void; any_digits?: boolean}) {
     const follow_enter = (event: KeyboardEvent) => {
         const {value} = event.currentTarget as HTMLInputElement;
         if (event.key !== 'Enter' || event.isComposing || split_scan(value).isbn) return; // the list takes an ISBN out of any field
         event.preventDefault(); // the key would go on to the element that gets the focus
         const [, rest = '', code] = /^(.*?)(\d{8,})$/.exec(value) ?? [];
-        if (!code) return done();
+        if (!code || any_digits) return done();
         field.change(rest);
         list.scan(code);
         focus_scanner();

@@ -23,6 +23,9 @@ export function parse_price(typed: string, decimals = shop_decimals) {
 /** A cost as parse_price() reads it. */
 export const price_text = (cost: number, sign = decimal_sign, decimals = shop_decimals) => (cost / 10 ** decimals).toFixed(decimals).replace('.', sign);
 
+/** Orders after a restore have up to 14 digits. */
+export const parse_order_number = (typed: string) => /^#?(\d{1,15})$/.exec(typed.trim())?.[1];
+
 /** At most six digits, so that a barcode in the wrong field is never a number of copies. */
 export const parse_copies = (typed: string) => /^\d{1,6}$/.test(typed.trim()) ? Number(typed) : undefined;
 

@@ -58,7 +58,7 @@ function title_in({lines}: Order, item: number) {
 function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_open: boolean, prepays?: boolean) {
     const {history} = t.orders, copies = sum((entry.returned ?? []).map(line => line.quantity ?? 1)), price = prices_in(order);
     const method = (t.money_methods as Record<string, string>)[entry.booking?.method ?? ''];
-    const refund = entry.refund ? history.refund(price(entry.refund)) : undefined, day = entry.booking?.payment?.date;
+    const refund = entry.refund ? [history.refund(price(entry.refund)), method].filter(Boolean).join(' · ') : undefined, day = entry.booking?.payment?.date;
     switch (entry.type) {
         case 'order.placed': return [order.at_counter ? history.sold : entry.payment_id ? history.placed_paid : history.placed, entry.payment_id && prepays && history.prepayment];
         case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method, day && history.paid_on(day_text(day)), prepays && history.prepayment];

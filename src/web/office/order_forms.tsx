@@ -186,11 +186,13 @@ function Cancel({order, shop, accounts, send, ...rest}: FormProps) {
 function useRefundMethod({order, shop, accounts}: Pick<FormProps, 'order' | 'shop' | 'accounts'>) {
     const offered = staff_methods(shop), paid = [...new Set(order.payments?.map(one => one.method ?? ''))], is_mixed = order.at_counter && paid.length > 1;
     const [method, setMethod] = useState(is_mixed ? undefined : '');
+    const last_first = (order.payments ?? []).map(one => `${method_label(one.method ?? '')} ${prices_in(order)(one.amount ?? 0)}`).reverse().join(', ');
     return {
         method: method || undefined, is_chosen: method !== undefined, hint: method ? texts.back_by_hand : way_back(order),
         field: (checked: boolean, locked: boolean) => (accounts || order.at_counter) && !is_plain(order) && (
             <>
                 <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered}} value={method ?? 'none'} change={setMethod} locked={locked} />
+                {is_mixed && method === '' && <p class="soft">{texts.last_first(last_first)}</p>}
                 {checked && method === undefined && <Notice kind="warn">{texts.choose_method}</Notice>}
             </>
         ),
@@ -251,7 +253,8 @@ function Refund({order, send, ...rest}: FormProps) {
     const way = useRefundMethod({order, ...rest}), title = t.orders.actions.refund, price = prices_in(order), {balance = 0, refundable = 0} = order;
     // In other orders, a lower price would not become a debt of the shop, or the refund repeats an earlier one.
     const asks = Boolean(order.actions?.includes('adjust')) && balance <= 0 && !is_written_off(order) && !order.flags?.some(flag => flag === 'refund_unexplained' || flag === 'refund_failed');
-    const parts = asks ? lowerable_parts(order) : [], owed = -balance, [picked, pick] = useState<string>();
+    // A debt comes first: a lower price for the book that is owed would pay for that book twice.
+    const owed = -balance, parts = asks && owed === 0 ? lowerable_parts(order) : [], [picked, pick] = useState<string>();
     const debt = useRefund(order, way.hint, asks ? undefined : 'lines=', asks ? owed : 0);
     const purpose = picked ?? (!asks || owed > 0 ? 'debt' : ''), part = purpose === '' ? undefined : parts[Number(purpose)];
     const {amount, field, unreadable} = useAmount(order, 0), most = Math.min(part?.most ?? 0, refundable), is_net = order.added_tax !== undefined;

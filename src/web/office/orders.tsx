@@ -9,6 +9,7 @@ import {go, link} from '../common/route';
 import {prices_in} from '../common/settings';
 import {stored} from '../common/signal';
 import {with_embargoes} from './embargo';
+import {parse_order_number} from './numbers';
 import {OrderLinks, Pills, Trouble, delivery_text, is_plain, sums_text, useFresh} from './order_parts';
 import {More, PageHead} from './parts';
 import {usePlace, useSteps} from './place';
@@ -75,7 +76,7 @@ function unless_missing(failure: unknown) {
 /** Four digits or more may also be a title, an ISBN or a telephone number. */
 async function search(words: string, steps: number, options: Options): Promise<Found> {
     if (words.includes('@')) return read_orders({email: words, sort: 'newest'}, steps, options);
-    const number = Number(/^#?(\d{1,15})$/.exec(words)?.[1]);
+    const number = Number(parse_order_number(words));
     const [numbered, found] = await Promise.all([
         number ? staff_request<Order>(`v1/orders/${number}`, options).catch(unless_missing) : undefined,
         !number || /^\d{4}/.test(words) ? read_orders({q: words, sort: 'newest'}, steps, options).catch(unless_missing) : undefined,
