@@ -283,7 +283,7 @@ class Sales(AtTheCounter):
         office.click(CONFIRM, 'refund €10.70')
         office.find('.action .notice', 'Choose how the money goes back.')
         office.click('[name=method][value=""]')
-        office.find('.action', 'in this order: Cash €5.70, Card terminal €5.00.')
+        office.find('.action', 'in this order, at most: Cash €5.70, Card terminal €5.00.')
         self.confirm('taken out of the order')
         office.find('.history li', '€5.70 refunded · Cash')
         office.find('.history li', '€5.00 refunded · Card terminal')

@@ -384,6 +384,10 @@ class Work(unittest.TestCase):
         office.fill(refund='8\n')
         office.find('.notice', 'The refund is recorded.')
         self.assertEqual([('cash', 850)], [(one['method'], one['amount']) for one in self.order(number)['refunds']])
+        office.click('button', 'Refund money')
+        office.click('.action .option', 'Torn')
+        office.click('[name=method][value=""]')
+        office.find('.action', ', Cash $1.50.')
 
     def test_the_money_of_a_pre_order_is_a_prepayment(self) -> None:
         self.office.open(f'/office?order={self.parcel(self.add("Sequel", 0, orderable=1))}')

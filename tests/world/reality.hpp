@@ -115,14 +115,17 @@ struct Customer {
     std::int64_t loss() const { return status == "cancelled" ? 0 : charged_back; }
     double debt() const { return bill() - static_cast<double>(spent() + loss()); }
 
+    double promised() const {
+        double all = 0;
+        for (const Pile& pile : piles)
+            all += pile.promised;
+        return all;
+    }
     /// The money for the returned copies of `pile` that the shop still has. It pays its other debts first.
     double owed_for(const Pile& pile) const {
-        double promised = 0;
-        for (const Pile& any : piles)
-            promised += any.promised;
-        return promised > 0 ? pile.promised * std::clamp(-debt() / promised, 0.0, 1.0) : 0;
+        return pile.promised > 0 ? pile.promised * std::clamp(-debt() / promised(), 0.0, 1.0) : 0;
     }
-    /// A promise ends when its money is gone, and then claims nothing of a new debt.
+    /// Limits each promised refund to the shop's present debt.
     void end_promises() {
         const Customer before = *this;
         for (Pile& pile : piles)

@@ -287,7 +287,8 @@ bool Story::transfer(std::size_t who, std::int64_t amount) {
     Customer& customer = reality_.customers.at(who);
     if (amount <= 0 || customer.charged_back > 0) return false;
     post(customer, "payment", filled(R"({"amount": $})", amount));
-    if (inspector_.balance(customer) <= 0) customer.end_promises();
+    const std::int64_t balance = inspector_.balance(customer);
+    if (balance <= 0 && amount - balance != std::llround(customer.promised())) customer.end_promises();
     customer.pay("bank", amount);
     return check();
 }

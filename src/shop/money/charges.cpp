@@ -378,10 +378,12 @@ Charges owed_after(const OrderView& before, const OrderView& after, const Entry&
     using namespace entry_type;
     const bool restores = entry.undone && entry.step && entry.step->kind != step_kind::shipment;
     Charges owed = plus(Charges(after.charges.size()), restores ? entry.step->owed : before.owed);
-    // A payment that is taken back, a dispute or a higher tax hides the debt. It shows again if that is
-    // corrected, but it claims nothing of a new debt.
+    // A payment that is taken back, a dispute or a higher tax hides the debt, and a correction restores it.
+    // A later return, adjustment, cancellation or overpayment drops the hidden part.
+    const bool overpays =
+        entry.type == order_paid && balance_of(before) <= 0 && shop_debt(after) != sum_of(owed);
     if (entry.type == order_returned || entry.type == order_adjusted || entry.type == order_cancelled ||
-        (entry.type == order_paid && balance_of(before) <= 0))
+        overpays)
         owed = part_of(shop_debt(before), owed);
     if (entry.type == order_returned && entry.reason == entry_reason::owed)
         return plus(std::move(owed),

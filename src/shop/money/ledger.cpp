@@ -25,13 +25,13 @@ Charges prices_after(const OrderView& order, std::int64_t refunded) {
                 -1);
 }
 
-/// The money of failed refunds that was not sent again. Below level 11, orders do not record a repetition.
+/// The money of failed refunds that was not sent again. A refund without a method is from below level 11,
+/// and the order does not record its repetition.
 std::int64_t unsent_refunds(const OrderView& order) {
-    if (order.by_totals) return order.unsent;
     std::int64_t failed = 0;
     for (const Refund& refund : order.refunds)
-        if (refund.failed) failed = std::min(failed + refund.amount, order.total);
-    return failed;
+        if (refund.failed && refund.method.empty()) failed = std::min(failed + refund.amount, order.total);
+    return std::max(failed, order.unsent);
 }
 
 /// Leaves out money beyond the charges, except that of owed and of failed refunds.

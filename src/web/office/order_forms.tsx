@@ -182,17 +182,24 @@ function Cancel({order, shop, accounts, send, ...rest}: FormProps) {
     );
 }
 
+/** The money that the order still has by each method, beginning with the last payment. */
+function refundable_tenders(order: Order) {
+    const {payments = [], refunds = []} = order, methods = new Set(payments.map(({method = ''}) => method).reverse());
+    const by = (method: string, list: {method?: string; amount?: number}[]) => sum(list.map(one => one.method === method ? one.amount ?? 0 : 0));
+    return [...methods].map(method => ({method, amount: by(method, payments) - by(method, refunds)})).filter(({amount}) => amount > 0)
+        .map(({method, amount}) => `${method_label(method)} ${prices_in(order)(amount)}`).join(', ');
+}
+
 /** The way in which money goes back. For a sale with several tenders, the staff must choose. */
 function useRefundMethod({order, shop, accounts}: Pick<FormProps, 'order' | 'shop' | 'accounts'>) {
     const offered = staff_methods(shop), paid = [...new Set(order.payments?.map(one => one.method ?? ''))], is_mixed = order.at_counter && paid.length > 1;
     const [method, setMethod] = useState(is_mixed ? undefined : '');
-    const last_first = (order.payments ?? []).map(one => `${method_label(one.method ?? '')} ${prices_in(order)(one.amount ?? 0)}`).reverse().join(', ');
     return {
         method: method || undefined, is_chosen: method !== undefined, hint: method ? texts.back_by_hand : way_back(order),
         field: (checked: boolean, locked: boolean) => (accounts || order.at_counter) && !is_plain(order) && (
             <>
                 <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered}} value={method ?? 'none'} change={setMethod} locked={locked} />
-                {is_mixed && method === '' && <p class="soft">{texts.last_first(last_first)}</p>}
+                {is_mixed && method === '' && <p class="soft">{texts.last_first(refundable_tenders(order))}</p>}
                 {checked && method === undefined && <Notice kind="warn">{texts.choose_method}</Notice>}
             </>
         ),

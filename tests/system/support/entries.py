@@ -54,6 +54,6 @@ def explained_journal(test, shop):
         for change in entry['stock']:
             sums[change['item']] += change['delta']
     listed = stock_of(shop)
-    goods = {item: read(shop, f'/v1/books/{item}')['stock'] for item in sums if item not in listed}
-    test.assertEqual({**listed, **goods}, dict(sums))
+    others = [read(shop, f'/v1/books/{item}') for item in sums if item not in listed]
+    test.assertEqual({**listed, **{book['id']: book['stock'] for book in others if book.get('counter_only')}}, dict(sums))
     return entries

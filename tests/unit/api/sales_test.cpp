@@ -257,6 +257,11 @@ TEST_CASE_METHOD(Clerk, "an owed return outlasts the correction of a payment or 
         reports(R"({"takings": 0, "tax": 0})");
         post("payment", R"({"amount": 2260, "method": "card"})").expect(200);
     }
+    SECTION("the payment came in two parts") {
+        shop.staff.remove(path + "/payment").expect(200);
+        post("payment", R"({"amount": 1500, "method": "card"})").expect(200, R"({"balance": -430})");
+        post("payment", R"({"amount": 760, "method": "cash"})").expect(200);
+    }
     SECTION("neither the refund nor the parcel has left") {
         const std::string id = post("returns", R"({"lines": [], "refund": 1190})").text("/refunds/0/id");
         post("shipment").expect(200);
@@ -309,6 +314,20 @@ TEST_CASE_METHOD(Clerk, "a failed refund that was paid again explains no later d
         post("payment", R"({"amount": 500})").expect(200, R"({"flags": ["overpaid"]})");
     }
     reports(R"({"refunds": 1190, "tax": 70})");
+}
+
+TEST_CASE("a refund that has failed below level 11 stays unsent after a part of it", "[api][sales]") {
+    Clerk old("[consensus]\nfeature-level-max = 10\n");
+    old.by_card(book_and_map);
+    old.post("cancellation").expect(200);
+    old.shop.settle();
+    old.stripe.fail_refund(old.session, old.stripe.sessions().back().refunds.at(0).id, old.shop.now());
+    old.shows(R"({"balance": -2260, "flags": ["refund_failed"]})");
+    old.restart_with(settings);
+    old.shop.run_until([&] { return old.price(R"({"lines": [{"item": 1}]})").status() == 200; });
+    old.post("returns", R"({"lines": [], "refund": 1130, "method": "cash"})").expect(201);
+    old.shows(R"({"balance": -1130, "flags": ["refund_failed"]})");
+    old.reports(R"({"takings": 2260, "refunds": 1130, "tax": 130})");
 }
 
 TEST_CASE_METHOD(Clerk, "with tax on top, an owed return follows a corrected tax class", "[api][sales]") {
