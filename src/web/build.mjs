@@ -14,7 +14,7 @@ const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab
 const languages = '../papers/languages';
 /** These groups of the back office's texts load with office/rare_pages.ts, so no other page may use them. */
 const rareTexts = ['asks', 'cell_problems', 'choices', 'columns', 'counts', 'delivery_counts', 'encodings', 'file_errors', 'file_notes', 'hints',
-    'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'row_reasons', 'surprises', 'which', 'window'];
+    'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'row_reasons', 'settings', 'surprises', 'which', 'window'];
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));
 const option = process.argv.find(argument => argument.startsWith('--out='));

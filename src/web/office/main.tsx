@@ -66,7 +66,7 @@ function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
                 <Menu query={query} is_owner={role === 'owner'} secret={secret} />
             </header>
             <main>
-                {shop?.paused && <p class="notice warn paused">{t.settings.is_paused}</p>}
+                {shop?.paused && <p class="notice warn paused">{t.settings_links.is_paused}</p>}
                 {role === 'owner' || !page.for_owners ? page.show({query, shop, is_owner: role === 'owner', person: person?.name})
                     : role && <Notice kind="warn">{t.problems[403]}</Notice>}
             </main>

@@ -361,7 +361,7 @@ function Invoice({order: {customer, lines, tax = []}, shop: {checkout}, replace 
     return (
         <Confirm {...rest} title={replace ? t.orders.actions.replace_invoice : texts.invoice} button={replace ? t.orders.actions.replace_invoice : texts.invoice_button}
             blocked={Boolean(lacking)} submit={submit}>
-            {lacking ? <Notice kind="bad"><p>{texts.invoice_lacks[lacking]} <a href={`?settings=${lacking}`}>{t.settings.title}</a></p></Notice> : (
+            {lacking ? <Notice kind="bad"><p>{texts.invoice_lacks[lacking]} <a href={`?settings=${lacking}`}>{t.settings_links.title}</a></p></Notice> : (
                 <>
                     <p class="soft">{replace ? texts.replace_hint : texts.invoice_hint}</p>
                     {lacks_reason && <Notice kind="warn">{texts.no_tax_note}</Notice>}

@@ -94,7 +94,7 @@ export const pages: Page[] = [
     {parameter: 'takings', menu: {label: t.takings.title, icon: 'M4 4v16h16M9 16v-4M13 16V7M17 16v-6'}, for_owners: true,
         show: ({query, shop}) => shop && rare(({TakingsPage}) => <TakingsPage from={query.get('from')} to={query.get('to')} />)},
     {parameter: 'invoices', under: 'takings', for_owners: true, show: ({query, shop}) => shop && rare(({InvoicesPage}) => <InvoicesPage query={query} />)},
-    {parameter: 'settings', menu: {label: t.settings.title, icon: 'M4 7h9M17 7h3M13 5v4h4V5zM4 17h3M11 17h9M7 15v4h4v-4z'}, for_owners: true,
+    {parameter: 'settings', menu: {label: t.settings_links.title, icon: 'M4 7h9M17 7h3M13 5v4h4V5zM4 17h3M11 17h9M7 15v4h4v-4z'}, for_owners: true,
         show: ({query}) => rare(({SettingsPage}) => <SettingsPage chosen={query.get('settings')!} />)},
 ];
 

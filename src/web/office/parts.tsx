@@ -111,7 +111,7 @@ export function HiddenCovers({covers}: {covers: (string | undefined)[]}) {
     const shop = useShop(), allowed = shop?.cover_origins?.map(origin_of) ?? [];
     const sites = [...new Set(covers.map(origin_of))].filter(site => site && !allowed.includes(site));
     if (!shop || sites.length === 0) return null;
-    return <Notice kind="warn"><p>{t.covers_hidden(sites.slice(0, sites_max).join(', '))} <a href="?settings=moving">{t.settings.title}, {t.settings.sections.moving}</a></p></Notice>;
+    return <Notice kind="warn"><p>{t.covers_hidden(sites.slice(0, sites_max).join(', '))} <a href="?settings=moving">{t.settings_links.title}, {t.settings_links.moving}</a></p></Notice>;
 }
 
 /** A refusal of the shop as a sentence for a bookseller. The shop's own English text follows only when there is none. */

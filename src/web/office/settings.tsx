@@ -84,7 +84,7 @@ export function SettingsPage({chosen}: {chosen: string}) {
     const next = useSteps(draft.use()?.base.version).find(step => !step.is_done);
     return (
         <div class="narrow settings">
-            <PageHead title={words.title}>{next && next.name !== section.name && <a class="button" href={next.address}>{t.guide.next(t.guide.steps[next.name])}</a>}</PageHead>
+            <PageHead title={t.settings_links.title}>{next && next.name !== section.name && <a class="button" href={next.address}>{t.guide.next(t.guide.steps[next.name])}</a>}</PageHead>
             <div class="tabs">{sections.map(({name}) => <a key={name} href={link({settings: name})} aria-current={name === section.name}>{words.sections[name]}</a>)}</div>
             {section.Fields ? <SettingsForm Fields={section.Fields} /> : section.name === 'pages' ? <OwnersPages /> : <StaffPage />}
         </div>
