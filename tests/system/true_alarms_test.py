@@ -37,7 +37,6 @@ EXPECTED = {
     'the_proxy_stops': (CLOSED, CLOSED),
     'the_tunnel_stops': (SELLS, ANSWERS),
     'the_follower_sees_the_order_server_die': (BROWSES, BROWSES),
-    'a_replaced_host_boots': (SELLS, SELLS),
     'a_replaced_host_boots_behind_the_firewall': (SELLS, CANNOT_TELL),
     'the_only_disk_is_full': (BROWSES, BROWSES),
 }
@@ -109,7 +108,9 @@ def the_follower_sees_the_order_server_die(shop: Any) -> Iterator[None]:
     yield
 
 
-def boot_replaced_host(shop: Any, blocked: bool) -> None:
+@fault(THREE_HOSTS)
+def a_replaced_host_boots_behind_the_firewall(shop: Any) -> Iterator[None]:
+    """Without the firewall, the host learns that it was removed, and stays silent: see resize_test.py."""
     former_file = shutil.copy(shop.config, shop.folder / 'former.conf')
     operator = Operator(shop)
     former = operator.retire(0)
@@ -119,25 +120,13 @@ def boot_replaced_host(shop: Any, blocked: bool) -> None:
     for process in new:
         process.start()
     operator.wait_until_done()
-    for process in shop.processes.values() if blocked else ():
+    for process in shop.processes.values():
         block(f'meta skgid {GROUP} tcp dport {process.port} drop')
     for process in former:
-        if blocked:
-            block(f'meta skgid != {GROUP} tcp dport {process.port} drop')
+        block(f'meta skgid != {GROUP} tcp dport {process.port} drop')
         process.config, shop.processes[process.role, 0] = former_file, process
         process.start(before=['setpriv', f'--regid={GROUP}', '--keep-groups'])
     shop.sender = r'\w+-0'
-
-
-@fault(THREE_HOSTS)
-def a_replaced_host_boots(shop: Any) -> Iterator[None]:
-    boot_replaced_host(shop, blocked=False)
-    yield
-
-
-@fault(THREE_HOSTS)
-def a_replaced_host_boots_behind_the_firewall(shop: Any) -> Iterator[None]:
-    boot_replaced_host(shop, blocked=True)
     yield
 
 
