@@ -55,5 +55,6 @@ def explained_journal(test, shop):
             sums[change['item']] += change['delta']
     listed = stock_of(shop)
     others = [read(shop, f'/v1/books/{item}') for item in sums if item not in listed]
-    test.assertEqual({**listed, **{book['id']: book['stock'] for book in others if book.get('counter_only')}}, dict(sums))
+    goods = {book['id']: book['stock'] for book in others if book.get('counter_only')}
+    test.assertEqual({**listed, **goods}, dict(sums))
     return entries
