@@ -153,6 +153,8 @@ private:
         std::set<std::uint64_t> withdrawn; ///< see ImportRules
         std::map<std::uint64_t, std::int64_t> sold, staying;
         std::map<std::uint64_t, std::uint64_t> counts; ///< the entry of each book's last one
+        /// The entry of the last undone step that a count of the book has corrected.
+        std::map<std::uint64_t, std::uint64_t> corrected;
         bool has_rules_11 = false; ///< an entry has shown these rules; they may have begun earlier
     };
 
@@ -174,8 +176,10 @@ private:
         // A count that has corrected an undone step stays, as if another had followed it at once.
         const shop::Undone wrong = entry.undone.value_or(shop::Undone());
         for (const shop::StepLine& line : wrong.lines)
-            if (line.shelf != 0 && step.counts[number(line.item)] > number(wrong.entry))
+            if (line.shelf != 0 && step.counts[number(line.item)] > number(wrong.entry)) {
                 ++step.counts[number(line.item)];
+                step.corrected[number(line.item)] = number(entry.number);
+            }
         if (entry.count && !entry.import) step.has_rules_11 = true;
         if (entry.type == shop::entry_type::shop_restored) step.has_rules_11 = false;
         if (!entry.import) return;
@@ -186,10 +190,11 @@ private:
             if (entry.import->added) step.staying.erase(item);
             if (entry.import->staying) step.staying[item] = *entry.import->staying;
             for (ImportedRow& row : imports_[number(entry.import->id)])
-                for (const shop::EntryNumber earlier : entry.import->completes)
-                    if (row.entry == number(entry.import->undoes)) row.completes.push_back(number(earlier));
+                for (const shop::EntryNumber kept : entry.import->completes)
+                    if (row.entry == number(entry.import->undoes)) row.completes.push_back(number(kept));
+            const std::uint64_t earlier = number(entry.import->former_count);
             if (former_count == number(entry.import->undoes))
-                step.counts[item] = number(entry.import->former_count);
+                step.counts[item] = earlier != 0 && earlier < step.corrected[item] ? earlier + 1 : earlier;
             return;
         }
         auto before = item < former.books.size() ? former.books[item] : nullptr;
