@@ -95,10 +95,12 @@ void replay_entry(const shop::Entry& entry, BookSet& books) {
     }
 }
 
-/// The model's stock is negative until the steps of a shortfall have ended. The shop then shows 0.
+/// The shop shows a stock of 0 until the steps of a shortfall have ended, and until a queue has its copies.
 BookSet as_shown(BookSet books) {
     for (std::size_t item = 0; item < books.size(); ++item) {
-        if (!books[item] || books[item]->at("stock").to_number<std::int64_t>() >= 0) continue;
+        if (!books[item]) continue;
+        const auto stock = books[item]->at("stock").to_number<std::int64_t>();
+        if (stock == 0 || (stock > 0 && !books[item]->contains("waiting"))) continue;
         json::object book = *books[item];
         book["stock"] = 0;
         put_book(books, std::move(book));
