@@ -262,12 +262,12 @@ bool Story::bring_back(std::size_t who, std::size_t which, std::int64_t copies, 
     amount -= fee;
     pile.fee += static_cast<double>(fee);
     const std::string lines = "[{" + name_of(customer, pile) + filled(R"(, "quantity": $}])", copies);
-    if (money == Money::owed)
+    if (money == Money::owed) {
         pile.promised += std::clamp(-customer.debt(), 0.0, static_cast<double>(copies) * pile.tag);
-    if (money == Money::owed)
         post(customer, "returns", R"({"refund": "later", "lines": )" + lines + "}");
-    else
+    } else {
         refund(customer, lines, money == Money::in_two_steps ? 0 : amount);
+    }
     if (money == Money::in_two_steps && amount > 0) refund(customer, "[]", amount);
     customer.has_later_step = true;
     return check();
@@ -288,7 +288,7 @@ bool Story::transfer(std::size_t who, std::int64_t amount) {
     if (amount <= 0 || customer.charged_back > 0) return false;
     post(customer, "payment", filled(R"({"amount": $})", amount));
     const std::int64_t balance = inspector_.balance(customer);
-    if (balance <= 0 && amount - balance != std::llround(customer.promised())) customer.end_promises();
+    if (balance == 0 && amount != std::llround(customer.promised())) customer.end_promises();
     customer.pay("bank", amount);
     return check();
 }

@@ -379,9 +379,9 @@ Charges owed_after(const OrderView& before, const OrderView& after, const Entry&
     const bool restores = entry.undone && entry.step && entry.step->kind != step_kind::shipment;
     Charges owed = plus(Charges(after.charges.size()), restores ? entry.step->owed : before.owed);
     // A payment that is taken back, a dispute or a higher tax hides the debt, and a correction restores it.
-    // A later return, adjustment, cancellation or overpayment drops the hidden part.
+    // A later return, adjustment or cancellation drops the hidden part, as does overpaying a settled order.
     const bool overpays =
-        entry.type == order_paid && balance_of(before) <= 0 && shop_debt(after) != sum_of(owed);
+        entry.type == order_paid && balance_of(before) == 0 && shop_debt(after) != sum_of(owed);
     if (entry.type == order_returned || entry.type == order_adjusted || entry.type == order_cancelled ||
         overpays)
         owed = part_of(shop_debt(before), owed);

@@ -262,6 +262,11 @@ TEST_CASE_METHOD(Clerk, "an owed return outlasts the correction of a payment or 
         post("payment", R"({"amount": 1500, "method": "card"})").expect(200, R"({"balance": -430})");
         post("payment", R"({"amount": 760, "method": "cash"})").expect(200);
     }
+    SECTION("the payment came in three parts") {
+        shop.staff.remove(path + "/payment").expect(200);
+        for (const std::string amount : {"1500", "400", "360"})
+            post("payment", R"({"amount": )" + amount + "}").expect(200);
+    }
     SECTION("neither the refund nor the parcel has left") {
         const std::string id = post("returns", R"({"lines": [], "refund": 1190})").text("/refunds/0/id");
         post("shipment").expect(200);
