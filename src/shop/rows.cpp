@@ -79,6 +79,7 @@ RefusedLine scan_refused(Scanner& in) {
         refused.unknown = true;
     } else if (in.skip(" @ ")) {
         refused.cost = in.integer<std::int64_t>();
+        if (in.skip(" of ")) refused.total = in.integer<std::int64_t>();
     } else if (in.skip(", ")) {
         refused.left = in.integer<std::int64_t>();
         in.expect(" left");
@@ -141,6 +142,7 @@ std::string to_text(const std::vector<RefusedLine>& lines) {
         append_line(text, refused.line.item, refused.line.quantity);
         if (refused.unknown) text += ", unknown";
         if (refused.cost) append(text += " @ ", *refused.cost);
+        if (refused.total) append(text += " of ", *refused.total);
         if (!refused.left) continue;
         text += ", ";
         append(text, *refused.left);

@@ -120,7 +120,7 @@ inline Book with_numbers_of(Book book, const Book& numbers) {
 //     sold       "<item> x <quantity> @ <cost> <title>"
 //     refused    "<item> x <quantity>", then ", <stock> left" for an item with insufficient stock, or
 //                ", unknown" for an item that does not exist; or in each line " @ <cost>" when the total had
-//                changed
+//                changed, and from level 13 on " of <total>" at the end of the first line
 // A change has one line, "request <hash>: ", then
 //     made       "<item> x <stock> @ <cost>, version <change number>", then perhaps ", reserved <copies>"
 //     refused    the same with ", refused", or "<item> unknown", or "id taken"
@@ -135,9 +135,10 @@ struct KeyHash {
 /// A line of a refused purchase, with the reason if this line caused the refusal.
 struct RefusedLine {
     Line line;
-    std::optional<std::int64_t> left = {}; ///< the stock, if it was insufficient
-    bool unknown = false;                  ///< the item did not exist
-    std::optional<std::int64_t> cost = {}; ///< of one copy, if the total was not the expected one
+    std::optional<std::int64_t> left = {};  ///< the stock, if it was insufficient
+    bool unknown = false;                   ///< the item did not exist
+    std::optional<std::int64_t> cost = {};  ///< of one copy, if the total was not the expected one
+    std::optional<std::int64_t> total = {}; ///< TotalChanged::total, in the first line
 };
 
 /// Outcome of a change that had an idempotency key.

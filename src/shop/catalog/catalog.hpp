@@ -234,12 +234,19 @@ inline std::uint64_t request_hash(ChangeStock change) {
 
 // ---- catalog_rules.cpp ----
 
+/// The total that a request names.
+struct NamedTotal {
+    std::int64_t whole = 0;
+    std::int64_t extras = 0; ///< postage and tax on top, less discounts, at the present prices
+    std::int64_t for_books() const { return whole - extras; }
+};
+using ExpectedTotal = std::optional<NamedTotal>;
+
 /// The lines with their titles and prices, or the refusal.
 using PricedLines = std::variant<std::vector<SoldLine>, CatalogOutcome>;
 PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines, const Waits& waits);
 /// The same for a key that is no reservation's. Refusals are remembered, and repeated, as those of purchases.
-PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, std::optional<std::int64_t> total,
-                              const Waits& waits);
+PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal total, const Waits& waits);
 /// Whether a purchase, a refusal or a change has this key, with or without quotes.
 bool is_remembered(const Catalog& catalog, const std::string& key);
 
@@ -251,10 +258,10 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
                 std::vector<LineFacts>* facts, const std::vector<std::string>& corrected = {});
 /// The rates of a purchase or a reservation without a checkout; nothing: it records none.
 std::optional<Tariff> plain_tariff(const Catalog& catalog);
-/// The part of `expected` that is for the books at their present prices.
-std::int64_t expected_for_books(const Catalog& catalog, const std::vector<Line>& lines, std::int64_t expected,
-                                const Tariff& tariff, const std::vector<AgreedCost>& costs = {});
-/// Sets TotalChanged::total where the lines and the shipping do not tell it.
+/// See NamedTotal::extras.
+std::int64_t extras_for(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff,
+                        const std::vector<AgreedCost>& costs = {});
+/// Sets a missing TotalChanged::total where the lines and the shipping do not tell it.
 CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff,
                           const std::vector<AgreedCost>& costs = {});
 /// The rates of `lines`, whose books exist.

@@ -15,7 +15,6 @@ namespace bookstore::shop {
 namespace {
 
 using Kind = RememberedOutcomes::Kind;
-using ExpectedTotal = std::optional<std::int64_t>;
 
 // ---- Keys ----
 
@@ -192,6 +191,7 @@ std::vector<RefusedLine> refused_lines(const std::vector<Line>& /*lines*/, const
     refused.reserve(changed.lines.size());
     for (const SoldLine& line : changed.lines)
         refused.push_back({{line.item, line.quantity}, std::nullopt, false, line.cost});
+    refused.front().total = changed.total;
     return refused;
 }
 
@@ -206,8 +206,11 @@ PricedLines price_or_refuse(Catalog& catalog, const Sell& sell, ExpectedTotal to
                             const Waits& waits = {}) {
     PricedLines priced = price_lines(catalog, sell.lines, waits);
     if (auto* lines = std::get_if<std::vector<SoldLine>>(&priced)) {
-        if (total && total != total_of(*lines)) return refuse(catalog, sell, TotalChanged{std::move(*lines)});
-        return priced;
+        if (!total || total->for_books() == total_of(*lines)) return priced;
+        TotalChanged changed{std::move(*lines)};
+        // Postage and tax may change before the request is repeated.
+        if (catalog.rules_level() >= 13) changed.total = total_of(changed.lines) + total->extras;
+        return refuse(catalog, sell, changed);
     }
     const auto& refusal = std::get<CatalogOutcome>(priced);
     if (const auto* unknown = std::get_if<UnknownItem>(&refusal)) return refuse(catalog, sell, *unknown);
@@ -221,7 +224,9 @@ std::optional<CatalogOutcome> refuse_again(Catalog& catalog, const std::string& 
     if (!remembered) return std::nullopt;
     if (!same_lines(remembered->lines, sell.lines)) return KeyReused{};
     const auto* changed = std::get_if<TotalChanged>(&remembered->outcome);
-    if (changed != nullptr && (!total || total == total_of(changed->lines))) return KeyReused{};
+    if (changed != nullptr &&
+        (!total || total->whole == changed->total.value_or(total_of(changed->lines) + total->extras)))
+        return KeyReused{};
     // Another attempt may be as recent as this one, so keep the refusal as long as a new one.
     catalog.outcomes.renew_refusal(key);
     return with_books(catalog, std::move(remembered->outcome));
@@ -260,7 +265,7 @@ CatalogOutcome sell_again(Catalog& catalog, const Sell& sell, ExpectedTotal tota
     if (row == nullptr && !entry) return AlreadySold{number};
     Order sale = entry ? entry->placed() : row->order();
     if (sale.key != sell.key || !same_lines(lines_asked(sale.lines), sell.lines)) return KeyReused{};
-    if (total && total != sale.total) return KeyReused{};
+    if (total && total->whole != sale.total) return KeyReused{};
     return Sold{number, std::move(sale.lines), sale.total, sale.at, entry ? entry->number : EntryNumber{}};
 }
 
@@ -274,14 +279,14 @@ CatalogOutcome decide(Catalog& catalog, const Sell& sell, ExpectedTotal total = 
     if (const auto number = catalog.sales.find(key))
         return other ? AlreadySold{*number} : sell_again(catalog, sell, total, *number);
     const std::optional<Tariff> tariff = plain_tariff(catalog);
-    if (total && tariff) total = expected_for_books(catalog, sell.lines, *total, *tariff);
+    if (total && tariff) total->extras = extras_for(catalog, sell.lines, *tariff);
     auto refusal = refuse_again(catalog, key, sell, total);
     CatalogOutcome outcome = refusal ? std::move(*refusal) : sell_new(catalog, sell, total, tariff);
     return tariff ? with_total(catalog, std::move(outcome), *tariff) : std::move(outcome);
 }
 
 CatalogOutcome decide(Catalog& catalog, const SellAtTotal& sale) {
-    return decide(catalog, sale.sell, sale.total);
+    return decide(catalog, sale.sell, NamedTotal{sale.total});
 }
 
 CatalogOutcome decide(Catalog& catalog, const ConfirmSales& confirm) {

@@ -133,10 +133,10 @@ std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& line
     return quote_for(catalog, at_agreed_costs(lines, costs), tariff, &facts).total;
 }
 
-std::optional<std::int64_t> expected_in(const Catalog& catalog, const Reserve& command, const Tariff& tariff,
-                                        const std::vector<AgreedCost>& costs) {
+ExpectedTotal expected_in(const Catalog& catalog, const Reserve& command, const Tariff& tariff,
+                          const std::vector<AgreedCost>& costs) {
     if (!command.expected_total || MUTANT("ignores-expected-total")) return std::nullopt;
-    return expected_for_books(catalog, command.lines, *command.expected_total, tariff, costs);
+    return NamedTotal{*command.expected_total, extras_for(catalog, command.lines, tariff, costs)};
 }
 
 /// Publishes the entry that takes the copies.
@@ -275,19 +275,19 @@ std::optional<Tariff> plain_tariff(const Catalog& catalog) {
     return catalog.file_tariff.empty() ? std::nullopt : std::optional(catalog.file_tariff.front().value);
 }
 
-std::int64_t expected_for_books(const Catalog& catalog, const std::vector<Line>& lines, std::int64_t expected,
-                                const Tariff& tariff, const std::vector<AgreedCost>& costs) {
+std::int64_t extras_for(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff,
+                        const std::vector<AgreedCost>& costs) {
     std::vector<SoldLine> priced;
     for (const Line& line : lines)
         if (const StoredBook* book = catalog.inventory.find(line.item))
             priced.push_back({line.item, "", line.quantity, book->cost});
-    return expected - (total_for(catalog, priced, tariff, costs) - total_of(priced));
+    return total_for(catalog, priced, tariff, costs) - total_of(priced);
 }
 
 CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff,
                           const std::vector<AgreedCost>& costs) {
     if (auto* changed = std::get_if<TotalChanged>(&refusal);
-        changed != nullptr && (tariff.on_top || !costs.empty()))
+        changed != nullptr && !changed->total && (tariff.on_top || !costs.empty()))
         changed->total = total_for(catalog, changed->lines, tariff, costs);
     return refusal;
 }
@@ -313,8 +313,9 @@ bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     const auto* lines = std::get_if<std::vector<SoldLine>>(&priced);
     if (lines == nullptr) return MUTANT("asks-without-stock");
     const auto expected = expected_in(catalog, command, checkout.tariff, checkout.costs);
-    return (!expected || expected == total_of(*lines)) && !raises_a_price(*lines, checkout.costs) &&
-           !lacks_room(catalog) && !exceeded_quota(catalog, checkout, *lines, command.author.at);
+    return (!expected || expected->for_books() == total_of(*lines)) &&
+           !raises_a_price(*lines, checkout.costs) && !lacks_room(catalog) &&
+           !exceeded_quota(catalog, checkout, *lines, command.author.at);
 }
 
 CatalogOutcome decide(Catalog& catalog, const Reserve& command) {

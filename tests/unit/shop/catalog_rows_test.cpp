@@ -244,6 +244,7 @@ TEST_CASE("invalid rows are refused", "[shop][rows]") {
     refused(sales, {0, "k", 1, 1, "1 x 1 @ 1 T"}); // no number
     refused(outcomes, {1, "k", 0, "refusal", "1 x 1 @ 1 T"});
     refused(outcomes, {1, "k", 0, "refusal", "1 x 1, 0"});
+    refused(outcomes, {1, "k", 0, "refusal", "1 x 1 of 1"});
     refused(outcomes, {1, "k", 0, "refusal", "1 x 99999999999999999999"});
     refused(outcomes, {1, "k", 0, "change", "request 7: 1 x 1 @ 1"});
     refused(outcomes, {1, "k", 0, "change", "request 7: 1 x 1 @ 1, version 01"});

@@ -60,6 +60,39 @@ TEST_CASE_METHOD(CheckoutShop, "a refused reservation stays refused", "[shop][ch
     CHECK(reserved(dearer).status == "ordered");
 }
 
+TEST_CASE_METHOD(CheckoutShop, "a refused total is repeated after postage or tax has changed back",
+                 "[shop][checkout][total]") {
+    state.apply(SwitchRules{.level_12 = true, .is_last_page = true, .level_13 = true});
+    const auto asking = [](std::int64_t total, Tariff tariff) {
+        Reserve command = checkout("k", "later");
+        command.expected_total = total;
+        command.checkout->tariff = std::move(tariff);
+        command.checkout->sale.emplace();
+        return command;
+    };
+    const Tariff quoted{50, {{"books", 10'000}}, 0, 0, true}; // 275
+    Tariff changed = quoted;
+    std::int64_t total = 0;
+    SECTION("postage") {
+        changed.shipping = 100;
+        total = 330;
+    }
+    SECTION("tax") {
+        changed.rates.front().rate = 20'000;
+        total = 300;
+    }
+    SECTION("neither at first") {
+        changed = {};
+        total = 200;
+    }
+    const CatalogOutcome refusal = state.apply(asking(275, changed));
+    CHECK(std::get<TotalChanged>(refusal).total == total);
+    CHECK(copies() == Copies{5, 0, 0});
+    rows.load_into(state);
+    CHECK(state.apply(asking(275, quoted)) == refusal);
+    CHECK(state.apply(asking(total, quoted)) == CatalogOutcome(KeyReused{}));
+}
+
 TEST_CASE_METHOD(CheckoutShop, "a command must name the books whose copies it moves", "[shop][checkout]") {
     const Reservation held = payable("k");
     CHECK(state.apply(ChangeReservation{ReservationAction::force_release, held.id}) ==

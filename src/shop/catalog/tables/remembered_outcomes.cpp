@@ -52,7 +52,7 @@ RememberedOutcomes::Remembered RememberedOutcomes::recall(Kind kind, const Recor
     INVARIANT(lines.has_value());
     OutOfStock out_of_stock;
     std::optional<UnknownItem> unknown;
-    TotalChanged changed;
+    TotalChanged changed{{}, lines->front().total};
     for (const RefusedLine& refused : *lines) {
         remembered.lines.push_back(refused.line);
         if (refused.unknown) unknown = UnknownItem{refused.line.item};
