@@ -64,7 +64,8 @@ TEST_CASE("within a minute another host does the work that the leader cannot", "
     CHECK_THAT(shop.staff.get("/v1/findings").response.body, Catch::Contains("cannot-connect"));
 }
 
-TEST_CASE("a frontend that cannot connect to Stripe sells by card through another", "[api][hand-over]") {
+TEST_CASE("a frontend that cannot connect to Stripe sells by card through another",
+          "[api][hand-over][heavy]") {
     Shop shop({.frontends = 3, .settings = paying + calm_timers, .books = one_book});
     shop.outside.connect_time = base::seconds(GENERATE(0, 10));
     shop.outside.unconnected = {"frontend-0"};

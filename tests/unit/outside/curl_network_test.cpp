@@ -129,7 +129,7 @@ TEST_CASE_METHOD(CurlFixture, "pending calls end with the network", "[outside][c
     CHECK(replies.empty());
 }
 
-TEST_CASE_METHOD(CurlFixture, "a port that waits for TLS is named as the cause", "[outside][curl]") {
+TEST_CASE_METHOD(CurlFixture, "a port that waits for TLS is named as the cause", "[outside][curl][heavy]") {
     CHECK_THAT(
         wait(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(2)))).problem,
         Contains("write smtps://"));
@@ -149,7 +149,8 @@ awaitable<void> serve_once(boost::asio::ip::tcp::acceptor& acceptor, std::size_t
     }
 }
 
-TEST_CASE_METHOD(CurlFixture, "only one call waits for connections that have died", "[outside][curl]") {
+TEST_CASE_METHOD(CurlFixture, "only one call waits for connections that have died",
+                 "[outside][curl][heavy]") {
     boost::asio::co_spawn(loop, serve_once(silent, 3), boost::asio::detached);
     const HttpCall request{http::Verb::get, "http" + silent_server().server.substr(4)};
     for (int i = 0; i < 3; ++i)
@@ -214,7 +215,7 @@ TEST_CASE_METHOD(CurlFixture, "mails share a connection for as long as the serve
           250);
 }
 
-TEST_CASE_METHOD(CurlFixture, "a connection takes ten mails at most", "[outside][curl][limits]") {
+TEST_CASE_METHOD(CurlFixture, "a connection takes ten mails at most", "[outside][curl][limits][heavy]") {
     std::vector<int> mails;
     int quits = 0;
     boost::asio::co_spawn(loop, serve_mails(silent, mails, quits, Third::taken), boost::asio::detached);
