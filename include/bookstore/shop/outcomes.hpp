@@ -91,7 +91,7 @@ struct UnknownItem {
 /// because the price may change back before a late attempt arrives.
 struct TotalChanged {
     std::vector<SoldLine> lines;            ///< with the prices at that time
-    std::optional<std::int64_t> total = {}; ///< only with tax on top, or with agreed prices
+    std::optional<std::int64_t> total = {}; ///< below level 13, only with tax on top or agreed prices
     static constexpr auto fields() {
         return list(field("lines", &TotalChanged::lines, lines_rules),
                     field(&TotalChanged::total, optional_since(11)));
