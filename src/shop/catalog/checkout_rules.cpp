@@ -258,6 +258,7 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
         Book book = stored == nullptr ? Book() : stored->book();
         classes[i] = i < corrected.size() && !corrected[i].empty() ? corrected[i] : book.tax_class;
         if (facts == nullptr) continue;
+        // NOLINTNEXTLINE(clang-analyzer-cplusplus.Move): each turn of the loop has a new book
         (*facts)[i] = {edition_label(book), std::move(book.isbn)};
         if (catalog.rules_level() >= 13 && lines[i].cost != book.cost) (*facts)[i].list_cost = book.cost;
         (*facts)[i].untracked = book.untracked;
