@@ -4,8 +4,9 @@
 
 Then the program prints a table with a row for each round, and a line for each broken promise. A line of ROUNDS has
 these fields with tabs between them: the name, the hosts with the fault, the times of `Round` in ms of the uptime, and
-"yes" if the fault may slow down writes.
+"yes" if the fault may slow down writes. Each visit holds a shared lock on ROUNDS, so a drill can act between visits.
 """
+import fcntl
 import http.client
 import json
 import math
@@ -157,7 +158,9 @@ def run(port: int, visit: Callable[[Customer], None]) -> list[Customer]:
     def keep_visiting(customer: Customer) -> str:
         try:
             while rounds.exists() and not rounds.with_suffix('.stop').exists():
-                visit(customer)
+                with rounds.open() as lock:
+                    fcntl.flock(lock, fcntl.LOCK_SH)
+                    visit(customer)
                 time.sleep(PAUSE_S)
         except GaveUp as error:
             return str(error)

@@ -162,6 +162,13 @@ start_customers() {
     pass 1 # their first requests open connections and fill caches
 }
 
+# between_visits COMMAND...: runs it while every customer has read their last order, and none begins another.
+between_visits() (
+    exec 7<"$work/rounds"
+    flock --wait "$bound" 7 || fail 'the customers do not finish their visits'
+    "$@"
+)
+
 measure_healthy() {
     _healthy=$(now_ms)
     pass 3
