@@ -200,7 +200,7 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
         for (Refund& refund : order.refunds)
             if (refund.id == entry.refund_id) refund.pending = forwards == (type == refund_pending);
     if (entry.disputed) set_dispute(order, *entry.disputed, forwards ? entry.dispute.text() : booking.former);
-    // NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): it loses track of the test of a Boxed
+    // NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): false alarm, the `if` excludes null
     if (entry.tax_change) set_taxation(order, forwards ? entry.tax_change->to : entry.tax_change->from);
     if (entry.invoice)
         push_or_pop(order.invoices ? *order.invoices : order.invoices.emplace(), forwards, *entry.invoice);
