@@ -46,6 +46,25 @@ bool counts_as_refund(const shop::OrderView& before, const shop::Entry& entry, c
            after.status == shop::order_status::completed;
 }
 
+bool has_several_methods(const shop::OrderView& order) {
+    return std::ranges::adjacent_find(order.payments, std::not_equal_to(), &shop::Payment::method) !=
+           order.payments.end();
+}
+
+/// Moves the copies and the tax that other methods gain or lose from the entry's own `method` to them.
+std::vector<SalesPart> moved_among_methods(const shop::OrderView& before, const shop::OrderView& after,
+                                           const std::string& method) {
+    SalesSum sum;
+    for (const auto& [order, sign] : {std::pair(&before, -1), std::pair(&after, 1)}) {
+        for (const auto& [other, share] : shop::by_method(*order)) {
+            const std::int64_t copies = sign * share.copies, tax = sign * share.tax;
+            sum.add({.figures = {.copies = copies, .tax = tax}, .method = other});
+            sum.add({.figures = {.copies = -copies, .tax = -tax}, .method = method});
+        }
+    }
+    return sum.parts();
+}
+
 bool has_no_sales(const SalesPart& part) {
     return part.orders == 0 && part.figures == SalesFigures{};
 }
@@ -90,8 +109,12 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
     if (entry.type != shop::entry_type::order_placed) add_shares(sum, before, -1, column, by_book, basis);
     add_shares(sum, after, 1, column, by_book, basis);
     std::vector<SalesPart> parts = sum.parts();
+    const std::string method = refunded_by.empty() ? shop::method_of(after, entry) : refunded_by;
+    if (!by_book && basis == shop::Basis::paid && before.by_totals &&
+        (has_several_methods(before) || has_several_methods(after)))
+        std::ranges::move(moved_among_methods(before, after, method), std::back_inserter(parts));
     for (SalesPart& part : parts) {
-        if (!by_book) part.method = refunded_by.empty() ? shop::method_of(after, entry) : refunded_by;
+        if (!by_book && part.method.empty()) part.method = method;
         part.currency = after.currency;
         part.test = after.test.value_or(false);
     }

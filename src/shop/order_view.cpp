@@ -228,7 +228,8 @@ record::Problem OrderView::problem() const {
                                    [&](std::int64_t n) { return n >= 0 && n - total <= amount_max; });
     };
     if (!are_debts(owed) || !std::ranges::all_of(steps, are_debts, &StaffStep::owed) ||
-        !std::ranges::all_of(refunds, are_debts, &Refund::repaid))
+        !std::ranges::all_of(refunds, are_debts, &Refund::repaid) ||
+        !std::ranges::all_of(payments, are_debts, &Payment::dropped))
         return "an owed refund is negative, or too large";
     const Charges prices = ordered_prices(*this);
     for (std::size_t i = 0; i < charges.size(); ++i)
@@ -565,6 +566,10 @@ Refusal Refused::refusal() const {
         return {409, "order-state", "The shop has kept a surplus of this order. Undo that step first."};
     case Reason::not_withdrawn:
         return {409, "order-state", "The customer has not withdrawn from this order."};
+    case Reason::unclear_payment:
+        return {409, "unclear-payment",
+                "The shop no longer has all the money for copies whose refund it owed. Say with for_returns "
+                "whether this payment brings that money again, or is an overpayment; nothing was changed."};
     case Reason::cost_above_price:
         return {400, "cost-above-price",
                 "The cost of a line must not be above the book's price; nothing was ordered."};

@@ -281,6 +281,21 @@ class Orders(unittest.TestCase):
         self.confirm('Write off the rest', '€0.50 written off')
         self.assertEqual('paid', self.order(number)['payment'])
 
+    def test_the_shop_asks_what_a_payment_after_an_owed_return_is_for(self) -> None:
+        item = self.add('Kenilworth')
+        number = self.checkout({item: 2}, 'pickup')['order']
+        self.staff('POST', f'/v1/orders/{number}/payment', {})
+        self.staff('POST', f'/v1/orders/{number}/returns', {'lines': [{'item': item}], 'refund': 'later'})
+        self.staff('DELETE', f'/v1/orders/{number}/payment')
+        self.open_order(number)
+        self.begin('Mark as paid')
+        self.office.fill(amount='20\n')
+        self.office.find('.notice', 'Say what this payment is')
+        self.office.click('.action .option', 'Money for the returned books')
+        self.office.click('.action .main')
+        self.office.find('.notice', 'The payment is recorded.')
+        self.assertEqual((-750, ['refund_due']), (self.order(number)['balance'], self.order(number)['flags']))
+
     def test_a_plain_purchase_is_taken_back(self) -> None:
         item = self.add('Flush')
         self.open_order(self.staff('POST', '/v1/orders', {'lines': [{'item': item}]})['order'])

@@ -77,6 +77,18 @@ class OrderCommands(unittest.TestCase):
                 (['erase', number], 'warning: the order is still open.*still owed.*invoice')):
             self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
 
+    def test_a_payment_says_whether_it_is_for_returned_copies(self) -> None:
+        number = json.loads(self.ctl('--output=json', 'sell', '1x2', 'name=Cy', '--delivery=pickup'))['order']
+        for arguments, expected in (
+                (['paid', number], 'open, paid'),
+                (['return', number, '1', '--refund=later'], 'refund_due'),
+                (['paid', number, '--undo'], r'customer owes +7\.50\n'),
+                (['paid', number, '--amount=10.00', '--for-returns=no'], r'overpaid.*shop owes +2\.50\n'),
+                (['paid', number, '--undo'], r'customer owes +7\.50\n'),
+                (['paid', number, '--amount=10.00', '--for-returns=yes'], r'refund_due.*shop owes +2\.50\n'),
+                (['cancel', number], 'cancelled')):
+            self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
+
     def test_money_that_does_not_move_with_the_goods(self) -> None:
         entered = self.ctl('--output=json', 'sell', '1x2@7.00', 'name=Ben', '--delivery=pickup')
         number = json.loads(entered)['order']

@@ -234,17 +234,31 @@ void Inspector::inspect_report(bool by_supply) {
 void Inspector::inspect_drawer() {
     const Json report = get("/v1/reports/sales?by=method&from=" + today() + "&to=" + today());
     Figures shown = drawer_at_dawn_, real = reality_.drawer();
-    for (const Json& row : report.at("rows").as_array())
-        shown[std::string(row.at("method").as_string())] +=
-            number_in(row, "takings") - number_in(row, "refunds");
-    for (const std::string method : money_methods)
+    drawer_tax_ = drawer_tax_at_dawn_;
+    for (const Json& row : report.at("rows").as_array()) {
+        const std::string method(row.at("method").as_string());
+        shown[method] += number_in(row, "takings") - number_in(row, "refunds");
+        drawer_tax_[method] += number_in(row, "tax");
+    }
+    for (const Customer& customer : reality_.customers)
+        for (const auto& [method, money] : customer.to_staff)
+            was_overdrawn_ = was_overdrawn_ || money < 0;
+    for (const std::string method : money_methods) {
         compare("drawer, " + method, shown[method], real[method]);
+        figures_["drawer, tax of " + method] = drawer_tax_[method];
+        if (was_overdrawn_) continue;
+        // Money has no tax below 0, and none above the highest rate.
+        const double half = tax_within(static_cast<double>(real[method]), tax_rates.back()) / 2;
+        const double rounding = real[method] == 0 ? 0 : 2.0 * static_cast<double>(reality_.customers.size());
+        compare("drawer, tax of " + method, drawer_tax_[method], half, half + rounding);
+    }
 }
 
 // History
 
 void Inspector::close_day() {
     drawer_at_dawn_ = reality_.drawer();
+    drawer_tax_at_dawn_ = drawer_tax_;
     for (const char* basis : {"", "&basis=supply"}) {
         const std::string target = "/v1/reports/sales?by=tax&from=" + today() + "&to=" + today() + basis;
         closed_days_[target] = get(target);

@@ -286,9 +286,10 @@ bool Story::stop_waiting(std::size_t who, std::size_t title) {
 bool Story::transfer(std::size_t who, std::int64_t amount) {
     Customer& customer = reality_.customers.at(who);
     if (amount <= 0 || customer.charged_back > 0) return false;
-    post(customer, "payment", filled(R"({"amount": $})", amount));
-    const std::int64_t balance = inspector_.balance(customer);
-    if (balance == 0 && amount != std::llround(customer.promised())) customer.end_promises();
+    // The staff knows that this is further money, which pays for no copy that has come back.
+    const std::string member = stage_.level >= 13 ? R"(, "for_returns": false})" : "}";
+    post(customer, "payment", filled(R"({"amount": $)", amount) + member);
+    if (amount > inspector_.balance(customer)) customer.end_promises();
     customer.pay("bank", amount);
     return check();
 }
@@ -405,6 +406,28 @@ bool Story::mistaken_transfer(std::size_t who, std::int64_t amount) {
                          send("DELETE", filled("/v1/orders/$/payment", reality_.customers[who].order), "");
                          return true;
                      });
+}
+
+bool Story::split_payment(std::size_t who, std::int64_t first) {
+    const Customer customer = reality_.customers.at(who);
+    if (customer.promised() == 0 || customer.methods.empty() || customer.surplus > 0) return false;
+    const std::string path = filled("/v1/orders/$", customer.order);
+    const Json order = accepted(shop_.staff.get(path));
+    const Json& payment = order.at("payments").as_array().back();
+    const std::int64_t amount = number_in(payment, "amount");
+    if (number_in(order, "refunded") > 0 || customer.has_fee() || customer.is_forgiven) return false;
+    const auto enter_again = [&] {
+        const std::int64_t balance = number_in(send("DELETE", path + "/payment", ""), "balance");
+        const std::int64_t part = std::clamp<std::int64_t>(first > 0 ? first : balance, 0, amount);
+        for (const std::int64_t money : {part, (amount - part) / 2, (amount - part + 1) / 2}) {
+            const std::string body = filled(R"({"amount": $, "method": $})", money, payment.at("method"));
+            text_ += "the staff enters " + body + "\n";
+            if (money > 0 && shop_.staff.post(path + "/payment", body).status() != 200)
+                post(customer, "payment", merged(body, R"({"for_returns": true})"));
+        }
+        return true;
+    };
+    return take_back([] { return true; }, enter_again);
 }
 
 bool Story::mistaken_delivery(std::size_t title, std::int64_t copies) {

@@ -84,6 +84,9 @@ public:
     // Mistakes. After the undoing, the shop must show exactly the numbers from before.
     bool mistake(std::size_t who, const Event& step);
     bool mistaken_transfer(std::size_t who, std::int64_t amount);
+    /// After an owed return, enters the last payment again in three parts. `first` 0: that part is the
+    /// balance.
+    bool split_payment(std::size_t who, std::int64_t first);
     bool mistaken_delivery(std::size_t title, std::int64_t copies);
     // Mistakes that are noticed only after another event.
     bool cancel_wrong_order(std::size_t who, const Event& meanwhile);

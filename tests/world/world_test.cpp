@@ -156,6 +156,15 @@ TEST_CASE("a mistaken payment can be taken back after the shop has kept an earli
     CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
 }
 
+TEST_CASE("tenders that have gone back whole keep no tax", "[world]") {
+    const auto plot = [](Story& story) {
+        story.sell({.scans = {{book}, {map}}, .voucher = 1070});
+        REQUIRE(story.bring_back(0, map, 1));
+        REQUIRE(story.bring_back(0, book, 1));
+    };
+    CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
+}
+
 // Random stories
 
 class Author {
@@ -284,6 +293,7 @@ private:
              {"lost dispute", 2, event(&Story::dispute, who, true)},
              {"dashboard", 2, event(&Story::refund_in_dashboard, who)},
              {"mistaken transfer", 10, event(&Story::mistaken_transfer, who, cents * some * some)},
+             {"split payment", 1, event(&Story::split_payment, who, heads ? 0 : cents * some)},
              {"mistaken delivery", 8, event(&Story::mistaken_delivery, title, some)},
              {"misread delivery", 10, event(&Story::misread_delivery, title, some, few, meanwhile)},
              {"wrong order shipped", 3,

@@ -22,15 +22,18 @@ struct Payment {
     std::optional<std::int64_t> amount;
     std::string method{shop::money_method::bank};
     std::string date = {};
+    std::optional<bool> for_returns = {};
     static constexpr auto fields() {
         return list(field("amount", &Payment::amount, {.min = 1, .optional = true}),
                     field("method", &Payment::method, {.optional = true}),
-                    field("date", &Payment::date, {.min = 10, .max = 10, .optional = true}));
+                    field("date", &Payment::date, {.min = 10, .max = 10, .optional = true}),
+                    field("for_returns", &Payment::for_returns, {.optional = true}));
     }
     record::Problem problem() const { return shop::problem_with_method(method); }
     void fill(shop::ChangeOrder& command) const {
         if (amount || method != shop::money_method::bank || !date.empty())
             command.payment = shop::Payment{amount, method, date};
+        command.for_returns = for_returns;
     }
 };
 

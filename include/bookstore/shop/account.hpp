@@ -39,13 +39,16 @@ struct Payment {
     /// If it was the first to pay the order in full: the supplied copies that had come back before.
     std::optional<std::vector<std::int64_t>> removed = {};
     std::int64_t reduced = 0; ///< the amount by which refunds had lowered the charges
+    /// The part of OrderView::owed that it has ended: see ChangeOrder::for_returns.
+    std::vector<std::int64_t> dropped = {};
     static constexpr auto fields() {
         return list(field("amount", &Payment::amount, {.min = 0, .optional = true}),
                     field("method", &Payment::method, money_method::rules),
                     field("date", &Payment::date, optional_since(11)),
                     field("at", &Payment::at, {.since = 11, .optional = true, .read_only = true}),
                     field("removed", &Payment::removed, hidden_since(11)),
-                    field("reduced", &Payment::reduced, hidden_since(11)));
+                    field("reduced", &Payment::reduced, hidden_since(11)),
+                    field("dropped", &Payment::dropped, hidden_since(13)));
     }
     bool operator==(const Payment&) const = default;
 };

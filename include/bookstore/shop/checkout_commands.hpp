@@ -251,6 +251,8 @@ struct ChangeOrder {
     std::optional<Tariff> tariff = {};
     bool unrated = false;         ///< see Taxation
     bool customer_erased = false; ///< refuses an undo
+    /// Whether a payment beyond the balance pays for copies whose refund was owed, and whose money has gone.
+    std::optional<bool> for_returns = {};
     static constexpr auto fields() {
         using C = ChangeOrder;
         constexpr record::Rules read{.read_only = true}, own{.since = 10, .read_only = true};
@@ -264,7 +266,8 @@ struct ChangeOrder {
                     field("adjustment", &C::adjustment, optional_since(11)),
                     field(&C::refunds_later, optional_since(11)), field(&C::shipped_at, own_11),
                     field("tariff", &C::tariff, own_11), field(&C::unrated, own_11),
-                    field(&C::customer_erased, {.since = 12, .read_only = true}));
+                    field(&C::customer_erased, {.since = 12, .read_only = true}),
+                    field("for_returns", &C::for_returns, optional_since(13)));
     }
     bool operator==(const ChangeOrder&) const = default;
 

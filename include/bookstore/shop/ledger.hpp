@@ -4,6 +4,8 @@
 /// All that follows from an order's account: sums, postings, and what the staff can and should do. Pure. The
 /// functions also take plain purchases and orders from below level 10.
 
+#include <map>
+
 #include <bookstore/shop/journal.hpp>
 
 namespace bookstore::shop {
@@ -31,6 +33,9 @@ struct Share {
 std::vector<Share> by_rate(const OrderView& order, Basis basis);
 /// One share for each line, and a last one for the shipping.
 std::vector<Share> by_line(const OrderView& order, Basis basis);
+/// Only `copies` and `tax`, with Basis::paid, for an order with an account. The methods share the tax by the
+/// money that they still have, and the one that completes the payment has the copies.
+std::map<std::string, Share> by_method(const OrderView& order);
 
 /// OrderView::charges, also for an order without an account.
 std::vector<std::int64_t> charges_of(const OrderView& order);

@@ -145,11 +145,16 @@ awaitable<int> send_with_money(Context& context, http::ClientRequest request, bo
 
 awaitable<int> book_payment(Context& context) {
     const Options& options = context.options;
-    if (options.has("undo") && (options.has("amount") || options.has("method") || options.has("date")))
-        throw UsageError(
-            "--undo: allowed without --amount, --method and --date; it takes back the last payment");
+    boost::json::object body = option_members(options);
+    if (const auto answer = options.setting("for-returns")) {
+        if (answer != "yes" && answer != "no") throw UsageError("--for-returns: allowed are yes and no");
+        body["for_returns"] = answer == "yes";
+    }
+    if (options.has("undo") && (options.has("amount") || !body.empty()))
+        throw UsageError("--undo: allowed without --amount, --method, --date and --for-returns; it takes "
+                         "back the last payment");
     const Action action = options.has("undo") ? Action::undo_payment : Action::pay;
-    return send_with_money(context, order_change(context, action), option_members(options), "amount");
+    return send_with_money(context, order_change(context, action), std::move(body), "amount");
 }
 
 awaitable<http::Response> ask_for_refund(Context& context, const std::string& query) {
@@ -394,6 +399,8 @@ constexpr CommandOption paid_options[] = {
     {"amount", "AMOUNT", "The money that came, with all decimals: what is owed."},
     {"method", "METHOD", "bank, cash, voucher, or card for the shop's terminal: bank."},
     {"date", "DAY", "When it came, such as 2026-12-28: today."},
+    {"for-returns", "yes|no",
+     "If the shop asks: whether this brings the money for\nreturned copies again, or is an overpayment."},
     {"undo", "", "Takes back the last payment that the staff entered."},
     {"key", "K", "The same key again is the same payment."},
 };

@@ -96,7 +96,10 @@ private:
 
     // ---- order_money_rules.cpp ----
 
-    CatalogOutcome pay(Payment payment);
+    std::pair<Entry, Booking> payment_entry(Payment payment) const;
+    /// The shop's debt after `payment`, which is not booked.
+    std::int64_t debt_after(const Payment& payment);
+    CatalogOutcome pay(Payment payment, std::optional<bool> for_returns = std::nullopt);
     /// Copies that came back without a refund leave the debt, as in an order that was never paid.
     CatalogOutcome undo_payment();
     CatalogOutcome adjust(Adjustment adjustment);
@@ -128,8 +131,8 @@ private:
     /// Completes `step`, which begins with `made`.
     StaffStep recorded(StaffStep step, const Entry& made, const Booking& booking,
                        const OrderView& after) const;
-    /// Adds all that follows from the order's state after `made`.
-    void complete(Entry& made, Booking& booking);
+    /// Adds all that follows from the order's state after `made`, and returns that state.
+    OrderView complete(Entry& made, Booking& booking);
     /// Publishes the entry. Below level 11, its credit note follows at once.
     CatalogOutcome commit(Entry made, Booking booking = {});
     /// Each method by which the refund of `made` goes back has an entry. `only_stripe`: the rest stays a

@@ -69,7 +69,7 @@ StaffStep OrderDecision::recorded(StaffStep step, const Entry& made, const Booki
     return step;
 }
 
-void OrderDecision::complete(Entry& made, Booking& booking) {
+OrderView OrderDecision::complete(Entry& made, Booking& booking) {
     booking.by_totals = by_totals_ && !order_.by_totals;
     if (by_totals_ && made.type == entry_type::order_returned && made.refund > 0)
         booking.gives_back = order_.is_unpaid();
@@ -82,6 +82,7 @@ void OrderDecision::complete(Entry& made, Booking& booking) {
     if (order_.prepays && after.is_open() && !after.waits()) booking.prepays = false;
     if (auto step = std::exchange(step_, std::nullopt))
         made.step = recorded(std::move(*step), made, booking, after);
+    return after;
 }
 
 CatalogOutcome OrderDecision::commit(Entry made, Booking booking) {

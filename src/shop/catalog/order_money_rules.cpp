@@ -6,23 +6,43 @@
 
 namespace bookstore::shop {
 
-CatalogOutcome OrderDecision::pay(Payment payment) {
-    if (payment.method == money_method::stripe) return InvalidCommand{};
-    if (payment.amount > order_.total + amount_max - order_.received())
-        return Refused{Reason::too_many_records};
-    const bool was_cancelled = order_.is_cancelled();
-    if (was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max)
-        if (OutOfStock missing = reopen(); !missing.items.empty() && !(has_rules_11_ && payment.amount))
-            return missing;
+std::pair<Entry, Booking> OrderDecision::payment_entry(Payment payment) const {
     Entry made = entry(entry_type::order_paid);
     made.total = order_.has_account() ? payment.amount.value_or(std::max<std::int64_t>(balance_of(order_), 0))
                                       : order_.total;
     Booking booking{.method = payment.method.empty() ? std::string(money_method::bank) : payment.method};
     if (has_rules_11_) {
-        payment = {made.total, booking.method, payment.date, payment.date.empty() ? terms_.at : payment.at};
+        payment.amount = made.total;
+        payment.method = booking.method;
+        if (payment.date.empty()) payment.at = terms_.at;
         note_state_before(payment, order_, catalog_.rules_level());
         booking.payment = std::move(payment);
     }
+    return {std::move(made), std::move(booking)};
+}
+
+std::int64_t OrderDecision::debt_after(const Payment& payment) {
+    auto [made, booking] = payment_entry(payment);
+    return shop_debt(complete(made, booking));
+}
+
+CatalogOutcome OrderDecision::pay(Payment payment, std::optional<bool> for_returns) {
+    if (payment.method == money_method::stripe) return InvalidCommand{};
+    if (payment.amount > order_.total + amount_max - order_.received())
+        return Refused{Reason::too_many_records};
+    payment = {payment.amount, payment.method, payment.date, payment.at}; // the shop sets the rest
+    // Money for owed returns has tax, and an overpayment has none. Only their exact price speaks for itself.
+    if (const std::int64_t owed = sum_of(order_.owed), debt = shop_debt(order_); owed > debt) {
+        const std::int64_t new_debt = debt_after(payment);
+        if (new_debt > debt && new_debt != owed && !for_returns) return Refused{Reason::unclear_payment};
+        if (new_debt > debt && !for_returns.value_or(true))
+            payment.dropped = plus(order_.owed, part_of(debt, order_.owed), -1);
+    }
+    const bool was_cancelled = order_.is_cancelled();
+    if (was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max)
+        if (OutOfStock missing = reopen(); !missing.items.empty() && !(has_rules_11_ && payment.amount))
+            return missing;
+    auto [made, booking] = payment_entry(std::move(payment));
     commit(std::move(made), std::move(booking));
     if (has_rules_11_ && was_cancelled && order_.is_open()) invoice_again(); // it says that the order is paid
     return done();

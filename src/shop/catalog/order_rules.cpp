@@ -99,7 +99,7 @@ CatalogOutcome OrderDecision::invoice(const Issuer& issuer, std::uint64_t billin
 CatalogOutcome OrderDecision::act(const ChangeOrder& command) {
     switch (command.action) {
     case OrderAction::pay:
-        return pay(command.payment.value_or(Payment()));
+        return pay(command.payment.value_or(Payment()), command.for_returns);
     case OrderAction::undo_payment:
         return undo_payment();
     case OrderAction::ship:

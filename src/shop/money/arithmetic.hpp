@@ -68,6 +68,8 @@ std::int64_t kept_money(const OrderView& order);
 
 /// A refund may not record it.
 std::string method_of(const OrderView& order, const Refund& refund);
+/// The money that has come by each method and stayed. Below 0: more has gone back than it has brought.
+std::map<std::string, std::int64_t> money_by_method(const OrderView& order);
 /// Divides a refund among the methods by which the money came, beginning with the last payment.
 std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund);
 

@@ -379,12 +379,11 @@ Charges owed_after(const OrderView& before, const OrderView& after, const Entry&
     const bool restores = entry.undone && entry.step && entry.step->kind != step_kind::shipment;
     Charges owed = plus(Charges(after.charges.size()), restores ? entry.step->owed : before.owed);
     // A payment that is taken back, a dispute or a higher tax hides the debt, and a correction restores it.
-    // A later return, adjustment or cancellation drops the hidden part, as does overpaying a settled order.
-    const bool overpays =
-        entry.type == order_paid && balance_of(before) == 0 && shop_debt(after) != sum_of(owed);
-    if (entry.type == order_returned || entry.type == order_adjusted || entry.type == order_cancelled ||
-        overpays)
+    // A later return, adjustment or cancellation drops the hidden part, as does an overpayment.
+    if (entry.type == order_returned || entry.type == order_adjusted || entry.type == order_cancelled)
         owed = part_of(shop_debt(before), owed);
+    if (entry.type == order_paid) owed = plus(std::move(owed), after.payments.back().dropped, -1);
+    if (entry.type == order_unpaid) owed = plus(std::move(owed), before.payments.back().dropped);
     if (entry.type == order_returned && entry.reason == entry_reason::owed)
         return plus(std::move(owed),
                     part_of(shop_debt(after) - shop_debt(before),
@@ -451,12 +450,17 @@ std::string method_of(const OrderView& order, const Refund& refund) {
     return refund.method.empty() ? method_of(order, Entry()) : refund.method;
 }
 
-std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund) {
+std::map<std::string, std::int64_t> money_by_method(const OrderView& order) {
     std::map<std::string, std::int64_t> held{{std::string(money_method::stripe), -order.charged_back()}};
     for (const Payment& payment : order.payments)
         held[payment.method] += payment.amount.value_or(0);
     for (const Refund& earlier : order.refunds)
         held[method_of(order, earlier)] -= earlier.failed ? 0 : earlier.amount;
+    return held;
+}
+
+std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund) {
+    std::map<std::string, std::int64_t> held = money_by_method(order);
     std::vector<Payment> ways;
     for (const Payment& payment : order.payments | std::views::reverse) {
         const std::int64_t part = std::min(std::exchange(held[payment.method], 0), refund);

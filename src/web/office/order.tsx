@@ -180,7 +180,8 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
         button: (name: OrderAction, label: string, is_main = false) => allows(order, name, shop) &&
             <button key={name} type="button" class={is_main ? 'button main' : 'button'} aria-disabled={locked} onClick={() => open(name)}>{label}</button>,
         form: (names: OrderAction[]) => Form && is_among(names, opened.name) &&
-            <Form order={order} shop={shop} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked} send={send} close={() => open()} />,
+            <Form order={order} shop={shop} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked}
+                refusal={result?.problem?.type} send={send} close={() => open()} />,
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
             : current && result && is_among(names, result.name) &&
                 (result.lacks_refund ? <Notice kind="bad">{t.orders.lacks_refund}</Notice> : result.problem ? <OrderProblem problem={result.problem} />

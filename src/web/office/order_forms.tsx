@@ -25,6 +25,7 @@ export interface FormProps {
     collected: boolean;
     accounts: boolean; ///< the shop has the feature level for part payments and the like
     locked: boolean;
+    refusal?: string; ///< the type of the problem with which the shop has refused the form
     /** Makes the request of the form's action. `expected` is as in an Action, `ending` follows the action's path, and `other` replaces members. */
     send: (body?: object, expected?: string | null, ending?: string, other?: Partial<Action>) => void;
     close: () => void;
@@ -87,17 +88,19 @@ function useReason(locked: boolean) {
     };
 }
 
-function Pay({order, shop, collected, accounts, send, ...rest}: FormProps) {
+function Pay({order, shop, collected, accounts, refusal, send, ...rest}: FormProps) {
     const {balance = 0} = order, price = prices_in(order), methods = staff_methods(shop);
     const [method, setMethod] = useState([...collected ? ['cash', 'card'] : [], 'bank', 'card'].find(usual => usual in methods) ?? 'cash');
     const [day, setDay] = useState(today), date = day && day !== today() ? day : undefined;
     const is_untouched = !order.paid && !order.adjustments && !order.lines.some(line => line.returned); // a cancelled order has no balance to suggest
     const {amount, field, unreadable} = useAmount(order, is_untouched ? balance || order.total : balance);
-    const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send(accounts ? {amount, method, date} : {}));
+    const [purpose, setPurpose] = useState(''), asks = purpose !== '' || refusal === 'urn:bookstored:unclear-payment';
+    const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send(accounts ? {amount, method, date, ...purpose && {for_returns: purpose === 'returns'}} : {}));
     const hint = order.status === 'cancelled' ? (order.actions?.includes('pay') ? texts.reopens : texts.stays_cancelled)
         : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
     return (
         <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} submit={submit}>
+            {asks && <Choice name="purpose" label={texts.payment_purpose} options={texts.payment_purposes} value={purpose} change={setPurpose} locked={rest.locked} />}
             {accounts && <Choice name="method" label={t.orders.facts.payment} options={methods} value={method} change={setMethod} locked={rest.locked} />}
             {accounts && <Field name="amount" label={t.orders.bill.amount} {...field} hint={hint} locked={rest.locked}
                 problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />}

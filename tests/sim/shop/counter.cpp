@@ -199,6 +199,7 @@ private:
         expect(context_.seen.tax_on_top ? std::abs(owed - total_with_tax(cost, 0, 0)) <= 2 : owed == cost,
                "a copy for " + to_string(cost) + " leaves a debt of " + to_string(owed));
         co_await find_elsewhere(path, members(R"({"/balance":$})", -owed));
+        if (one_in(context_.random, 2)) co_await split_cash(path, back.answer, owed);
         const json::object settled = members(R"({"/balance":0,"/flags/0":null})");
         const bool keeps = one_in(context_.random, 2);
         till_.accounts[keeps ? "income:surplus" : "assets:cash"] -= owed;
@@ -207,6 +208,23 @@ private:
         else
             co_await change_order(path, "/returns",
                                   members(R"({"lines":[],"method":"cash","refund":$})", owed), 201, settled);
+    }
+
+    /// Takes the last payment back, and enters it again in two parts. The shop must ask what the first is
+    /// for.
+    awaitable<void> split_cash(std::string path, json::object order, std::int64_t owed) {
+        const json::object payment = order.at("payments").as_array().back().as_object();
+        const std::int64_t cash = payment.at("amount").as_int64();
+        if (payment.at("method") != "cash" || cash < 2 || owed < 2) co_return;
+        const SentChange undone = co_await change(path + "/payment", members("{}"), http::Verb::delete_);
+        if (!shows(undone, 200, members(R"({"/balance":$})", cash - owed))) co_return;
+        json::object part = members(R"({"amount":$,"method":"cash"})", cash - 1);
+        const SentChange asked = co_await change(path + "/payment", part);
+        shows(asked, 409, members(R"({"/type":"urn:bookstored:unclear-payment"})"));
+        part["for_returns"] = true;
+        co_await change_order(path, "/payment", std::move(part), 200, members(R"({"/balance":$})", 1 - owed));
+        co_await change_order(path, "/payment", members(R"({"amount":1,"method":"cash"})"), 200,
+                              members(R"({"/balance":$,"/flags":["refund_due"]})", -owed));
     }
 
     /// A parcel leaves during a count, and its customer withdraws.

@@ -9,6 +9,9 @@ using Catch::Contains;
 
 const std::string in_cash = R"({"payments": [{"method": "cash"}]})";
 const std::string later = R"({"refund": "later"})";
+const std::string unclear_payment = R"({"type": "urn:bookstored:unclear-payment"})";
+const std::string card_and_cash =
+    R"({"lines": [{"item": 1}, {"item": 2}], "payments": [{"method": "card", "amount": 1070}, {"method": "cash"}]})";
 
 struct Clerk : Counter {
     using Counter::Counter;
@@ -259,13 +262,26 @@ TEST_CASE_METHOD(Clerk, "an owed return outlasts the correction of a payment or 
     }
     SECTION("the payment came in two parts") {
         shop.staff.remove(path + "/payment").expect(200);
-        post("payment", R"({"amount": 1500, "method": "card"})").expect(200, R"({"balance": -430})");
+        post("payment", R"({"amount": 1500, "method": "card", "for_returns": true})")
+            .expect(200, R"({"balance": -430})");
         post("payment", R"({"amount": 760, "method": "cash"})").expect(200);
     }
     SECTION("the payment came in three parts") {
         shop.staff.remove(path + "/payment").expect(200);
-        for (const std::string amount : {"1500", "400", "360"})
-            post("payment", R"({"amount": )" + amount + "}").expect(200);
+        post("payment", R"({"amount": 1070})").expect(200, R"({"balance": 0})");
+        post("payment", R"({"amount": 400})").expect(409, unclear_payment);
+        shows(R"({"balance": 0, "paid": 1070})");
+        post("payment", R"({"amount": 400, "for_returns": true})").expect(200);
+        reports(R"({"takings": 1470, "tax": 134})");
+        post("payment", R"({"amount": 790})").expect(200);
+    }
+    SECTION("the payment was entered again as an overpayment, by mistake") {
+        shop.staff.remove(path + "/payment").expect(200);
+        post("payment", R"({"amount": 2260, "for_returns": false})")
+            .expect(200, R"({"flags": ["overpaid"]})");
+        reports(R"({"takings": 2260, "tax": 70})");
+        shop.staff.remove(path + "/payment").expect(200);
+        post("payment", R"({"amount": 2260})").expect(200);
     }
     SECTION("neither the refund nor the parcel has left") {
         const std::string id = post("returns", R"({"lines": [], "refund": 1190})").text("/refunds/0/id");
@@ -289,7 +305,17 @@ TEST_CASE_METHOD(Clerk, "an owed return that was never paid for claims no later 
         reports(R"({"takings": 1070, "tax": 70})");
     }
     SECTION("a second payment") {
-        post("payment", R"({"amount": 1070})").expect(200, R"({"flags": ["overpaid"]})");
+        post("payment", R"({"amount": 1070})").expect(409, unclear_payment);
+        post("payment", R"({"amount": 1070, "for_returns": false})")
+            .expect(200, R"({"flags": ["overpaid"]})");
+        post("payment", R"({"amount": 500})").expect(200, R"({"flags": ["overpaid"]})");
+        reports(R"({"takings": 2640, "tax": 70})");
+    }
+    SECTION("both payments at once") {
+        shop.staff.remove(path + "/payment").expect(200);
+        post("payment", R"({"amount": 2140})").expect(409, unclear_payment);
+        post("payment", R"({"amount": 2140, "for_returns": false})")
+            .expect(200, R"({"flags": ["overpaid"]})");
         reports(R"({"takings": 2140, "tax": 70})");
     }
     SECTION("a discount") {
@@ -368,6 +394,47 @@ TEST_CASE_METHOD(Clerk, "a tender that is refunded after an owed return keeps no
     post("returns", copies_of(1, 2, R"({"refund": 3210})")).expect(201);
     drawer(
         R"([{"method": "card", "refunds": 214, "tax": 0}, {"method": "cash", "refunds": 2996, "tax": 0}])");
+}
+
+TEST_CASE_METHOD(Clerk, "tenders share the tax by the money that they still have", "[api][sales]") {
+    sell(card_and_cash);
+    const std::string as_sold = R"([{"method": "card", "copies": 0, "refunds": 0, "tax": 123},
+                                    {"method": "cash", "copies": 2, "refunds": 0, "tax": 137}])";
+    drawer(as_sold);
+    SECTION("the map comes back, and then the book") {
+        post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201);
+        drawer(R"([{"method": "card", "copies": 1, "refunds": 0, "tax": 70},
+                   {"method": "cash", "copies": 0, "refunds": 1190, "tax": 0}])");
+        post("returns", copies_of(1, 1, R"({"refund": 1070})")).expect(201);
+    }
+    SECTION("the book comes back, and then the map") {
+        post("returns", copies_of(1, 1, R"({"refund": 1070})")).expect(201);
+        drawer(R"([{"method": "card", "tax": 171}, {"method": "cash", "refunds": 1070, "tax": 19}])");
+        post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201);
+    }
+    SECTION("a tax class is corrected first") {
+        post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+        drawer(R"([{"method": "card", "tax": 70}, {"method": "cash", "tax": 78}])");
+        post("returns", R"({"refund": 2260})").expect(201);
+    }
+    SECTION("a refund by transfer is undone first") {
+        post("returns", copies_of(2, 1, R"({"refund": 1190, "method": "bank"})")).expect(201);
+        drawer(R"([{"method": "bank", "refunds": 1190, "tax": -190},
+                   {"method": "card", "tax": 123}, {"method": "cash", "tax": 137}])");
+        post("undo").expect(200);
+        drawer(as_sold);
+        post("returns", R"({"refund": 2260})").expect(201);
+    }
+    drawer(R"([{"method": "card", "copies": 0, "takings": 1070, "refunds": 1070, "tax": 0},
+               {"method": "cash", "copies": 0, "takings": 1190, "refunds": 1190, "tax": 0}])");
+    reports(R"({"copies": 0, "tax": 0})");
+}
+
+TEST_CASE_METHOD(Clerk, "an overpayment by another method gets no tax", "[api][sales]") {
+    sell(card_and_cash);
+    post("payment", R"({"amount": 500})").expect(200);
+    drawer(R"([{"method": "bank", "copies": 0, "takings": 500, "tax": 0},
+               {"method": "card", "tax": 123}, {"method": "cash", "copies": 2, "tax": 137}])");
 }
 
 TEST_CASE_METHOD(Clerk, "tax on top is added to the lowered price", "[api][sales]") {

@@ -93,7 +93,7 @@ TEST_CASE("a released feature level gets no further values", "[shop][levels]") {
     CHECK(released_levels<ChangeStaff::Action>() == "1010101011");
     CHECK(released_levels<ChangeMails::Action>() == "101010101011");
     CHECK(released_levels<Refused::Reason>() == "8888888888881010101010101010101111111111111112121212121212"
-                                                "13131313131313131313");
+                                                "1313131313131313131313");
     CHECK(released_levels<Denied::Reason>() == "1010101011");
     CHECK(released_words(money_method::words) == "stripe:10 bank:10 cash:10 card:10 voucher:13 ");
     CHECK(released_words(mail_recipient::words) == "staff:10 customer:10 ");
