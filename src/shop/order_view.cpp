@@ -172,11 +172,14 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     order.charges = plus(std::move(order.charges), booking.charges, sign);
     order.unexplained += sign * booking.unexplained;
     order.unsent += sign * booking.unsent;
-    if (!booking.owed.empty()) {
-        order.owed.resize(order.charges.size());
-        order.owed = plus(std::move(order.owed), booking.owed, sign);
-        if (sum_of(order.owed) == 0) order.owed.clear();
-    }
+    const auto add_debts = [&](Charges& debts, const Charges& change) {
+        if (change.empty()) return;
+        debts.resize(order.charges.size());
+        debts = plus(std::move(debts), change, sign);
+        if (sum_of(debts) == 0) debts.clear();
+    };
+    add_debts(order.owed, booking.owed);
+    add_debts(order.unfunded, booking.unfunded);
     if (entry.adjustment) push_or_pop(order.adjustments, forwards, *entry.adjustment);
     if (entry.expires_at) order.pay_by = entry.expires_at;
     if (booking.purposes) order.purposes = forwards ? booking.purposes : booking.former_purposes;
@@ -227,9 +230,10 @@ record::Problem OrderView::problem() const {
         return std::ranges::all_of(amounts,
                                    [&](std::int64_t n) { return n >= 0 && n - total <= amount_max; });
     };
-    if (!are_debts(owed) || !std::ranges::all_of(steps, are_debts, &StaffStep::owed) ||
+    if (!are_debts(owed) || !are_debts(unfunded) || !are_debts(plus(owed, unfunded, -1)) ||
+        !std::ranges::all_of(steps, are_debts, &StaffStep::owed) ||
         !std::ranges::all_of(refunds, are_debts, &Refund::repaid) ||
-        !std::ranges::all_of(payments, are_debts, &Payment::dropped))
+        !std::ranges::all_of(payments, are_debts, &Payment::funds))
         return "an owed refund is negative, or too large";
     const Charges prices = ordered_prices(*this);
     for (std::size_t i = 0; i < charges.size(); ++i)
@@ -567,9 +571,11 @@ Refusal Refused::refusal() const {
     case Reason::not_withdrawn:
         return {409, "order-state", "The customer has not withdrawn from this order."};
     case Reason::unclear_payment:
-        return {409, "unclear-payment",
-                "The shop no longer has all the money for copies whose refund it owed. Say with for_returns "
-                "whether this payment brings that money again, or is an overpayment; nothing was changed."};
+        return {
+            409, "unclear-payment",
+            "The shop no longer has all the money for copies whose refund it owed. Repeat the payment with a "
+            "new key, and say whether it brings that money again: for_returns, or --for-returns in "
+            "bookstorectl. Nothing was changed."};
     case Reason::cost_above_price:
         return {400, "cost-above-price",
                 "The cost of a line must not be above the book's price; nothing was ordered."};

@@ -290,10 +290,10 @@ class Orders(unittest.TestCase):
         self.open_order(number)
         self.begin('Mark as paid')
         self.office.fill(amount='20\n')
-        self.office.find('.notice', 'Say what this payment is')
+        self.office.find('.action .notice', 'What is the part of this payment')
         self.office.click('.action .option', 'Money for the returned books')
         self.office.click('.action .main')
-        self.office.find('.notice', 'The payment is recorded.')
+        self.office.find('.history', 'for returned books')
         self.assertEqual((-750, ['refund_due']), (self.order(number)['balance'], self.order(number)['flags']))
 
     def test_a_plain_purchase_is_taken_back(self) -> None:

@@ -240,17 +240,18 @@ void Inspector::inspect_drawer() {
         shown[method] += number_in(row, "takings") - number_in(row, "refunds");
         drawer_tax_[method] += number_in(row, "tax");
     }
-    for (const Customer& customer : reality_.customers)
-        for (const auto& [method, money] : customer.to_staff)
-            was_overdrawn_ = was_overdrawn_ || money < 0;
     for (const std::string method : money_methods) {
         compare("drawer, " + method, shown[method], real[method]);
-        figures_["drawer, tax of " + method] = drawer_tax_[method];
-        if (was_overdrawn_) continue;
-        // Money has no tax below 0, and none above the highest rate.
-        const double half = tax_within(static_cast<double>(real[method]), tax_rates.back()) / 2;
-        const double rounding = real[method] == 0 ? 0 : 2.0 * static_cast<double>(reality_.customers.size());
-        compare("drawer, tax of " + method, drawer_tax_[method], half, half + rounding);
+        // The tax in a customer's money is between none and that of the highest rate.
+        double middle = 0, slack = 0;
+        for (const Customer& customer : reality_.customers) {
+            Figures purse = customer.to_staff;
+            purse["stripe"] = customer.by_card;
+            const double half = tax_within(static_cast<double>(purse[method]), tax_rates.back()) / 2;
+            middle += half;
+            slack += purse[method] == 0 ? 0 : std::abs(half) + 2;
+        }
+        compare("drawer, tax of " + method, drawer_tax_[method], middle, slack);
     }
 }
 

@@ -62,7 +62,6 @@ private:
     std::map<std::string, Json> papers_;      ///< by number, as first seen
     std::map<std::string, Json> closed_days_; ///< by the report's address
     Figures drawer_at_dawn_, drawer_tax_, drawer_tax_at_dawn_;
-    bool was_overdrawn_ = false; ///< a method has refunded money that came by another
 };
 
 } // namespace bookstore::api::world

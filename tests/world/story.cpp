@@ -415,14 +415,20 @@ bool Story::split_payment(std::size_t who, std::int64_t first) {
     const Json order = accepted(shop_.staff.get(path));
     const Json& payment = order.at("payments").as_array().back();
     const std::int64_t amount = number_in(payment, "amount");
-    if (number_in(order, "refunded") > 0 || customer.has_fee() || customer.is_forgiven) return false;
+    if (number_in(order, "refunded") > 0 || customer.has_fee() || customer.is_forgiven ||
+        customer.has_other_tax)
+        return false;
     const auto enter_again = [&] {
         const std::int64_t balance = number_in(send("DELETE", path + "/payment", ""), "balance");
         const std::int64_t part = std::clamp<std::int64_t>(first > 0 ? first : balance, 0, amount);
         for (const std::int64_t money : {part, (amount - part) / 2, (amount - part + 1) / 2}) {
             const std::string body = filled(R"({"amount": $, "method": $})", money, payment.at("method"));
+            if (money == 0) continue;
             text_ += "the staff enters " + body + "\n";
-            if (money > 0 && shop_.staff.post(path + "/payment", body).status() != 200)
+            const Answer answer = shop_.staff.post(path + "/payment", body);
+            if (answer.response.body.find("urn:bookstored:unclear-payment") == std::string::npos)
+                accepted(answer);
+            else
                 post(customer, "payment", merged(body, R"({"for_returns": true})"));
         }
         return true;

@@ -39,8 +39,7 @@ struct Payment {
     /// If it was the first to pay the order in full: the supplied copies that had come back before.
     std::optional<std::vector<std::int64_t>> removed = {};
     std::int64_t reduced = 0; ///< the amount by which refunds had lowered the charges
-    /// The part of OrderView::owed that it has ended: see ChangeOrder::for_returns.
-    std::vector<std::int64_t> dropped = {};
+    std::vector<std::int64_t> funds = {}; ///< the part of OrderView::unfunded that it has brought again
     static constexpr auto fields() {
         return list(field("amount", &Payment::amount, {.min = 0, .optional = true}),
                     field("method", &Payment::method, money_method::rules),
@@ -48,7 +47,7 @@ struct Payment {
                     field("at", &Payment::at, {.since = 11, .optional = true, .read_only = true}),
                     field("removed", &Payment::removed, hidden_since(11)),
                     field("reduced", &Payment::reduced, hidden_since(11)),
-                    field("dropped", &Payment::dropped, hidden_since(13)));
+                    field("funds", &Payment::funds, hidden_since(13)));
     }
     bool operator==(const Payment&) const = default;
 };
@@ -302,10 +301,12 @@ struct Booking {
     bool gives_back = false;                                     ///< see Refund
     std::optional<Purposes> purposes = {}, former_purposes = {}; ///< if they change
     std::optional<bool> prepays = {};                            ///< OrderView::prepays, if it changes
-    std::vector<std::int64_t> owed = {}; ///< added to OrderView::owed; empty: it stays
+    std::vector<std::int64_t> owed = {}, unfunded = {}; ///< added to those of OrderView; empty: they stay
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
+        constexpr record::Rules debts{
+            .max = lines_rules.max + 1, .since = 13, .optional = true, .hidden = true};
         return list(
             field("charges", &B::charges, {.max = lines_rules.max + 1, .optional = true}),
             field("method", &B::method, money_method::rules), field("unexplained", &B::unexplained, optional),
@@ -315,9 +316,8 @@ struct Booking {
             field("gives_back", &B::gives_back, hidden_since(11)),
             field("purposes", &B::purposes, optional_since(12)),
             field("former_purposes", &B::former_purposes, hidden_since(12)),
-            field("prepays", &B::prepays, optional_since(12)),
-            field("owed", &B::owed,
-                  {.max = lines_rules.max + 1, .since = 13, .optional = true, .hidden = true}));
+            field("prepays", &B::prepays, optional_since(12)), field("owed", &B::owed, debts),
+            field("unfunded", &B::unfunded, debts));
     }
     bool operator==(const Booking&) const = default;
 };

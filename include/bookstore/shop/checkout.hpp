@@ -345,6 +345,9 @@ struct OrderView {
     /// The refunds for returned copies that were left for later, and are not paid yet. Laid out like
     /// `charges`; empty: none. They count only as far as the shop has more money than it charges.
     std::vector<std::int64_t> owed = {};
+    /// The part of `owed` whose money the shop no longer had when its debt next rose. It counts for nothing
+    /// until a payment brings that money again.
+    std::vector<std::int64_t> unfunded = {};
     std::optional<base::WallTime> withdrawal_settled_at = {};
     std::vector<std::string> tax_classes =
         {}; ///< of each line, if the staff has corrected any; empty: its book's
@@ -398,7 +401,8 @@ struct OrderView {
             field("tendered", &O::tendered, optional_since(13)),
             field("change", &O::change, optional_since(13)), field("owed", &O::owed, hidden_since(13)),
             field("withdrawal_settled_at", &O::withdrawal_settled_at, optional_since(13)),
-            field("tax_classes", &O::tax_classes, hidden_since(13)));
+            field("tax_classes", &O::tax_classes, hidden_since(13)),
+            field("unfunded", &O::unfunded, hidden_since(13)));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;

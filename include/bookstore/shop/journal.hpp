@@ -238,6 +238,8 @@ struct SupplyChange {
 namespace entry_reason {
 inline constexpr std::string_view owed = "owed";   ///< of order.returned: see Return::later
 inline constexpr std::string_view voided = "void"; ///< of order.cancelled
+// Of order.paid: see ChangeOrder::for_returns.
+inline constexpr std::string_view for_returns = "for returns", overpayment = "overpayment";
 } // namespace entry_reason
 
 /// The change. It is enough for a catalog that lacks the entry to make the same change.

@@ -33,8 +33,9 @@ struct Share {
 std::vector<Share> by_rate(const OrderView& order, Basis basis);
 /// One share for each line, and a last one for the shipping.
 std::vector<Share> by_line(const OrderView& order, Basis basis);
-/// Only `copies` and `tax`, with Basis::paid, for an order with an account. The methods share the tax by the
-/// money that they still have, and the one that completes the payment has the copies.
+/// Only `copies` and `tax`, with Basis::paid, for an order with an account. The methods share the tax in the
+/// money that they still have, and the one that completes the payment has the copies. An overpayment has
+/// none.
 std::map<std::string, Share> by_method(const OrderView& order);
 
 /// OrderView::charges, also for an order without an account.

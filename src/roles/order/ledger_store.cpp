@@ -29,6 +29,7 @@ constexpr const char* ledger_schema = R"(
     CREATE TABLE IF NOT EXISTS orders(number INTEGER PRIMARY KEY, state, shipped_at);
     CREATE TABLE IF NOT EXISTS indexes(kind, number, PRIMARY KEY(kind, number)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS refunds(number, kind, parts, PRIMARY KEY(number, kind)) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS dated_payments(number, place, entry, PRIMARY KEY(number, place)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS strays(payment_id PRIMARY KEY) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS entries(id INTEGER PRIMARY KEY, at, postings, sales0, sales1, sales2, sales3);
     CREATE INDEX IF NOT EXISTS entries_by_time ON entries(at);
@@ -53,6 +54,12 @@ SalesKinds supplies_of(const shop::OrderView& before, const shop::Entry& entry,
             sales_of(before, entry, after, true, shop::Basis::supplied)};
 }
 
+/// The id of a further row, which moves the sales of an entry to another day. No page of the ledger has it.
+std::int64_t further_id(std::int64_t entry, std::int64_t row) {
+    constexpr std::int64_t rows_max = 5;
+    return LedgerTransaction::before_all - rows_max * entry + row;
+}
+
 /// Includes the format, so a value of another release counts as damaged.
 std::string ledger_checksum(std::string_view bytes) {
     base::ByteWriter out;
@@ -72,6 +79,12 @@ T unsealed(std::string_view stored) {
     if (!stored.starts_with(ledger_checksum(bytes)) || !record::Decoder().decode(bytes, value))
         throw std::runtime_error("a value is damaged, or from another release");
     return value;
+}
+
+/// `row` has the columns of all SalesKinds.
+SalesParts sales_in(const Statement& row, std::size_t kind) {
+    const auto column = static_cast<int>(kind);
+    return unsealed<SalesParts>(row.text(row.text(column).empty() ? column % 2 : column));
 }
 
 OrderSet set_of_orders(const std::vector<shop::OrderRange>& ranges) {
@@ -176,7 +189,8 @@ private:
                         const shop::OrderView& after);
     void insert(const LedgerTransaction& posted, SalesKinds sales);
     void post_invoice(const shop::Entry& entry, const shop::Invoice& invoice, const shop::OrderView& order);
-    void move_supply(const shop::Entry& entry, shop::OrderView before, shop::OrderView after);
+    void post_dated(const shop::Entry& entry, shop::OrderView before, shop::OrderView after);
+    void clear_day(const shop::Entry& undoing, std::int64_t payment, base::WallTime supplied_at);
 
     std::map<std::string_view, Statement> statements_;
     std::array<std::multimap<base::WallTime, SalesPart>, 4> unsummed_; ///< as SalesKinds
@@ -192,7 +206,7 @@ void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, co
     post(id, before, entry, after);
     if (places && !entry.checkout && !entry.taxed) return; // its row says it all
     if (entry.invoice) post_invoice(entry, *entry.invoice, after);
-    if (entry.booked_at() != entry.at) move_supply(entry, before, after);
+    if (entry.booked_at() != entry.at) post_dated(entry, before, after);
 
     after.key.clear(); // it opens personal data
     sql("INSERT INTO orders VALUES(?1, ?2, 0) ON CONFLICT DO UPDATE SET state = ?2", row.number,
@@ -237,19 +251,54 @@ void LedgerStore::File::post_invoice(const shop::Entry& entry, const shop::Invoi
         .run();
 }
 
-/// Money from before the shipment may be entered after it. Its part of the supply then moves to its own day.
-void LedgerStore::File::move_supply(const shop::Entry& entry, shop::OrderView before, shop::OrderView after) {
+/// Follows post() for a payment with its own day, or for its undoing.
+void LedgerStore::File::post_dated(const shop::Entry& entry, shop::OrderView before, shop::OrderView after) {
+    const auto id = static_cast<std::int64_t>(entry.number);
+    const std::size_t place = std::min(before.payments.size(), after.payments.size());
     base::WallTime shipped_at{};
     sql("SELECT shipped_at FROM orders WHERE number = ?", entry.order).each([&](const Statement& row) {
         shipped_at = base::WallTime{row.integer(0)};
     });
-    if (entry.booked_at() >= shipped_at) return;
-    before.status = after.status = shop::order_status::open;
-    // No page of the ledger has these ids.
-    const std::int64_t id = LedgerTransaction::before_all - 2 * static_cast<std::int64_t>(entry.number);
-    insert({id, entry.booked_at()}, supplies_of(before, entry, after));
-    std::swap(before, after);
-    insert({id + 1, shipped_at}, supplies_of(before, entry, after));
+    // Money from before the shipment may be entered after it. Its part of the supply then moves to its own
+    // day.
+    const bool is_early = entry.booked_at() < shipped_at;
+    if (is_early) {
+        before.status = after.status = shop::order_status::open;
+        insert({further_id(id, 0), entry.booked_at()}, supplies_of(before, entry, after));
+        std::swap(before, after);
+        insert({further_id(id, 1), shipped_at}, supplies_of(before, entry, after));
+    }
+    if (entry.type == shop::entry_type::order_paid)
+        return sql("REPLACE INTO dated_payments VALUES(?, ?, ?)", entry.order, place, id).run();
+    std::int64_t payment = 0;
+    sql("DELETE FROM dated_payments WHERE number = ? AND place = ? RETURNING entry", entry.order, place)
+        .each([&](const Statement& row) { payment = row.integer(0); });
+    if (payment != 0) clear_day(entry, payment, is_early ? shipped_at : entry.at);
+}
+
+/// The day of a payment that is taken back keeps none of its sales, even if the order has changed since. The
+/// difference counts on the day of the undoing, and by supply at `supplied_at`.
+void LedgerStore::File::clear_day(const shop::Entry& undoing, std::int64_t payment,
+                                  base::WallTime supplied_at) {
+    const auto id = static_cast<std::int64_t>(undoing.number);
+    std::array<SalesSum, 4> left, cleared;
+    sql("SELECT sales0, sales1, sales2, sales3 FROM entries WHERE id IN (?, ?, ?, ?)", payment,
+        further_id(payment, 0), id, further_id(id, 0))
+        .each([&](const Statement& row) {
+            for (std::size_t kind = 0; kind < left.size(); ++kind) {
+                for (SalesPart& part : sales_in(row, kind)) {
+                    left[kind].add(part);
+                    const auto [copies, takings, refunds, tax] = part.figures;
+                    part.figures = {-copies, -takings, -refunds, -tax};
+                    part.orders = -part.orders;
+                    cleared[kind].add(std::move(part));
+                }
+            }
+        });
+    insert({further_id(id, 2), undoing.booked_at()},
+           {cleared[0].parts(), cleared[1].parts(), cleared[2].parts(), cleared[3].parts()});
+    insert({further_id(id, 3), undoing.at}, {left[0].parts(), left[1].parts(), SalesParts(), SalesParts()});
+    insert({further_id(id, 4), supplied_at}, {SalesParts(), SalesParts(), left[2].parts(), left[3].parts()});
 }
 
 void LedgerStore::File::post_stray(const shop::Entry& entry) {
@@ -360,9 +409,7 @@ std::optional<SalesParts> LedgerStore::File::sum(std::size_t kind, base::WallTim
         .each([&](const Statement& row) {
             ++rows;
             if (total.size() > SalesSum::parts_max) return;
-            const auto column = static_cast<int>(kind);
-            for (SalesPart& part :
-                 unsealed<SalesParts>(row.text(row.text(column).empty() ? column % 2 : column)))
+            for (SalesPart& part : sales_in(row, kind))
                 total.add(std::move(part));
         });
     if (total.size() > SalesSum::parts_max) return std::nullopt;

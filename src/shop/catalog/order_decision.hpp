@@ -126,12 +126,13 @@ private:
     void book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const;
     /// Replaces the change of the charges in `booking` by the one of charges.cpp or level11_charges.cpp.
     void book_charges(const Entry& made, Booking& booking, OrderView& after);
-    /// Sets Booking::owed. Call it when Booking::charges is final.
+    /// Sets Booking::owed and `unfunded`. Call it when Booking::charges is final.
     void book_owed(const Entry& made, Booking& booking, OrderView& after) const;
     /// Completes `step`, which begins with `made`.
     StaffStep recorded(StaffStep step, const Entry& made, const Booking& booking,
                        const OrderView& after) const;
-    /// Adds all that follows from the order's state after `made`, and returns that state.
+    /// Adds all that follows from the order's state after `made`, and returns that state's money
+    /// and charges.
     OrderView complete(Entry& made, Booking& booking);
     /// Publishes the entry. Below level 11, its credit note follows at once.
     CatalogOutcome commit(Entry made, Booking booking = {});

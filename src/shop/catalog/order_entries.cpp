@@ -48,8 +48,13 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
 
 void OrderDecision::book_owed(const Entry& made, Booking& booking, OrderView& after) const {
     after.charges = plus(order_.charges, booking.charges);
-    Charges change = plus(owed_after(order_, after, made), order_.owed, -1);
-    if (std::ranges::any_of(change, std::identity())) booking.owed = std::move(change);
+    const auto change = [](const Charges& from, Charges to) {
+        to = plus(std::move(to), from, -1);
+        return std::ranges::any_of(to, std::identity()) ? to : Charges();
+    };
+    auto [owed, unfunded] = owed_after(order_, after, made);
+    booking.owed = change(order_.owed, std::move(owed));
+    booking.unfunded = change(order_.unfunded, std::move(unfunded));
 }
 
 StaffStep OrderDecision::recorded(StaffStep step, const Entry& made, const Booking& booking,

@@ -32,17 +32,17 @@ CatalogOutcome OrderDecision::pay(Payment payment, std::optional<bool> for_retur
         return Refused{Reason::too_many_records};
     payment = {payment.amount, payment.method, payment.date, payment.at}; // the shop sets the rest
     // Money for owed returns has tax, and an overpayment has none. Only their exact price speaks for itself.
-    if (const std::int64_t owed = sum_of(order_.owed), debt = shop_debt(order_); owed > debt) {
-        const std::int64_t new_debt = debt_after(payment);
-        if (new_debt > debt && new_debt != owed && !for_returns) return Refused{Reason::unclear_payment};
-        if (new_debt > debt && !for_returns.value_or(true))
-            payment.dropped = plus(order_.owed, part_of(debt, order_.owed), -1);
-    }
+    const Charges gone = missing_funds(order_);
+    const std::int64_t surplus = sum_of(gone) > 0 ? debt_after(payment) - shop_debt(order_) : 0;
+    if (surplus > 0 && surplus != sum_of(gone) && !for_returns) return Refused{Reason::unclear_payment};
+    const bool funds = surplus > 0 && for_returns.value_or(true);
+    if (funds) payment.funds = part_of(surplus, gone);
     const bool was_cancelled = order_.is_cancelled();
     if (was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max)
         if (OutOfStock missing = reopen(); !missing.items.empty() && !(has_rules_11_ && payment.amount))
             return missing;
     auto [made, booking] = payment_entry(std::move(payment));
+    if (surplus > 0) made.reason = funds ? entry_reason::for_returns : entry_reason::overpayment;
     commit(std::move(made), std::move(booking));
     if (has_rules_11_ && was_cancelled && order_.is_open()) invoice_again(); // it says that the order is paid
     return done();

@@ -56,9 +56,14 @@ std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, 
                                const Charges& returned);
 /// OrderView::unsent for `after`, which follows `before`.
 std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies);
-/// Returns OrderView::owed after `entry`, which leads from `before` to `after`. A refund pays the shop's
-/// other debts first, and then those for returned copies in proportion.
-Charges owed_after(const OrderView& before, const OrderView& after, const Entry& entry);
+struct OwedReturns {
+    Charges owed, unfunded; ///< see OrderView
+};
+/// The part of OrderView::owed for which the shop has no money now.
+Charges missing_funds(const OrderView& order);
+/// The owed returns after `entry`, which leads from `before` to `after`. A refund pays the shop's other debts
+/// first, and then those for returned copies in proportion.
+OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry);
 /// Sets the members of a new payment that later charges depend on. `level`: that of the shop's rules.
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level);
 /// Adjustment::lowers; empty if all adjustments together would exceed the price.
@@ -66,15 +71,19 @@ Charges lowered_by(const Adjustment& adjustment, const OrderView& order);
 /// The money that stays charged for returned copies. The shop does not owe it.
 std::int64_t kept_money(const OrderView& order);
 
+// ---- methods.cpp ----
+
 /// A refund may not record it.
 std::string method_of(const OrderView& order, const Refund& refund);
-/// The money that has come by each method and stayed. Below 0: more has gone back than it has brought.
-std::map<std::string, std::int64_t> money_by_method(const OrderView& order);
 /// Divides a refund among the methods by which the money came, beginning with the last payment.
 std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund);
 
 // ---- ledger.cpp ----
 
+/// Leaves out money beyond the charges, except that of owed and of failed refunds.
+Charges amounts_on(const OrderView& order, Basis basis);
+/// Divides `amounts` among the order's rates.
+std::vector<Share> shares_of(const OrderView& order, const Charges& amounts, Basis basis);
 /// The money that the shop owes, apart from lost refunds.
 std::int64_t shop_debt(const OrderView& order);
 /// The largest debt that corrected addresses can explain.

@@ -1,6 +1,5 @@
 // The charges of an order, and the purposes of its refunds and adjustments (docs/design/checkout.md).
 
-#include <map>
 #include <ranges>
 
 #include <bookstore/base/mutant.hpp>
@@ -374,32 +373,43 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::
     return std::max<std::int64_t>(std::min(granted_refunds(before) + for_copies - sent, failed), 0);
 }
 
-Charges owed_after(const OrderView& before, const OrderView& after, const Entry& entry) {
+Charges missing_funds(const OrderView& order) {
+    return plus(order.owed, part_of(shop_debt(order), plus(order.owed, order.unfunded, -1)), -1);
+}
+
+OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry) {
     using namespace entry_type;
+    const auto settled = [](const OrderView& order) {
+        return order.refunded.value_or(0) - order.unexplained + order.kept_surplus();
+    };
     const bool restores = entry.undone && entry.step && entry.step->kind != step_kind::shipment;
-    Charges owed = plus(Charges(after.charges.size()), restores ? entry.step->owed : before.owed);
+    const bool settles = settled(after) > settled(before);
     // A payment that is taken back, a dispute or a higher tax hides the debt, and a correction restores it.
-    // A later return, adjustment or cancellation drops the hidden part, as does an overpayment.
-    if (entry.type == order_returned || entry.type == order_adjusted || entry.type == order_cancelled)
-        owed = part_of(shop_debt(before), owed);
-    if (entry.type == order_paid) owed = plus(std::move(owed), after.payments.back().dropped, -1);
-    if (entry.type == order_unpaid) owed = plus(std::move(owed), before.payments.back().dropped);
+    // The hidden part must not claim a debt with another cause.
+    constexpr std::array causes{order_paid, order_returned, order_adjusted, order_cancelled};
+    const bool adds_debt = std::ranges::count(causes, entry.type) > 0 && shop_debt(after) > shop_debt(before);
+    const Charges none(after.charges.size());
+    Charges owed = plus(none, restores ? entry.step->owed : before.owed);
+    Charges unfunded = plus(none, adds_debt || settles ? missing_funds(before) : before.unfunded);
+    if (entry.type == order_paid) unfunded = plus(std::move(unfunded), after.payments.back().funds, -1);
+    if (entry.type == order_unpaid) unfunded = plus(std::move(unfunded), before.payments.back().funds);
+    unfunded = lesser(std::move(unfunded), owed);
     if (entry.type == order_returned && entry.reason == entry_reason::owed)
-        return plus(std::move(owed),
-                    part_of(shop_debt(after) - shop_debt(before),
-                            plus(before.charges, lesser(before.charges, after.charges), -1)));
+        owed =
+            plus(std::move(owed), part_of(shop_debt(after) - shop_debt(before),
+                                          plus(before.charges, lesser(before.charges, after.charges), -1)));
     if (entry.type == refund_undone || entry.type == refund_failed)
         for (const Refund& refund : before.refunds)
             if (refund.id == entry.refund_id) owed = plus(std::move(owed), refund.repaid);
     if (entry.tax_change) {
         const Charges former = ordered_prices(before), prices = ordered_prices(after);
-        for (std::size_t i = 0; i < owed.size(); ++i)
+        for (std::size_t i = 0; i < owed.size(); ++i) {
             owed[i] = fraction(prices[i], owed[i], former[i]);
+            unfunded[i] = fraction(prices[i], unfunded[i], former[i]);
+        }
     }
-    const auto settled = [](const OrderView& order) {
-        return order.refunded.value_or(0) - order.unexplained + order.kept_surplus();
-    };
-    return settled(after) > settled(before) ? part_of(shop_debt(after), owed) : owed;
+    if (settles) owed = plus(unfunded, part_of(shop_debt(after), plus(owed, unfunded, -1)));
+    return {std::move(owed), std::move(unfunded)};
 }
 
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level) {
@@ -444,31 +454,6 @@ std::int64_t suggested_refund(OrderView order, const std::vector<ReturnedLine>& 
     const std::int64_t for_others =
         level >= 13 && copies_left(order) < copies_left(before) ? kept_money(before) : 0;
     return std::max<std::int64_t>(refund_max(order) - sum_of(fair) - for_others, 0);
-}
-
-std::string method_of(const OrderView& order, const Refund& refund) {
-    return refund.method.empty() ? method_of(order, Entry()) : refund.method;
-}
-
-std::map<std::string, std::int64_t> money_by_method(const OrderView& order) {
-    std::map<std::string, std::int64_t> held{{std::string(money_method::stripe), -order.charged_back()}};
-    for (const Payment& payment : order.payments)
-        held[payment.method] += payment.amount.value_or(0);
-    for (const Refund& earlier : order.refunds)
-        held[method_of(order, earlier)] -= earlier.failed ? 0 : earlier.amount;
-    return held;
-}
-
-std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund) {
-    std::map<std::string, std::int64_t> held = money_by_method(order);
-    std::vector<Payment> ways;
-    for (const Payment& payment : order.payments | std::views::reverse) {
-        const std::int64_t part = std::min(std::exchange(held[payment.method], 0), refund);
-        if (part <= 0) continue;
-        ways.push_back({part, payment.method});
-        refund -= part;
-    }
-    return ways;
 }
 
 } // namespace bookstore::shop

@@ -2,7 +2,6 @@
 
 #include <map>
 #include <numeric>
-#include <ranges>
 
 #include "shop/money/arithmetic.hpp"
 
@@ -33,29 +32,6 @@ std::int64_t unsent_refunds(const OrderView& order) {
     for (const Refund& refund : order.refunds)
         if (refund.failed && refund.method.empty()) failed = std::min(failed + refund.amount, order.total);
     return std::max(failed, order.unsent);
-}
-
-/// Adds up to `money` to `amounts`, where they are below the ordered prices.
-Charges filled_up(const OrderView& order, const Charges& amounts, std::int64_t money) {
-    const Charges ordered = ordered_prices(order);
-    return plus(amounts, part_of(money, plus(ordered, lesser(ordered, amounts), -1)));
-}
-
-/// What `money` pays for. Leaves out money beyond the charges, except that of owed and of failed refunds.
-Charges amounts_for(const OrderView& order, std::int64_t money) {
-    const Charges held = plus(order.charges, part_of(money - sum_of(order.charges), order.owed));
-    const std::int64_t charged = sum_of(held);
-    if (!order.has_account()) return prices_after(order, sum_of(ordered_prices(order)) - money);
-    // A dispute may take money that was refunded already. Its tax has come back then.
-    if (money < 0 && order.by_totals) return Charges(order.charges.size());
-    if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : held);
-    return filled_up(order, held, std::min(money - charged, unsent_refunds(order)));
-}
-
-Charges amounts_on(const OrderView& order, Basis basis) {
-    if (basis == Basis::charged || (basis == Basis::supplied && order.status == order_status::completed))
-        return charges_of(order);
-    return amounts_for(order, order.refundable());
 }
 
 bool records_rates(const OrderView& order) {
@@ -101,28 +77,6 @@ std::vector<Share> by_estimated_rate(const OrderView& order, const std::vector<T
         shares[r] = {
             {}, "", copies[r], parts[r].gross - gone[r].gross, parts[r].amount - gone[r].amount, shipping[r]};
     return shares;
-}
-
-std::vector<Share> shares_of(const OrderView& order, const Charges& amounts, Basis basis) {
-    std::vector<TaxPart> parts = order.tax.value_or(std::vector<TaxPart>());
-    if (parts.empty()) parts.push_back({"", 0, order.total});
-    auto shares = (records_rates(order) ? by_recorded_rate : by_estimated_rate)(order, parts, amounts, basis);
-    for (std::size_t r = 0; r < parts.size(); ++r) {
-        Share& share = shares[r];
-        share.rate = parts[r].rate;
-        share.shipping_tax = share.shipping == share.gross ? share.tax : tax_at(share.rate, share.shipping);
-    }
-    return shares;
-}
-
-/// The paid copies, and the tax in `amounts`.
-Share copies_and_tax(const OrderView& order, const Charges& amounts) {
-    Share all;
-    for (const Share& share : shares_of(order, amounts, Basis::paid)) {
-        all.copies += share.copies;
-        all.tax += share.tax;
-    }
-    return all;
 }
 
 bool is_from_dashboard(const Refund& refund) {
@@ -203,6 +157,33 @@ std::int64_t balance_of(const OrderView& order) {
     return missing - std::min(std::max<std::int64_t>(missing - order.unexplained, 0), order.charged_back());
 }
 
+Charges amounts_on(const OrderView& order, Basis basis) {
+    if (basis == Basis::charged || (basis == Basis::supplied && order.status == order_status::completed))
+        return charges_of(order);
+    const std::int64_t money = order.refundable();
+    const Charges held =
+        plus(order.charges, part_of(money - sum_of(order.charges), plus(order.owed, order.unfunded, -1)));
+    const std::int64_t charged = sum_of(held);
+    if (!order.has_account()) return prices_after(order, sum_of(ordered_prices(order)) - money);
+    // A dispute may take money that was refunded already. Its tax has come back then.
+    if (money < 0 && order.by_totals) return Charges(order.charges.size());
+    if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : held);
+    const Charges ordered = ordered_prices(order), room = plus(ordered, lesser(ordered, held), -1);
+    return plus(held, part_of(std::min(money - charged, unsent_refunds(order)), room));
+}
+
+std::vector<Share> shares_of(const OrderView& order, const Charges& amounts, Basis basis) {
+    std::vector<TaxPart> parts = order.tax.value_or(std::vector<TaxPart>());
+    if (parts.empty()) parts.push_back({"", 0, order.total});
+    auto shares = (records_rates(order) ? by_recorded_rate : by_estimated_rate)(order, parts, amounts, basis);
+    for (std::size_t r = 0; r < parts.size(); ++r) {
+        Share& share = shares[r];
+        share.rate = parts[r].rate;
+        share.shipping_tax = share.shipping == share.gross ? share.tax : tax_at(share.rate, share.shipping);
+    }
+    return shares;
+}
+
 std::vector<Share> by_rate(const OrderView& order, Basis basis) {
     const Charges amounts = amounts_on(order, basis);
     std::vector<Share> shares = shares_of(order, amounts, basis);
@@ -241,34 +222,6 @@ std::vector<Share> by_line(const OrderView& order, Basis basis) {
         amounts.back() +
         (basis == Basis::paid ? order.refundable() + order.kept_surplus() - sum_of(amounts) : 0);
     shares.back().tax = taxes.back();
-    return shares;
-}
-
-std::map<std::string, Share> by_method(const OrderView& order) {
-    const std::map<std::string, std::int64_t> held = money_by_method(order);
-    Charges overdrawn;
-    for (const auto& [method, money] : held)
-        overdrawn.push_back(std::max<std::int64_t>(-money, 0));
-    // The methods that have money pay for the order as if no other had refunded any of it.
-    const std::int64_t money = order.refundable(), charged = sum_of(order.charges);
-    const Charges bill = filled_up(order, amounts_for(order, std::max(money, charged)), sum_of(overdrawn));
-    const std::int64_t taxed = std::clamp<std::int64_t>(money + sum_of(overdrawn), 0, sum_of(bill));
-
-    std::map<std::string, Share> shares;
-    std::string completes = method_of(order, Entry());
-    std::int64_t paid = 0, tax = 0;
-    const std::vector<Payment> ways = ways_back(order, INT64_MAX);
-    for (const Payment& way : ways | std::views::reverse) {
-        if (paid == 0 || paid < charged) completes = way.method;
-        paid += way.amount.value_or(0);
-        shares[way.method].tax = copies_and_tax(order, apportion(std::min(paid, taxed), bill)).tax - tax;
-        tax += shares[way.method].tax;
-    }
-    const Share all = copies_and_tax(order, amounts_for(order, money));
-    shares[completes].copies = all.copies;
-    const Charges refunded = apportion(tax - all.tax, overdrawn);
-    for (std::size_t i = 0; const auto& method : held | std::views::keys)
-        shares[method].tax -= refunded[i++];
     return shares;
 }
 
@@ -348,7 +301,7 @@ std::vector<std::string> flags_of(const OrderView& order) {
     if (order.withdrawn_at && !order.withdrawal_settled_at && !order.is_cancelled() && !is_repaid)
         flags.emplace_back("withdrawn");
     const bool is_due = order.by_totals && !order.lapsed &&
-                        (order.is_cancelled() || !order.owed.empty() ||
+                        (order.is_cancelled() || order.owed != order.unfunded ||
                          std::ranges::any_of(order.lines, &OrderLine::unsupplied));
     if (owes && !failed) flags.emplace_back(is_due ? "refund_due" : "overpaid");
     if (!order.is_unpaid() && further_tax(order) > 0 && balance_of(order) > order.unexplained)

@@ -9,7 +9,7 @@ import {prices_in} from '../common/settings';
 import {act, forget_result, useAction} from './actions';
 import {arrival_text} from './fields';
 import {count_text} from './numbers';
-import {FormProps, customer_actions, order_actions, undoing_of} from './order_forms';
+import {FormProps, customer_actions, order_actions, undoing_of, unclear_payment} from './order_forms';
 import {Bill, OrderProblem, Pills, TaggedOrder, Trouble, delivery_text, is_plain, is_waiting, method_label, read_order, sum, useFresh} from './order_parts';
 import {latest_list} from './orders';
 import {Card, PageHead} from './parts';
@@ -61,7 +61,8 @@ function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_o
     const refund = entry.refund ? [history.refund(price(entry.refund)), method].filter(Boolean).join(' · ') : undefined, day = entry.booking?.payment?.date;
     switch (entry.type) {
         case 'order.placed': return [order.at_counter ? history.sold : entry.payment_id ? history.placed_paid : history.placed, entry.payment_id && prepays && history.prepayment];
-        case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method, day && history.paid_on(day_text(day)), prepays && history.prepayment];
+        case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method, day && history.paid_on(day_text(day)), prepays && history.prepayment,
+            entry.reason && (entry.reason === 'overpayment' ? history.overpayment : history.for_returns)];
         case 'order.allocated': return [...entry.stock.map(({item, delta}) => history.arrived(count_text(-delta), title_in(order, item))), entry.queue?.complete && history.complete];
         case 'order.deallocated': return (entry.queue?.lines ?? []).map(({item, waiting = 0}) => history.waits_again(count_text(waiting), title_in(order, item)));
         case 'order.undone': return [undoing_of(entry.undone?.step, collected, order)?.entry ?? t.orders.done.undo];
@@ -183,7 +184,7 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
             <Form order={order} shop={shop} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked}
                 refusal={result?.problem?.type} send={send} close={() => open()} />,
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
-            : current && result && is_among(names, result.name) &&
+            : current && result && is_among(names, result.name) && result.problem?.type !== unclear_payment &&
                 (result.lacks_refund ? <Notice kind="bad">{t.orders.lacks_refund}</Notice> : result.problem ? <OrderProblem problem={result.problem} />
                     : <><Notice kind="info">{done_text(result.name as OrderAction, order)}</Notice><MovedCopies {...result.answer} /></>),
     };

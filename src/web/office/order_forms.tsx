@@ -31,6 +31,9 @@ export interface FormProps {
     close: () => void;
 }
 
+/** The payment's form shows this refusal as a question. */
+export const unclear_payment = 'urn:bookstored:unclear-payment';
+
 const texts = t.orders.forms;
 
 const length_problem = (member: string, text: string) => is_too_long(member, tidy(text)) ? t.too_long : undefined;
@@ -94,13 +97,13 @@ function Pay({order, shop, collected, accounts, refusal, send, ...rest}: FormPro
     const [day, setDay] = useState(today), date = day && day !== today() ? day : undefined;
     const is_untouched = !order.paid && !order.adjustments && !order.lines.some(line => line.returned); // a cancelled order has no balance to suggest
     const {amount, field, unreadable} = useAmount(order, is_untouched ? balance || order.total : balance);
-    const [purpose, setPurpose] = useState(''), asks = purpose !== '' || refusal === 'urn:bookstored:unclear-payment';
+    const [purpose, setPurpose] = useState(''), asks = purpose !== '' || refusal === unclear_payment;
+    useEffect(() => { if (asks) document.querySelector<HTMLElement>('[name=purpose]')?.focus(); }, [asks]);
     const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send(accounts ? {amount, method, date, ...purpose && {for_returns: purpose === 'returns'}} : {}));
     const hint = order.status === 'cancelled' ? (order.actions?.includes('pay') ? texts.reopens : texts.stays_cancelled)
         : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
     return (
         <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} submit={submit}>
-            {asks && <Choice name="purpose" label={texts.payment_purpose} options={texts.payment_purposes} value={purpose} change={setPurpose} locked={rest.locked} />}
             {accounts && <Choice name="method" label={t.orders.facts.payment} options={methods} value={method} change={setMethod} locked={rest.locked} />}
             {accounts && <Field name="amount" label={t.orders.bill.amount} {...field} hint={hint} locked={rest.locked}
                 problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />}
@@ -109,6 +112,12 @@ function Pay({order, shop, collected, accounts, refusal, send, ...rest}: FormPro
                     <label for="date">{texts.paid_on}</label>
                     <input id="date" name="date" class="field" type="date" required min="2000-01-01" max={today()} value={day} readOnly={rest.locked} onInput={event => setDay(event.currentTarget.value)} />
                 </div>
+            )}
+            {asks && (
+                <Notice kind="warn">
+                    <p>{texts.payment_purpose}</p>
+                    <Choice name="purpose" label={texts.payment_purpose} options={texts.payment_purposes} value={purpose} change={setPurpose} locked={rest.locked} />
+                </Notice>
             )}
         </Confirm>
     );

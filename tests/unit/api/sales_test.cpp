@@ -308,8 +308,7 @@ TEST_CASE_METHOD(Clerk, "an owed return that was never paid for claims no later 
         post("payment", R"({"amount": 1070})").expect(409, unclear_payment);
         post("payment", R"({"amount": 1070, "for_returns": false})")
             .expect(200, R"({"flags": ["overpaid"]})");
-        post("payment", R"({"amount": 500})").expect(200, R"({"flags": ["overpaid"]})");
-        reports(R"({"takings": 2640, "tax": 70})");
+        reports(R"({"takings": 2140, "tax": 70})");
     }
     SECTION("both payments at once") {
         shop.staff.remove(path + "/payment").expect(200);
@@ -325,6 +324,111 @@ TEST_CASE_METHOD(Clerk, "an owed return that was never paid for claims no later 
     SECTION("a cancellation") {
         post("cancellation", later).expect(200);
         reports(R"({"takings": 1070, "tax": 0})");
+    }
+}
+
+TEST_CASE_METHOD(Clerk, "an overpayment that is taken back restores no outdated debt", "[api][sales]") {
+    const auto undo_payment = [&] { shop.staff.remove(path + "/payment").expect(200); };
+    const auto overpay = [&](int amount) {
+        post("payment", filled(R"({"amount": $, "for_returns": false})", amount)).expect(200);
+    };
+    place(book_and_map);
+    post("payment").expect(200);
+    post("returns", copies_of(2, 1, later)).expect(201);
+    SECTION("the order was cancelled, or its other book has come back") {
+        const bool cancels = GENERATE(true, false);
+        undo_payment();
+        post("payment").expect(200);
+        overpay(500);
+        post(cancels ? "cancellation" : "shipment", cancels ? later : "{}").expect(200);
+        if (!cancels) post("returns", copies_of(1, 1, later)).expect(201);
+        undo_payment();
+        reports(filled(R"({"takings": 1070, "tax": $})", cancels ? 0 : 70));
+    }
+    SECTION("the return was undone") {
+        undo_payment();
+        overpay(2260);
+        post("undo").expect(200);
+        undo_payment();
+        post("payment", R"({"amount": 3450})").expect(200, R"({"flags": ["overpaid"]})");
+        reports(R"({"takings": 3450, "tax": 260})");
+    }
+    SECTION("an earlier step is undone") {
+        post("adjustments", R"({"item": 1, "amount": -107})").expect(201);
+        undo_payment();
+        overpay(2260);
+        post("undo").expect(200, R"({"flags": ["overpaid"]})");
+        undo_payment();
+        post("payment", R"({"amount": 2260})").expect(200, R"({"flags": ["refund_due"]})");
+        reports(R"({"takings": 2260, "tax": 260})");
+    }
+}
+
+TEST_CASE_METHOD(Clerk, "the money of an owed return can come again after other steps", "[api][sales]") {
+    const auto pay = [&](int amount, bool for_returns) {
+        post("payment", filled(R"({"amount": $, "for_returns": $})", amount, for_returns)).expect(200);
+    };
+    const std::string discount = R"({"item": 1, "amount": -200})";
+    place(book_and_map);
+    post("payment").expect(200);
+    post("shipment").expect(200);
+    post("returns", copies_of(2, 1, later)).expect(201);
+    shop.staff.remove(path + "/payment").expect(200);
+    SECTION("a discount") {
+        post("adjustments", discount).expect(201);
+        post("payment", R"({"amount": 2260})").expect(409, unclear_payment);
+        pay(2260, true);
+        reports(R"({"takings": 2260, "tax": 247})");
+    }
+    SECTION("a discount between its parts") {
+        pay(2000, true);
+        post("adjustments", discount).expect(201);
+        pay(260, true);
+        reports(R"({"takings": 2260, "tax": 247})");
+    }
+    SECTION("a write-off") {
+        post("adjustments", R"({"write_off": true})").expect(201);
+        post("payment", R"({"amount": 2260})").expect(200);
+        reports(R"({"takings": 2260, "tax": 260})");
+    }
+    SECTION("a refund between its parts") {
+        pay(1500, true);
+        post("returns", R"({"lines": [], "refund": 430})").expect(201);
+        post("payment", R"({"amount": 760})").expect(200);
+        reports(R"({"takings": 2260, "refunds": 430, "tax": 191})");
+    }
+    SECTION("an overpayment") {
+        pay(1570, false);
+        pay(400, true);
+        reports(R"({"takings": 1970, "tax": 134})");
+        shop.staff.remove(path + "/payment").expect(200, R"({"flags": ["overpaid"]})");
+        reports(R"({"takings": 1570, "tax": 70})");
+    }
+}
+
+TEST_CASE_METHOD(Clerk, "the day of a payment that is taken back keeps none of its sales", "[api][sales]") {
+    place(book_and_map);
+    post("payment", R"({"amount": 1000, "method": "cash", "date": "2025-12-05"})").expect(200);
+    post("payment", R"({"method": "card", "date": "2025-12-06"})").expect(200);
+    if (GENERATE(false, true)) post("shipment").expect(200);
+    const auto december_has = [&](const std::string& figures) {
+        for (const std::string by : {"tax", "book", "method", "tax&basis=supply", "book&basis=supply"})
+            shop.staff.get("/v1/reports/sales?from=2025-12-01&to=2025-12-31&by=" + by)
+                .expect(200, R"({"total": )" + figures + "}");
+    };
+    SECTION("after an owed return") {
+        post("returns", copies_of(2, 1, later)).expect(201);
+        shop.staff.remove(path + "/payment").expect(200);
+        december_has(R"({"copies": 0, "takings": 1000, "tax": 115})");
+        post("payment", R"({"amount": 1260, "method": "card"})").expect(200);
+        reports(R"({"copies": 1, "takings": 1260, "tax": 145})");
+    }
+    SECTION("after a corrected tax class") {
+        post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+        shop.staff.remove(path + "/payment").expect(200);
+        shop.staff.remove(path + "/payment").expect(200);
+        december_has(R"({"copies": 0, "takings": 0, "tax": 0})");
+        reports(R"({"copies": 0, "takings": 0, "tax": 0})");
     }
 }
 
@@ -432,9 +536,41 @@ TEST_CASE_METHOD(Clerk, "tenders share the tax by the money that they still have
 
 TEST_CASE_METHOD(Clerk, "an overpayment by another method gets no tax", "[api][sales]") {
     sell(card_and_cash);
-    post("payment", R"({"amount": 500})").expect(200);
-    drawer(R"([{"method": "bank", "copies": 0, "takings": 500, "tax": 0},
-               {"method": "card", "tax": 123}, {"method": "cash", "copies": 2, "tax": 137}])");
+    post("payment", R"({"amount": 2260})").expect(200);
+    post("payment", R"({"amount": 500, "method": "card"})").expect(200);
+    drawer(R"([{"method": "bank", "copies": 0, "takings": 2260, "tax": 0},
+               {"method": "card", "copies": 0, "tax": 123}, {"method": "cash", "copies": 2, "tax": 137}])");
+}
+
+TEST_CASE_METHOD(Clerk, "a method that refunds the money of others has that refund's tax", "[api][sales]") {
+    place(book_and_map);
+    post("payment", R"({"amount": 1070, "method": "card"})").expect(200);
+    post("payment", R"({"method": "cash"})").expect(200);
+    const auto has_taxes = [&](int bank, int card, int cash) {
+        drawer(filled(
+            R"([{"method": "bank", "tax": $}, {"method": "card", "tax": $}, {"method": "cash", "tax": $}])",
+            bank, card, cash));
+    };
+    SECTION("for a cancelled order") {
+        post("cancellation", later).expect(200);
+        post("returns", R"({"lines": [], "refund": 2260, "method": "bank"})").expect(201);
+        has_taxes(0, 0, 0);
+    }
+    SECTION("for the second of two returns") {
+        post("shipment").expect(200);
+        post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201);
+        post("returns", copies_of(1, 1, R"({"refund": 1070, "method": "bank"})")).expect(201);
+        has_taxes(-70, 70, 0);
+    }
+    SECTION("for an owed return") {
+        post("returns", copies_of(2, 1, later)).expect(201);
+        post("returns", R"({"lines": [], "refund": 1190, "method": "bank"})").expect(201);
+        has_taxes(-190, 123, 137);
+    }
+    SECTION("as goodwill") {
+        post("returns", R"({"lines": [], "refund": 1130, "method": "bank"})").expect(201);
+        has_taxes(-130, 123, 137);
+    }
 }
 
 TEST_CASE_METHOD(Clerk, "tax on top is added to the lowered price", "[api][sales]") {

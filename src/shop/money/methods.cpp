@@ -1,0 +1,96 @@
+// Divides an order's money, and its tax, among the methods by which it has moved.
+
+#include <ranges>
+
+#include "shop/money/purposes.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+/// Below 0, a method has refunded more than it has brought.
+std::map<std::string, std::int64_t> money_by_method(const OrderView& order) {
+    std::map<std::string, std::int64_t> held{{std::string(money_method::stripe), -order.charged_back()}};
+    for (const Payment& payment : order.payments)
+        held[payment.method] += payment.amount.value_or(0);
+    for (const Refund& refund : order.refunds)
+        held[method_of(order, refund)] -= refund.failed ? 0 : refund.amount;
+    return held;
+}
+
+/// The money with tax in `refund`: that for returned copies, and goodwill. Other debts have no tax.
+Charges taxed_parts_of(const Refund& refund, const OrderView& order) {
+    Charges parts = plus(Charges(order.charges.size()), refund.repaid);
+    std::int64_t goodwill = refund.amount;
+    for (const RefundPart& part : purposes_of(order).refunds) {
+        if (part.refund != refund.id) continue;
+        goodwill -= part.amount;
+        if (part.item != ItemId{}) parts[charge_of(part, order)] += part.amount;
+    }
+    return part_of(refund.amount, plus(std::move(parts), part_of(goodwill, prices_of_rest(order))));
+}
+
+/// The sum of one figure over all rates.
+std::int64_t paid_figure(std::int64_t Share::* figure, const OrderView& order, const Charges& amounts) {
+    std::int64_t sum = 0;
+    for (const Share& share : shares_of(order, amounts, Basis::paid))
+        sum += share.*figure;
+    return sum;
+}
+
+} // namespace
+
+std::string method_of(const OrderView& order, const Refund& refund) {
+    return refund.method.empty() ? method_of(order, Entry()) : refund.method;
+}
+
+std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund) {
+    std::map<std::string, std::int64_t> held = money_by_method(order);
+    std::vector<Payment> ways;
+    for (const Payment& payment : order.payments | std::views::reverse) {
+        const std::int64_t part = std::min(std::exchange(held[payment.method], 0), refund);
+        if (part <= 0) continue;
+        ways.push_back({part, payment.method});
+        refund -= part;
+    }
+    return ways;
+}
+
+std::map<std::string, Share> by_method(const OrderView& order) {
+    std::map<std::string, Share> shares;
+    std::map<std::string, std::int64_t> held = money_by_method(order);
+    const auto tax_within = [&](const Charges& amounts) { return paid_figure(&Share::tax, order, amounts); };
+
+    // A method that has refunded the money of others bears the tax of its last refunds, and they keep theirs.
+    Charges bill = amounts_on(order, Basis::paid);
+    for (const Refund& refund : order.refunds | std::views::reverse) {
+        const std::string method = method_of(order, refund);
+        const std::int64_t foreign = std::min(refund.amount, -held[method]);
+        if (refund.failed || foreign <= 0 || order.refundable() < 0) continue;
+        held[method] += foreign;
+        const Charges parts = taxed_parts_of(refund, order);
+        shares[method].tax += tax_within(bill);
+        bill = plus(std::move(bill), part_of(fraction(sum_of(parts), foreign, refund.amount), parts));
+        shares[method].tax -= tax_within(bill);
+    }
+
+    // Each payment has the tax that it adds to the earlier ones.
+    const std::int64_t charged = sum_of(order.charges), billed = sum_of(bill);
+    std::string completes = method_of(order, Entry());
+    std::int64_t paid = 0, tax = 0;
+    for (const Payment& payment : order.payments) {
+        const std::int64_t part = std::min(payment.amount.value_or(0), held[payment.method]);
+        if (part <= 0) continue;
+        held[payment.method] -= part;
+        if (paid == 0 || paid < charged) completes = payment.method;
+        paid += part;
+        const std::int64_t more =
+            tax_within(paid >= billed ? bill : apportion(paid, billed < charged ? order.charges : bill)) -
+            tax;
+        shares[payment.method].tax += more;
+        tax += more;
+    }
+    shares[completes].copies = paid_figure(&Share::copies, order, bill);
+    return shares;
+}
+
+} // namespace bookstore::shop
