@@ -46,9 +46,10 @@ bool counts_as_refund(const shop::OrderView& before, const shop::Entry& entry, c
            after.status == shop::order_status::completed;
 }
 
-bool has_several_methods(const shop::OrderView& order) {
-    return std::ranges::adjacent_find(order.payments, std::not_equal_to(), &shop::Payment::method) !=
-           order.payments.end();
+bool has_only(const std::string& method, const shop::OrderView& order) {
+    const auto is_same = [&](const auto& money) { return money.method == method; };
+    return shop::method_of(order, shop::Entry()) == method && std::ranges::all_of(order.payments, is_same) &&
+           std::ranges::all_of(order.refunds, is_same);
 }
 
 /// Moves the copies and the tax that other methods gain or lose from the entry's own `method` to them.
@@ -111,7 +112,7 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
     std::vector<SalesPart> parts = sum.parts();
     const std::string method = refunded_by.empty() ? shop::method_of(after, entry) : refunded_by;
     if (!by_book && basis == shop::Basis::paid && before.by_totals &&
-        (has_several_methods(before) || has_several_methods(after)))
+        !(has_only(method, before) && has_only(method, after)))
         std::ranges::move(moved_among_methods(before, after, method), std::back_inserter(parts));
     for (SalesPart& part : parts) {
         if (!by_book && part.method.empty()) part.method = method;

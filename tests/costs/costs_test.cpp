@@ -65,13 +65,13 @@ TEST_CASE("the types that each purchase and checkout copies do not grow", "[cost
     CHECK(sizeof(shop::Order) <= 96);
     CHECK(sizeof(roles::Purchase) <= 72);
     CHECK(sizeof(roles::PurchaseAnswer) <= 168);
-    CHECK(sizeof(shop::CatalogCommand) <= 2384);
+    CHECK(sizeof(shop::CatalogCommand) <= 2432);
     CHECK(sizeof(shop::CatalogOutcome) <= 816);
     CHECK(sizeof(shop::OrderCommand) <= 672);
     CHECK(sizeof(shop::Reserve) <= 1064);
     CHECK(sizeof(shop::CheckoutTerms) <= 784);
     CHECK(sizeof(shop::Reservation) <= 240);
-    CHECK(sizeof(shop::OrderView) <= 1352);
+    CHECK(sizeof(shop::OrderView) <= 1376);
 }
 
 TEST_CASE("a purchase allocates as much as it did", "[costs]") {

@@ -81,11 +81,11 @@ class OrderCommands(unittest.TestCase):
         number = json.loads(self.ctl('--output=json', 'sell', '1x2', 'name=Cy', '--delivery=pickup'))['order']
         for arguments, expected in (
                 (['paid', number], 'open, paid'),
-                (['return', number, '1', '--refund=later'], 'refund_due'),
+                (['return', number, '1', '--refund=later'], 'refund due'),
                 (['paid', number, '--undo'], r'customer owes +7\.50\n'),
                 (['paid', number, '--amount=10.00', '--for-returns=no'], r'overpaid.*shop owes +2\.50\n'),
                 (['paid', number, '--undo'], r'customer owes +7\.50\n'),
-                (['paid', number, '--amount=10.00', '--for-returns=yes'], r'refund_due.*shop owes +2\.50\n'),
+                (['paid', number, '--amount=10.00', '--for-returns=yes'], r'refund due.*shop owes +2\.50\n'),
                 (['cancel', number], 'cancelled')):
             self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
 

@@ -38,7 +38,7 @@ struct Payment {
     base::WallTime at{};   ///< noon of that day, or else the time of its entry
     /// If it was the first to pay the order in full: the supplied copies that had come back before.
     std::optional<std::vector<std::int64_t>> removed = {};
-    std::int64_t reduced = 0; ///< the amount by which refunds had lowered the charges
+    std::int64_t reduced = 0;             ///< the amount by which refunds had lowered the charges
     std::vector<std::int64_t> funds = {}; ///< the part of OrderView::unfunded that it has brought again
     static constexpr auto fields() {
         return list(field("amount", &Payment::amount, {.min = 0, .optional = true}),

@@ -345,8 +345,8 @@ struct OrderView {
     /// The refunds for returned copies that were left for later, and are not paid yet. Laid out like
     /// `charges`; empty: none. They count only as far as the shop has more money than it charges.
     std::vector<std::int64_t> owed = {};
-    /// The part of `owed` whose money the shop no longer had when its debt next rose. It counts for nothing
-    /// until a payment brings that money again.
+    /// The part of `owed` whose money has gone, if the shop has a debt with another cause. This part does not
+    /// count until a payment brings its money again.
     std::vector<std::int64_t> unfunded = {};
     std::optional<base::WallTime> withdrawal_settled_at = {};
     std::vector<std::string> tax_classes =

@@ -97,8 +97,8 @@ private:
     // ---- order_money_rules.cpp ----
 
     std::pair<Entry, Booking> payment_entry(Payment payment) const;
-    /// The shop's debt after `payment`, which is not booked.
-    std::int64_t debt_after(const Payment& payment);
+    /// The debt that `payment` would add while money for owed returns is missing; else 0.
+    std::int64_t unclear_part(const Payment& payment);
     CatalogOutcome pay(Payment payment, std::optional<bool> for_returns = std::nullopt);
     /// Copies that came back without a refund leave the debt, as in an order that was never paid.
     CatalogOutcome undo_payment();

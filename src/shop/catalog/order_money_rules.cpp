@@ -21,9 +21,10 @@ std::pair<Entry, Booking> OrderDecision::payment_entry(Payment payment) const {
     return {std::move(made), std::move(booking)};
 }
 
-std::int64_t OrderDecision::debt_after(const Payment& payment) {
+std::int64_t OrderDecision::unclear_part(const Payment& payment) {
+    if (sum_of(missing_funds(order_)) == 0) return 0;
     auto [made, booking] = payment_entry(payment);
-    return shop_debt(complete(made, booking));
+    return shop_debt(complete(made, booking)) - shop_debt(order_);
 }
 
 CatalogOutcome OrderDecision::pay(Payment payment, std::optional<bool> for_returns) {
@@ -31,16 +32,19 @@ CatalogOutcome OrderDecision::pay(Payment payment, std::optional<bool> for_retur
     if (payment.amount > order_.total + amount_max - order_.received())
         return Refused{Reason::too_many_records};
     payment = {payment.amount, payment.method, payment.date, payment.at}; // the shop sets the rest
-    // Money for owed returns has tax, and an overpayment has none. Only their exact price speaks for itself.
-    const Charges gone = missing_funds(order_);
-    const std::int64_t surplus = sum_of(gone) > 0 ? debt_after(payment) - shop_debt(order_) : 0;
-    if (surplus > 0 && surplus != sum_of(gone) && !for_returns) return Refused{Reason::unclear_payment};
-    const bool funds = surplus > 0 && for_returns.value_or(true);
-    if (funds) payment.funds = part_of(surplus, gone);
     const bool was_cancelled = order_.is_cancelled();
-    if (was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max)
+    const bool may_reopen = was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max;
+    // Money for owed returns has tax, and an overpayment has none. The shop asks unless the surplus equals
+    // the missing money. The surplus of an order that may open again is not known yet.
+    if (const std::int64_t part = unclear_part(payment);
+        part > 0 && !for_returns && (may_reopen || part != sum_of(missing_funds(order_))))
+        return Refused{Reason::unclear_payment};
+    if (may_reopen)
         if (OutOfStock missing = reopen(); !missing.items.empty() && !(has_rules_11_ && payment.amount))
             return missing;
+    const std::int64_t surplus = unclear_part(payment);
+    const bool funds = surplus > 0 && for_returns.value_or(true);
+    if (funds) payment.funds = part_of(surplus, missing_funds(order_));
     auto [made, booking] = payment_entry(std::move(payment));
     if (surplus > 0) made.reason = funds ? entry_reason::for_returns : entry_reason::overpayment;
     commit(std::move(made), std::move(booking));

@@ -387,7 +387,9 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
     // A payment that is taken back, a dispute or a higher tax hides the debt, and a correction restores it.
     // The hidden part must not claim a debt with another cause.
     constexpr std::array causes{order_paid, order_returned, order_adjusted, order_cancelled};
-    const bool adds_debt = std::ranges::count(causes, entry.type) > 0 && shop_debt(after) > shop_debt(before);
+    const bool lowers_tax = entry.tax_change && sum_of(ordered_prices(before)) <= before.total;
+    const bool adds_debt =
+        (std::ranges::count(causes, entry.type) > 0 || lowers_tax) && shop_debt(after) > shop_debt(before);
     const Charges none(after.charges.size());
     Charges owed = plus(none, restores ? entry.step->owed : before.owed);
     Charges unfunded = plus(none, adds_debt || settles ? missing_funds(before) : before.unfunded);
@@ -409,6 +411,10 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
         }
     }
     if (settles) owed = plus(unfunded, part_of(shop_debt(after), plus(owed, unfunded, -1)));
+    // Without another debt it is only hidden again, so that a step and its undoing leave no trace.
+    if (unfunded != none &&
+        part_of(shop_debt(after), owed) == part_of(shop_debt(after), plus(owed, unfunded, -1)))
+        unfunded = none;
     return {std::move(owed), std::move(unfunded)};
 }
 

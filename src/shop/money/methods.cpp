@@ -17,16 +17,30 @@ std::map<std::string, std::int64_t> money_by_method(const OrderView& order) {
     return held;
 }
 
-/// The money with tax in `refund`: that for returned copies, and goodwill. Other debts have no tax.
-Charges taxed_parts_of(const Refund& refund, const OrderView& order) {
-    Charges parts = plus(Charges(order.charges.size()), refund.repaid);
+/// The money of `refund` that has paid for returned copies, and its goodwill. The rest has paid another debt.
+std::pair<Charges, std::int64_t> parts_of(const Refund& refund, const OrderView& order) {
+    Charges for_copies = plus(Charges(order.charges.size()), refund.repaid);
     std::int64_t goodwill = refund.amount;
     for (const RefundPart& part : purposes_of(order).refunds) {
         if (part.refund != refund.id) continue;
         goodwill -= part.amount;
-        if (part.item != ItemId{}) parts[charge_of(part, order)] += part.amount;
+        if (part.item != ItemId{}) for_copies[charge_of(part, order)] += part.amount;
     }
-    return part_of(refund.amount, plus(std::move(parts), part_of(goodwill, prices_of_rest(order))));
+    return {std::move(for_copies), goodwill};
+}
+
+/// Takes the copies that `amounts` has paid for from `returned`, and counts them. A part counts as a copy.
+std::int64_t take_copies(Copies& returned, const Charges& amounts, const OrderView& order) {
+    const Charges prices = ordered_prices(order);
+    std::int64_t count = 0;
+    for (std::size_t i = 0; i < returned.size(); ++i) {
+        if (amounts[i] <= 0) continue;
+        const std::int64_t copies = fraction(order.lines[i].quantity, amounts[i], prices[i]);
+        const std::int64_t taken = std::min(std::max<std::int64_t>(copies, 1), returned[i]);
+        returned[i] -= taken;
+        count += taken;
+    }
+    return count;
 }
 
 /// The sum of one figure over all rates.
@@ -60,17 +74,28 @@ std::map<std::string, Share> by_method(const OrderView& order) {
     std::map<std::string, std::int64_t> held = money_by_method(order);
     const auto tax_within = [&](const Charges& amounts) { return paid_figure(&Share::tax, order, amounts); };
 
-    // A method that has refunded the money of others bears the tax of its last refunds, and they keep theirs.
+    // A method that has refunded the money of others has the tax and the copies of its last refunds, below 0.
+    // The others keep theirs.
     Charges bill = amounts_on(order, Basis::paid);
+    std::int64_t copies = paid_figure(&Share::copies, order, bill);
+    Copies returned = returned_copies(order);
     for (const Refund& refund : order.refunds | std::views::reverse) {
         const std::string method = method_of(order, refund);
         const std::int64_t foreign = std::min(refund.amount, -held[method]);
         if (refund.failed || foreign <= 0 || order.refundable() < 0) continue;
         held[method] += foreign;
-        const Charges parts = taxed_parts_of(refund, order);
-        shares[method].tax += tax_within(bill);
-        bill = plus(std::move(bill), part_of(fraction(sum_of(parts), foreign, refund.amount), parts));
-        shares[method].tax -= tax_within(bill);
+        const auto [all_copies, goodwill] = parts_of(refund, order);
+        const Charges for_copies = part_of(fraction(sum_of(all_copies), foreign, refund.amount), all_copies);
+        const Charges lowered = part_of(fraction(goodwill, foreign, refund.amount), prices_of_rest(order));
+        const Charges taxed = part_of(foreign, plus(for_copies, lowered));
+        const Charges unpaid = plus(order.charges, lesser(order.charges, plus(bill, taxed)), -1);
+        Share& share = shares[method];
+        share.tax += tax_within(bill);
+        bill = plus(plus(std::move(bill), taxed), part_of(foreign - sum_of(taxed), unpaid));
+        share.tax -= tax_within(bill);
+        const std::int64_t back = order.is_unpaid() ? 0 : take_copies(returned, for_copies, order);
+        share.copies -= back;
+        copies += back;
     }
 
     // Each payment has the tax that it adds to the earlier ones.
@@ -81,7 +106,7 @@ std::map<std::string, Share> by_method(const OrderView& order) {
         const std::int64_t part = std::min(payment.amount.value_or(0), held[payment.method]);
         if (part <= 0) continue;
         held[payment.method] -= part;
-        if (paid == 0 || paid < charged) completes = payment.method;
+        if (paid == 0 || paid < std::max(charged, billed)) completes = payment.method;
         paid += part;
         const std::int64_t more =
             tax_within(paid >= billed ? bill : apportion(paid, billed < charged ? order.charges : bill)) -
@@ -89,7 +114,7 @@ std::map<std::string, Share> by_method(const OrderView& order) {
         shares[payment.method].tax += more;
         tax += more;
     }
-    shares[completes].copies = paid_figure(&Share::copies, order, bill);
+    shares[completes].copies += copies;
     return shares;
 }
 

@@ -98,12 +98,16 @@ function Pay({order, shop, collected, accounts, refusal, send, ...rest}: FormPro
     const is_untouched = !order.paid && !order.adjustments && !order.lines.some(line => line.returned); // a cancelled order has no balance to suggest
     const {amount, field, unreadable} = useAmount(order, is_untouched ? balance || order.total : balance);
     const [purpose, setPurpose] = useState(''), asks = purpose !== '' || refusal === unclear_payment;
-    useEffect(() => { if (asks) document.querySelector<HTMLElement>('[name=purpose]')?.focus(); }, [asks]);
+    useEffect(() => {
+        if (!asks) return;
+        document.querySelector<HTMLElement>('[name=purpose]')?.focus({preventScroll: true});
+        document.querySelector('.action .notice')?.scrollIntoView({block: 'center'}); // the button is right below
+    }, [asks]);
     const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send(accounts ? {amount, method, date, ...purpose && {for_returns: purpose === 'returns'}} : {}));
     const hint = order.status === 'cancelled' ? (order.actions?.includes('pay') ? texts.reopens : texts.stays_cancelled)
         : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
     return (
-        <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} submit={submit}>
+        <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} blocked={asks && !purpose} submit={submit}>
             {accounts && <Choice name="method" label={t.orders.facts.payment} options={methods} value={method} change={setMethod} locked={rest.locked} />}
             {accounts && <Field name="amount" label={t.orders.bill.amount} {...field} hint={hint} locked={rest.locked}
                 problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />}

@@ -1,5 +1,7 @@
 /// \file
 /// Sales at the counter: prices, tenders, goods, voids, and returns by line.
+#include <bookstore/base/random.hpp>
+
 #include "unit/api/counter.hpp"
 
 namespace bookstore::api::sales_test {
@@ -397,12 +399,87 @@ TEST_CASE_METHOD(Clerk, "the money of an owed return can come again after other 
         post("payment", R"({"amount": 760})").expect(200);
         reports(R"({"takings": 2260, "refunds": 430, "tax": 191})");
     }
+    SECTION("a lower tax class") {
+        post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+        post("payment", R"({"amount": 2260})").expect(200);
+        reports(R"({"takings": 2260, "tax": 148})");
+    }
     SECTION("an overpayment") {
         pay(1570, false);
         pay(400, true);
         reports(R"({"takings": 1970, "tax": 134})");
         shop.staff.remove(path + "/payment").expect(200, R"({"flags": ["overpaid"]})");
         reports(R"({"takings": 1570, "tax": 70})");
+    }
+}
+
+TEST_CASE_METHOD(Clerk, "an order with an owed return opens again after its lapse", "[api][sales]") {
+    place(R"({"lines": [{"item": 1, "quantity": 2}]})");
+    post("payment").expect(200);
+    post("returns", copies_of(1, 1, later)).expect(201);
+    shop.staff.remove(path + "/payment").expect(200);
+    post("cancellation", R"({"reason": "unpaid"})").expect(200);
+    const int amount = GENERATE(1070, 2140);
+    post("payment", filled(R"({"amount": $})", amount)).expect(409, unclear_payment);
+    shows(R"({"status": "cancelled"})");
+    post("payment", filled(R"({"amount": $, "for_returns": true})", amount))
+        .expect(200, filled(R"({"status": "open", "balance": $})", 1070 - amount));
+    post("shipment").expect(200);
+    reports(filled(R"({"takings": $, "tax": $})", amount, amount / 1070 * 70));
+}
+
+TEST_CASE_METHOD(Clerk, "a mistake leaves no trace while a higher tax hides an owed return", "[api][sales]") {
+    set(R"({"prices": "without-tax"})");
+    sell(R"({"lines": [{"item": 1, "cost": 1000}, {"item": 2, "cost": 1000}]})");
+    post("returns", copies_of(2, 1, later)).expect(201);
+    post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200, R"({"balance": -1070})");
+    SECTION("an overpayment") {
+        post("payment", R"({"amount": 100, "for_returns": false})").expect(200);
+        shop.staff.remove(path + "/payment").expect(200);
+    }
+    SECTION("a discount") {
+        post("adjustments", R"({"item": 1, "amount": -100})").expect(201);
+        post("undo").expect(200);
+    }
+    post("tax-class", R"({"item": 1, "tax_class": "books"})").expect(200, R"({"balance": -1190})");
+    reports(R"({"takings": 2260, "tax": 260})");
+}
+
+TEST_CASE("after any corrections, an order takes changes, and a method without money has no tax",
+          "[api][sales]") {
+    const std::uint64_t seed = GENERATE(range(1U, 13U));
+    base::Random random(seed);
+    const auto one_of = [&](std::vector<std::string> texts) { return texts[random.below(texts.size())]; };
+    Clerk clerk;
+    if (seed % 2 == 0) clerk.set(R"({"prices": "without-tax"})");
+    clerk.place(R"({"lines": [{"item": 1, "quantity": 2}, {"item": 2}]})");
+    clerk.post("payment").expect(200);
+    std::string story;
+    for (int steps = 0; steps < 40; ++steps) {
+        const std::string method = R"("method": ")" + one_of({"bank", "cash", "card"}) + R"("})";
+        const std::string amount = one_of({"200", "1070", "1190", "2260"}), item = one_of({"1", "2"});
+        const std::string copy = R"({"lines": [{"item": )" + item + R"(}], "refund": )";
+        const std::vector<std::pair<std::string, std::string>> changes{
+            {"payment",
+             R"({"amount": )" + amount + R"(, "for_returns": )" + one_of({"true, ", "false, "}) + method},
+            {"payment", ""},
+            {"returns", copy + one_of({R"("later"})", R"("later"})", "1070, " + method})},
+            {"returns", R"({"lines": [], "refund": )" + amount + ", " + method},
+            {"adjustments", one_of({R"({"item": 1, "amount": -107})", R"({"write_off": true})"})},
+            {"tax-class",
+             R"({"item": )" + item + R"(, "tax_class": ")" + one_of({"books", "goods"}) + R"("})"},
+            {one_of({"undo", "undo", "shipment"}), "{}"},
+            {"cancellation", R"({"reason": "unpaid", "refund": "later"})"}};
+        const auto& [step, body] = changes[random.below(changes.size())];
+        story.append(step).append(" ").append(body) += "\n";
+        INFO(story);
+        const Answer answer =
+            body.empty() ? clerk.shop.staff.remove(clerk.path + "/" + step) : clerk.post(step, body);
+        REQUIRE((answer.status() < 300 || answer.status() == 409));
+        const Json report = parse(
+            clerk.shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=method").response.body);
+        for (const Json& row : report.at("rows").as_array())
+            if (row.at("takings") == row.at("refunds")) REQUIRE(row.at("tax") == 0);
     }
 }
 
@@ -523,8 +600,8 @@ TEST_CASE_METHOD(Clerk, "tenders share the tax by the money that they still have
     }
     SECTION("a refund by transfer is undone first") {
         post("returns", copies_of(2, 1, R"({"refund": 1190, "method": "bank"})")).expect(201);
-        drawer(R"([{"method": "bank", "refunds": 1190, "tax": -190},
-                   {"method": "card", "tax": 123}, {"method": "cash", "tax": 137}])");
+        drawer(R"([{"method": "bank", "copies": -1, "refunds": 1190, "tax": -190},
+                   {"method": "card", "tax": 123}, {"method": "cash", "copies": 2, "tax": 137}])");
         post("undo").expect(200);
         drawer(as_sold);
         post("returns", R"({"refund": 2260})").expect(201);
@@ -566,6 +643,11 @@ TEST_CASE_METHOD(Clerk, "a method that refunds the money of others has that refu
         post("returns", copies_of(2, 1, later)).expect(201);
         post("returns", R"({"lines": [], "refund": 1190, "method": "bank"})").expect(201);
         has_taxes(-190, 123, 137);
+    }
+    SECTION("of a part payment") {
+        shop.staff.remove(path + "/payment").expect(200);
+        post("returns", R"({"lines": [], "refund": 1070, "method": "bank"})").expect(201);
+        drawer(R"([{"method": "bank", "tax": -123}, {"method": "card", "tax": 123}])");
     }
     SECTION("as goodwill") {
         post("returns", R"({"lines": [], "refund": 1130, "method": "bank"})").expect(201);
