@@ -291,6 +291,7 @@ class Orders(unittest.TestCase):
         self.begin('Mark as paid')
         self.office.fill(amount='20\n')
         self.office.find('.action .notice', 'What is the part of this payment')
+        self.office.find('.action .notice:focus-within')
         self.office.click('.action .option', 'Money for the returned books')
         self.office.click('.action .main')
         self.office.find('.history', 'for returned books')

@@ -99,10 +99,10 @@ function Pay({order, shop, collected, accounts, refusal, send, ...rest}: FormPro
     const {amount, field, unreadable} = useAmount(order, is_untouched ? balance || order.total : balance);
     const [purpose, setPurpose] = useState(''), asks = purpose !== '' || refusal === unclear_payment;
     useEffect(() => {
-        if (!asks) return;
+        if (!asks || purpose || rest.locked) return;
         document.querySelector<HTMLElement>('[name=purpose]')?.focus({preventScroll: true});
         document.querySelector('.action .notice')?.scrollIntoView({block: 'center'}); // the button is right below
-    }, [asks]);
+    }, [asks, rest.locked]);
     const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send(accounts ? {amount, method, date, ...purpose && {for_returns: purpose === 'returns'}} : {}));
     const hint = order.status === 'cancelled' ? (order.actions?.includes('pay') ? texts.reopens : texts.stays_cancelled)
         : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;

@@ -446,7 +446,7 @@ TEST_CASE_METHOD(Clerk, "a mistake leaves no trace while a higher tax hides an o
 }
 
 TEST_CASE("after any corrections, an order takes changes, and a method without money has no tax",
-          "[api][sales]") {
+          "[api][sales][heavy]") {
     const std::uint64_t seed = GENERATE(range(1U, 13U));
     base::Random random(seed);
     const auto one_of = [&](std::vector<std::string> texts) { return texts[random.below(texts.size())]; };
