@@ -386,10 +386,9 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
     const bool settles = settled(after) > settled(before);
     // A payment that is taken back, a dispute or a higher tax hides the debt, and a correction restores it.
     // The hidden part must not claim a debt with another cause.
-    constexpr std::array causes{order_paid, order_returned, order_adjusted, order_cancelled};
-    const bool lowers_tax = entry.tax_change && sum_of(ordered_prices(before)) <= before.total;
-    const bool adds_debt =
-        (std::ranges::count(causes, entry.type) > 0 || lowers_tax) && shop_debt(after) > shop_debt(before);
+    const bool corrects =
+        entry.type == order_disputed || (entry.tax_change && sum_of(ordered_prices(before)) > before.total);
+    const bool adds_debt = !corrects && shop_debt(after) > shop_debt(before);
     const Charges none(after.charges.size());
     Charges owed = plus(none, restores ? entry.step->owed : before.owed);
     Charges unfunded = plus(none, adds_debt || settles ? missing_funds(before) : before.unfunded);

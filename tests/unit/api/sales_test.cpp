@@ -329,7 +329,8 @@ TEST_CASE_METHOD(Clerk, "an owed return that was never paid for claims no later 
     }
 }
 
-TEST_CASE_METHOD(Clerk, "an overpayment that is taken back restores no outdated debt", "[api][sales]") {
+TEST_CASE_METHOD(Clerk, "an owed return without its money claims no debt that an undoing leaves",
+                 "[api][sales]") {
     const auto undo_payment = [&] { shop.staff.remove(path + "/payment").expect(200); };
     const auto overpay = [&](int amount) {
         post("payment", filled(R"({"amount": $, "for_returns": false})", amount)).expect(200);
@@ -346,6 +347,24 @@ TEST_CASE_METHOD(Clerk, "an overpayment that is taken back restores no outdated 
         if (!cancels) post("returns", copies_of(1, 1, later)).expect(201);
         undo_payment();
         reports(filled(R"({"takings": 1070, "tax": $})", cancels ? 0 : 70));
+    }
+    SECTION("it was refunded or kept by mistake") {
+        undo_payment();
+        overpay(1570);
+        if (GENERATE(true, false))
+            post("returns", R"({"lines": [], "refund": 500})").expect(201);
+        else
+            post("adjustments", R"({"write_off": true})").expect(201);
+        post("undo").expect(200, R"({"flags": ["overpaid"]})");
+        reports(R"({"takings": 1570, "refunds": 0, "tax": 70})");
+    }
+    SECTION("the refund of the cancelled order was a mistake") {
+        undo_payment();
+        post("payment", R"({"amount": 500})").expect(200);
+        post("cancellation", later).expect(200);
+        post("returns", R"({"lines": [], "refund": 500})").expect(201);
+        post("undo").expect(200);
+        reports(R"({"takings": 500, "refunds": 0, "tax": 0})");
     }
     SECTION("the return was undone") {
         undo_payment();
