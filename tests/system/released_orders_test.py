@@ -35,6 +35,11 @@ class ReleasedOrders(unittest.TestCase):
         self.upgrade()
         now = accounts_of(self.shop)
         self.assertEqual(list(self.former), list(now))
+        # A corrected result: the release took the tax of a cancellation or a return from the last payment's method,
+        # even if another had paid it. So cash had more takings than refunds, but a tax of -17.00.
+        bank, cash = self.former['report by method']['rows']
+        bank.update(copies=57, tax=4803)
+        cash.update(copies=22, tax=562)
         for name, former in self.former.items():
             self.assertEqual(former, now[name], name)
         self.audit()
