@@ -11,6 +11,15 @@ std::int64_t checked_sum(std::int64_t a, std::int64_t b) {
     return lost || __builtin_add_overflow(a, b, &sum) ? SalesFigures::overflow : sum;
 }
 
+/// The row of `share`, which is the order's `i`th, without figures.
+SalesPart part_at(const shop::OrderView& order, const shop::Share& share, std::size_t i, bool by_book) {
+    if (!by_book)
+        return {.rate = share.rate.empty() ? std::string(SalesPart::no_rate) : share.rate,
+                .country = order.tax_place().value_or(order.is_checkout() ? "unknown" : "")};
+    if (i < order.lines.size()) return {.item = order.lines[i].item, .title = order.lines[i].title};
+    return {};
+}
+
 /// Adds `sign` times the shares of `order`, with their money in `column`.
 void add_shares(SalesSum& sum, const shop::OrderView& order, std::int64_t sign,
                 std::int64_t SalesFigures::* column, bool by_book, shop::Basis basis) {
@@ -18,32 +27,26 @@ void add_shares(SalesSum& sum, const shop::OrderView& order, std::int64_t sign,
     const bool counts = !order.is_unpaid() ||
                         (basis == shop::Basis::supplied && order.status == shop::order_status::completed);
     for (std::size_t i = 0; i < shares.size(); ++i) {
-        SalesPart part{.figures = {.copies = sign * shares[i].copies, .tax = sign * shares[i].tax}};
+        SalesPart part = part_at(order, shares[i], i, by_book);
+        part.figures = {.copies = sign * shares[i].copies, .tax = sign * shares[i].tax};
         part.figures.*column = (column == &SalesFigures::refunds ? -sign : sign) * shares[i].gross;
-        if (!by_book) {
-            part.rate = shares[i].rate.empty() ? std::string(SalesPart::no_rate) : shares[i].rate;
-            part.country = order.tax_place().value_or(order.is_checkout() ? "unknown" : "");
-            part.orders = i == 0 && counts ? sign : 0;
-        } else if (i < order.lines.size()) {
-            part.item = order.lines[i].item;
-            part.title = order.lines[i].title;
-        }
+        part.orders = !by_book && i == 0 && counts ? sign : 0;
         sum.add(std::move(part));
     }
 }
 
-bool counts_as_refund(const shop::OrderView& before, const shop::Entry& entry, const shop::OrderView& after,
-                      shop::Basis basis) {
-    using namespace shop::entry_type;
-    if (before.received() - before.refundable() != after.received() - after.refundable()) return true;
-    // Without an account, a return also moves earlier refunds to its lines.
-    if (!after.has_account() && entry.type != order_placed && !before.is_unpaid()) return true;
-    const std::string& type = entry.undone ? entry.undone->type : entry.type;
-    if (type == order_returned || type == order_adjusted)
-        return basis == shop::Basis::supplied || (after.by_totals && before.refunded > 0);
-    // After the supply, a payment can only take a reduction back, such as a write-off.
-    return (type == order_paid || type == order_unpaid) && basis == shop::Basis::supplied && after.purposes &&
-           after.status == shop::order_status::completed;
+/// An undo counts where its step did. The step's refunds are undone in earlier entries.
+std::string method_of_undone_refund(const shop::Entry& entry) {
+    return entry.undone && entry.step && !entry.step->methods.empty() ? entry.step->methods.front() : "";
+}
+
+/// Sets what all parts of an entry share. By book, `method` is empty.
+void label_parts(std::vector<SalesPart>& parts, const shop::OrderView& order, const std::string& method) {
+    for (SalesPart& part : parts) {
+        if (part.method.empty()) part.method = method;
+        part.currency = order.currency;
+        part.test = order.test.value_or(false);
+    }
 }
 
 bool has_only(const std::string& method, const shop::OrderView& order) {
@@ -87,6 +90,21 @@ bool SalesScope::is_valid() const {
     return day_starts.size() >= 2 && day_starts.size() <= days_max + 1 && std::ranges::is_sorted(day_starts);
 }
 
+bool counts_as_refund(const shop::OrderView& before, const shop::Entry& entry, const shop::OrderView& after,
+                      shop::Basis basis) {
+    using namespace shop::entry_type;
+    if (!method_of_undone_refund(entry).empty()) return true;
+    if (before.received() - before.refundable() != after.received() - after.refundable()) return true;
+    // Without an account, a return also moves earlier refunds to its lines.
+    if (!after.has_account() && entry.type != order_placed && !before.is_unpaid()) return true;
+    const std::string& type = entry.undone ? entry.undone->type : entry.type;
+    if (type == order_returned || type == order_adjusted)
+        return basis == shop::Basis::supplied || (after.by_totals && before.refunded > 0);
+    // After the supply, a payment can only take a reduction back, such as a write-off.
+    return (type == order_paid || type == order_unpaid) && basis == shop::Basis::supplied && after.purposes &&
+           after.status == shop::order_status::completed;
+}
+
 std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry& entry,
                                 const shop::OrderView& after, bool by_book, shop::Basis basis) {
     if (entry.order == shop::OrderNumber{}) {
@@ -100,12 +118,9 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
                  .method = std::string(shop::money_method::stripe),
                  .currency = entry.currency.text()}};
     }
-    // An undo counts where its step did. The step's refunds are undone in earlier entries.
-    const std::string refunded_by =
-        entry.undone && entry.step && !entry.step->methods.empty() ? entry.step->methods.front() : "";
-    const auto column = !refunded_by.empty() || counts_as_refund(before, entry, after, basis)
-                            ? &SalesFigures::refunds
-                            : &SalesFigures::takings;
+    const std::string refunded_by = method_of_undone_refund(entry);
+    const auto column =
+        counts_as_refund(before, entry, after, basis) ? &SalesFigures::refunds : &SalesFigures::takings;
     SalesSum sum;
     if (entry.type != shop::entry_type::order_placed) add_shares(sum, before, -1, column, by_book, basis);
     add_shares(sum, after, 1, column, by_book, basis);
@@ -114,11 +129,20 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
     if (!by_book && basis == shop::Basis::paid && before.by_totals &&
         !(has_only(method, before) && has_only(method, after)))
         std::ranges::move(moved_among_methods(before, after, method), std::back_inserter(parts));
-    for (SalesPart& part : parts) {
-        if (!by_book && part.method.empty()) part.method = method;
-        part.currency = after.currency;
-        part.test = after.test.value_or(false);
+    label_parts(parts, after, by_book ? "" : method);
+    return parts;
+}
+
+std::vector<SalesPart> moved_takings(const std::vector<shop::Share>& moved, const shop::Entry& entry,
+                                     const shop::OrderView& after, bool by_book) {
+    SalesSum sum;
+    for (std::size_t i = 0; i < moved.size(); ++i) {
+        SalesPart part = part_at(after, moved[i], i, by_book);
+        part.figures = {.takings = moved[i].gross, .refunds = moved[i].gross};
+        sum.add(std::move(part));
     }
+    std::vector<SalesPart> parts = sum.parts();
+    label_parts(parts, after, by_book ? "" : shop::method_of(after, entry));
     return parts;
 }
 

@@ -40,6 +40,14 @@ class ReleasedOrders(unittest.TestCase):
         bank, cash = self.former['report by method']['rows']
         bank.update(copies=57, tax=4803)
         cash.update(copies=22, tax=562)
+        # Another: money that moved between an order's rows counted as refunds, so the rate "none" had refunds of -30.16.
+        # They are the five debts that the shop has repaid. Takings less refunds stay in every row.
+        by_book = self.former['report by book']
+        for rows, refunds in ((self.former['report by tax']['rows'], (343 + 412 + 823 + 1585 + 737, 8956, 4442)),
+                              (by_book['rows'] + [by_book['shipping']], (8015, 766, 4351, 0, 4166)),
+                              (self.former['report by tax&basis=supply']['rows'], (30800, 8023))):
+            for row, amount in zip(rows, refunds, strict=True):
+                row.update(takings=row['takings'] - row['refunds'] + amount, refunds=amount)
         for name, former in self.former.items():
             self.assertEqual(former, now[name], name)
         self.audit()

@@ -213,6 +213,12 @@ void Inspector::inspect_report(bool by_supply) {
     for (const Customer& customer : reality_.customers)
         spent += customer.spent() + customer.surplus;
     if (!by_supply) compare(name + "takings less refunds", takings, spent);
+    Figures refunds;
+    for (const Json* day : days)
+        for (const Json& row : day->at("rows").as_array())
+            refunds[std::string(row.at("rate").as_string())] += number_in(row, "refunds");
+    for (const auto& [rate, amount] : refunds)
+        if (amount < 0) throw Disagreement(name + filled("the refunds at the rate $ are $", rate, amount));
     for (const int rate : tax_rates) {
         double taxable = 0, slack = 0;
         for (const Customer& customer : reality_.customers) {

@@ -70,10 +70,19 @@ struct SalesPart {
     }
 };
 
+/// Whether sales_of() has the entry's money as refunds, and not as takings.
+bool counts_as_refund(const shop::OrderView& before, const shop::Entry& entry, const shop::OrderView& after,
+                      shop::Basis basis);
+
 /// The sales of `entry`, which turns `before` into `after`; their day is 0. A stray payment needs neither.
 std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry& entry,
                                 const shop::OrderView& after, bool by_book,
                                 shop::Basis basis = shop::Basis::paid);
+
+/// The further sales of an entry that counts as a refund. They turn the money that has only `moved` between
+/// the order's rows into takings: see shop::RefundRows.
+std::vector<SalesPart> moved_takings(const std::vector<shop::Share>& moved, const shop::Entry& entry,
+                                     const shop::OrderView& after, bool by_book);
 
 /// The further sales of a corrected address: they move the order's `refunds` so far to the new rows, with
 /// the takings that were paid back. `refunds` has their sums by rate, and again by book.

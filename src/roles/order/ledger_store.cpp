@@ -8,6 +8,7 @@
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/shop/order_state.hpp>
+#include <bookstore/shop/refund_rows.hpp>
 
 #include "roles/order/journal_reader.hpp"
 #include "storage/sqlite.hpp"
@@ -20,7 +21,7 @@ using OrderSet = boost::icl::interval_set<std::uint64_t>;
 using storage::sqlite::Statement;
 
 /// Raise it when the tables, the postings, the figures or the flags change: replicas then build a new file.
-constexpr std::uint64_t ledger_format = 5;
+constexpr std::uint64_t ledger_format = 6;
 
 constexpr const char* ledger_schema = R"(
     PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
@@ -29,6 +30,7 @@ constexpr const char* ledger_schema = R"(
     CREATE TABLE IF NOT EXISTS orders(number INTEGER PRIMARY KEY, state, shipped_at);
     CREATE TABLE IF NOT EXISTS indexes(kind, number, PRIMARY KEY(kind, number)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS refunds(number, kind, parts, PRIMARY KEY(number, kind)) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS refund_rows(number, kind, value, PRIMARY KEY(number, kind)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS dated_payments(number, place, entry, PRIMARY KEY(number, place)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS strays(payment_id PRIMARY KEY) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS entries(id INTEGER PRIMARY KEY, at, postings, sales0, sales1, sales2, sales3);
@@ -185,6 +187,8 @@ private:
     }
     void post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
               const shop::OrderView& after, bool first = true);
+    void move_takings(SalesKinds& sales, std::size_t kind, const shop::OrderView& before,
+                      const shop::Entry& entry, const shop::OrderView& after);
     void follow_refunds(SalesKinds& sales, std::size_t kind, const shop::Entry& entry,
                         const shop::OrderView& after);
     void insert(const LedgerTransaction& posted, SalesKinds sales);
@@ -324,9 +328,31 @@ void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, con
         entry.type == shop::entry_type::order_placed ? SalesKinds() : supplies_of(before, entry, after);
     sales[0] = sales_of(before, entry, after, false);
     sales[1] = sales_of(before, entry, after, true);
-    for (std::size_t kind = 0; kind < sales.size() && after.is_checkout(); kind += 2)
+    for (std::size_t kind = 0; kind < sales.size() && after.is_checkout(); kind += 2) {
+        move_takings(sales, kind, before, entry, after);
         follow_refunds(sales, kind, entry, after);
+    }
     insert(posted, std::move(sales));
+}
+
+/// Adds moved_takings() to the `sales` of `kind`, which is by rate, and of the next kind, which is by book.
+void LedgerStore::File::move_takings(SalesKinds& sales, std::size_t kind, const shop::OrderView& before,
+                                     const shop::Entry& entry, const shop::OrderView& after) {
+    const shop::Basis basis = kind == 0 ? shop::Basis::paid : shop::Basis::supplied;
+    std::optional<SalesParts>&by_rate = sales[kind], &by_book = sales[kind + 1];
+    if (!by_rate || !by_book || entry.type == shop::entry_type::order_placed) return;
+    if (!entry.tax_change && !counts_as_refund(before, entry, after, basis)) return;
+    auto rows = find<shop::RefundRows>("SELECT value FROM refund_rows WHERE number = ? AND kind = ?",
+                                       entry.order, kind)
+                    .value_or(shop::RefundRows());
+    if (entry.tax_change) {
+        rows.follow_tax(before, after);
+    } else {
+        const std::vector<shop::Share> moved = rows.count(before, entry, after, basis);
+        std::ranges::move(moved_takings(moved, entry, after, false), std::back_inserter(*by_rate));
+        std::ranges::move(moved_takings(moved, entry, after, true), std::back_inserter(*by_book));
+    }
+    sql("REPLACE INTO refund_rows VALUES(?, ?, ?)", entry.order, kind, sealed(rows)).run();
 }
 
 /// Adds up an order's refunds of `kind`, which is by rate, and of the next kind, which is by book. A

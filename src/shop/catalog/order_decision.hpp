@@ -144,6 +144,13 @@ private:
     /// After a credit note for the whole invoice. Without `billing` the recipient stays.
     void invoice_again(std::uint64_t billing = 0);
 
+    /// A refund by several methods. After each of its entries, the charges are those that a single entry
+    /// would give, so that the methods do not change what the customer owes.
+    struct SplitRefund {
+        OrderView before;
+        Entry whole; ///< the first entry, with the refunds of all entries so far
+    };
+
     Catalog& catalog_;
     OrderView order_; ///< after the entries that are published so far
     const Entry terms_;
@@ -154,6 +161,7 @@ private:
     bool by_totals_ = false;        ///< the order has OrderView::by_totals, or gets it with the next entry
     std::optional<StaffStep> step_; ///< that the next entry begins
     Charges returned_;              ///< see purposes_after()
+    std::optional<SplitRefund> split_;
     OrderChanged outcome_;
 };
 

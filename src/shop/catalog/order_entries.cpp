@@ -32,15 +32,17 @@ void OrderDecision::book_purposes(Booking& booking, const std::optional<Purposes
 }
 
 void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView& after) {
+    const OrderView& before = split_ ? split_->before : order_;
+    const Entry& cause = split_ ? split_->whole : made;
     after.unsent =
-        unsent_after(order_, after, by_purposes() ? refund_for_copies(order_, after, made, returned_) : 0);
+        unsent_after(before, after, by_purposes() ? refund_for_copies(before, after, cause, returned_) : 0);
     booking.unsent = after.unsent - order_.unsent;
     if (!by_purposes()) {
         booking.charges = change_to(charges_by_totals(after));
     } else if (may_change_charges(made)) {
-        after.charges = order_.charges;
+        after.charges = before.charges;
         after.derive();
-        const Purposes purposes = purposes_after(order_, after, made, returned_);
+        const Purposes purposes = purposes_after(before, after, cause, returned_);
         booking.charges = change_to(charges_by_purposes(after, purposes));
         book_purposes(booking, purposes);
     }
@@ -120,12 +122,15 @@ CatalogOutcome OrderDecision::commit_refund(Entry made, Booking booking, bool on
         std::erase_if(ways, [](const Payment& way) { return way.method != money_method::stripe; });
     if (step_) std::ranges::transform(ways, std::back_inserter(step_->methods), &Payment::method);
     if (ways.empty()) ways.emplace_back();
+    if (ways.size() > 1 && catalog_.rules_level() >= 13) split_ = SplitRefund{order_, made};
     for (const Payment& way : ways) {
         made.refund = way.amount.value_or(0);
+        if (split_) split_->whole.refund += made.refund;
         if (way.method != money_method::stripe) booking.method = way.method;
         commit(std::exchange(made, entry(entry_type::order_returned)), std::exchange(booking, {}));
         if (!has_room_for_refund(order_)) break;
     }
+    split_.reset();
     return done();
 }
 

@@ -18,6 +18,10 @@ inline Charges lesser(Charges amounts, const Charges& limits) {
     std::ranges::transform(amounts, limits, amounts.begin(), std::ranges::min);
     return amounts;
 }
+/// The part of each amount that exceeds its limit.
+inline Charges beyond(const Charges& amounts, const Charges& limits) {
+    return plus(amounts, lesser(amounts, limits), -1);
+}
 /// Divides `amount` in proportion to `limits`, as far as they reach.
 inline Charges part_of(std::int64_t amount, const Charges& limits) {
     return apportion(std::max<std::int64_t>(std::min(amount, sum_of(limits)), 0), limits);
@@ -46,8 +50,8 @@ Charges billed_prices(const OrderView& order);
 Charges after_goodwill(const OrderView& order, Charges charges, std::int64_t goodwill);
 /// OrderView::purposes, or those that explain the charges of an order with only OrderView::by_totals.
 Purposes purposes_of(const OrderView& order);
-/// `entry` leads from `before` to `after`. A return has an entry for each method of its refund, so `returned`
-/// carries the unrefunded price of its copies from one call to the next.
+/// `entry` leads from `before` to `after`. Below level 13, it is each entry of a refund by several methods,
+/// so `returned` carries the unrefunded price of its copies from one call to the next.
 Purposes purposes_after(const OrderView& before, const OrderView& after, const Entry& entry,
                         Charges& returned);
 Charges charges_by_purposes(const OrderView& order, const Purposes& stored);

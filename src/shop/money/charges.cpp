@@ -134,7 +134,7 @@ Charges remove_copies(Purposes& purposes, const OrderView& before, const OrderVi
     for (std::size_t i = 0; i < after.lines.size() && !MUTANT("keeps-whole-discount"); ++i)
         purposes.discounts[i] =
             fraction(purposes.discounts[i], after.lines[i].left(), before.lines[i].left());
-    const Charges prices = plus(former, lesser(agreed_prices(after, purposes), former), -1);
+    const Charges prices = beyond(former, agreed_prices(after, purposes));
     Charges kept(prices.size());
     for (std::size_t i = 0; i < after.lines.size() && is_paid; ++i) {
         const std::int64_t gone = before.lines[i].left() - after.lines[i].left();
@@ -149,8 +149,8 @@ void add_discount(Purposes& purposes, const OrderView& before, const OrderView& 
     const Charges wanted =
         plus(purposes.discounts, plus(named_adjustments(order), named_adjustments(before), -1));
     purposes.discounts = lesser(wanted, shown_prices_of_rest(order));
-    const Charges beyond = plus(with_tax(order, wanted), with_tax(order, purposes.discounts), -1);
-    purposes.kept = plus(purposes.kept, lesser(beyond, free_kept(purposes)), -1);
+    const Charges excess = plus(with_tax(order, wanted), with_tax(order, purposes.discounts), -1);
+    purposes.kept = plus(purposes.kept, lesser(excess, free_kept(purposes)), -1);
 }
 
 } // namespace
@@ -174,7 +174,7 @@ Charges agreed_prices(const OrderView& order, const Purposes& purposes) {
         sum_of(purposes.kept) > 0 || std::ranges::any_of(purposes.refunds, is_for_copies);
     Charges prices = prices_of_rest(order);
     if (!was_settled && !has_copies(order)) prices.back() = billed_prices(order).back();
-    return plus(prices, lesser(with_tax(order, purposes.discounts), prices), -1);
+    return beyond(prices, with_tax(order, purposes.discounts));
 }
 
 Charges free_kept(const Purposes& purposes) {
@@ -225,6 +225,17 @@ RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& r
     return same != purposes.refunds.end()
                ? *same
                : purposes.refunds.emplace_back(RefundPart{.refund = refund.id, .item = item, .line = line});
+}
+
+std::pair<Charges, std::int64_t> parts_of(const Refund& refund, const OrderView& order) {
+    Charges for_copies = plus(Charges(order.charges.size()), refund.repaid);
+    std::int64_t goodwill = refund.amount;
+    for (const RefundPart& part : purposes_of(order).refunds) {
+        if (part.refund != refund.id) continue;
+        goodwill -= part.amount;
+        if (part.item != ItemId{}) for_copies[charge_of(part, order)] += part.amount;
+    }
+    return {std::move(for_copies), goodwill};
 }
 
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts) {
@@ -396,9 +407,8 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
     if (entry.type == order_unpaid) unfunded = plus(std::move(unfunded), before.payments.back().funds);
     unfunded = lesser(std::move(unfunded), owed);
     if (entry.type == order_returned && entry.reason == entry_reason::owed)
-        owed =
-            plus(std::move(owed), part_of(shop_debt(after) - shop_debt(before),
-                                          plus(before.charges, lesser(before.charges, after.charges), -1)));
+        owed = plus(std::move(owed),
+                    part_of(shop_debt(after) - shop_debt(before), beyond(before.charges, after.charges)));
     if (entry.type == refund_undone || entry.type == refund_failed)
         for (const Refund& refund : before.refunds)
             if (refund.id == entry.refund_id) owed = plus(std::move(owed), refund.repaid);

@@ -17,18 +17,6 @@ std::map<std::string, std::int64_t> money_by_method(const OrderView& order) {
     return held;
 }
 
-/// The money of `refund` that has paid for returned copies, and its goodwill. The rest has paid another debt.
-std::pair<Charges, std::int64_t> parts_of(const Refund& refund, const OrderView& order) {
-    Charges for_copies = plus(Charges(order.charges.size()), refund.repaid);
-    std::int64_t goodwill = refund.amount;
-    for (const RefundPart& part : purposes_of(order).refunds) {
-        if (part.refund != refund.id) continue;
-        goodwill -= part.amount;
-        if (part.item != ItemId{}) for_copies[charge_of(part, order)] += part.amount;
-    }
-    return {std::move(for_copies), goodwill};
-}
-
 /// Takes the copies that `amounts` has paid for from `returned`, and counts them. A part counts as a copy.
 std::int64_t take_copies(Copies& returned, const Charges& amounts, const OrderView& order) {
     const Charges prices = ordered_prices(order);
@@ -88,7 +76,7 @@ std::map<std::string, Share> by_method(const OrderView& order) {
         const Charges for_copies = part_of(fraction(sum_of(all_copies), foreign, refund.amount), all_copies);
         const Charges lowered = part_of(fraction(goodwill, foreign, refund.amount), prices_of_rest(order));
         const Charges taxed = part_of(foreign, plus(for_copies, lowered));
-        const Charges unpaid = plus(order.charges, lesser(order.charges, plus(bill, taxed)), -1);
+        const Charges unpaid = beyond(order.charges, plus(bill, taxed));
         Share& share = shares[method];
         share.tax += tax_within(bill);
         bill = plus(plus(std::move(bill), taxed), part_of(foreign - sum_of(taxed), unpaid));

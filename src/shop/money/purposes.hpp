@@ -36,6 +36,8 @@ std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole
 /// The part for charge `i`; that of the shipping stands for a debt. Adds it if it is missing under the
 /// present tax.
 RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i);
+/// The money of `refund` that has paid for returned copies, and its goodwill. The rest has paid another debt.
+std::pair<Charges, std::int64_t> parts_of(const Refund& refund, const OrderView& order);
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts);
 /// Up to `most` of the goodwill that has repaid a lower tax is goodwill again.
 void free_goodwill(Purposes& purposes, std::int64_t most);

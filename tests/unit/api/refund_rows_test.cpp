@@ -1,0 +1,308 @@
+/// \file
+/// The rows of reports in which refunds count.
+#include <map>
+#include <ostream>
+
+#include <bookstore/base/random.hpp>
+#include <bookstore/record/json_reader.hpp>
+
+#include "ctl/admin/audit_journal.hpp"
+#include "unit/api/counter.hpp"
+
+namespace bookstore::api::refund_rows_test {
+
+using namespace counter;
+
+struct Money {
+    std::int64_t takings = 0, refunds = 0;
+    bool operator==(const Money&) const = default;
+};
+std::ostream& operator<<(std::ostream& out, const Money& money) {
+    return out << "{" << money.takings << ", " << money.refunds << "}";
+}
+struct Rows : std::map<std::string, Money> {
+    using map::map;
+};
+std::ostream& operator<<(std::ostream& out, const Rows& rows) {
+    for (const auto& [name, money] : rows)
+        out << name << ": " << money << " ";
+    return out;
+}
+
+struct Accountant : Counter {
+    using Counter::Counter;
+
+    /// The rows that have money, by rate or title. Overpayments count as "shipping" by book.
+    Rows rows(const std::string& by) const {
+        const Json report =
+            parse(shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=" + by).response.body);
+        Rows found;
+        const auto add = [&](std::string_view name, const Json& row) {
+            if (const Money money{row.at("takings").as_int64(), row.at("refunds").as_int64()};
+                money != Money())
+                found[std::string(name)] = money;
+        };
+        const bool by_book = by.starts_with("book");
+        for (const Json& row : report.at("rows").as_array())
+            add(row.at(by_book ? "title" : "rate").as_string(), row);
+        if (by_book) add("shipping", report.at("shipping"));
+        return found;
+    }
+    /// For an order of books and maps without shipping, both by rate and by book.
+    void has(Money book, Money map, Money beyond = {}, const std::string& basis = "",
+             Where where = Where::current()) {
+        INFO("line " << where.line());
+        shop.settle();
+        const auto wanted = [&](const char* first, const char* second, const char* third) {
+            Rows all{{first, book}, {second, map}, {third, beyond}};
+            std::erase_if(all, [](const auto& row) { return row.second == Money(); });
+            return all;
+        };
+        CHECK(rows("tax" + basis) == wanted("7", "19", "none"));
+        CHECK(rows("book" + basis) == wanted("Book", "Map", "shipping"));
+    }
+    void pay(std::int64_t amount, const std::string& method = "bank") const {
+        post("payment", filled(R"({"amount": $, "method": $})", amount, method)).expect(200);
+    }
+    Answer take_back(int item, std::int64_t refund) const {
+        return post("returns", copies_of(item, 1, filled(R"({"refund": $})", refund))).expect(201);
+    }
+    Answer refund(std::int64_t amount) const {
+        return post("returns", filled(R"({"lines": [], "refund": $})", amount)).expect(201);
+    }
+    void undo_refund(const std::string& id) const { shop.staff.remove(path + "/refunds/" + id).expect(200); }
+};
+
+const std::string by_supply = "&basis=supply";
+
+TEST_CASE_METHOD(Accountant, "a part payment that moves to the other book is no refund", "[api][refunds]") {
+    place(book_and_map);
+    if (GENERATE(false, true)) {
+        pay(1500);
+    } else {
+        pay(1200);
+        pay(300, "cash");
+    }
+    has({710, 0}, {790, 0});
+    const Answer returned = take_back(2, 700);
+    returned.expect(201, R"({"balance": 270})");
+    has({800, 0}, {700, 700});
+    has({800, 0}, {700, 700}, {}, by_supply);
+    SECTION("the step is undone") {
+        post("undo").expect(200);
+        has({710, 0}, {790, 0});
+        has({710, 0}, {790, 0}, {}, by_supply);
+    }
+    SECTION("the rest is paid") {
+        pay(270);
+        has({1070, 0}, {700, 700});
+    }
+    SECTION("the map gets the book's rate") {
+        post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+        CHECK(rows("tax") == Rows{{"7", {1500, 700}}});
+    }
+}
+
+TEST_CASE_METHOD(Accountant, "a refund that is taken back leaves its own row", "[api][refunds]") {
+    place(R"({"lines": [{"item": 1, "quantity": 2}, {"item": 2}]})");
+    pay(1665);
+    take_back(1, 400);
+    has({999, 400}, {666, 0});
+    const std::string id = take_back(2, 600).text("/refunds/1/id");
+    has({1065, 400}, {600, 600});
+    undo_refund(id);
+    has({1470, 400}, {}, {195, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "a return without money moves no refund of a part payment", "[api][refunds]") {
+    place(book_and_map);
+    pay(1130);
+    const std::string id = refund(226).text("/refunds/0/id");
+    has({535, 107}, {595, 119});
+    take_back(2, 0);
+    has({1011, 107}, {119, 119});
+    undo_refund(id);
+    has({1070, 0}, {}, {60, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "money that the shop still owes is no negative refund", "[api][refunds]") {
+    place(book_and_map);
+    pay(1130);
+    pay(1130, "cash");
+    SECTION("after an adjustment that follows a refund") {
+        take_back(2, 1190);
+        post("adjustments", R"({"item": 1, "amount": -107})").expect(201);
+        has({963, 0}, {1190, 1190}, {107, 0});
+        refund(107);
+        has({963, 0}, {1190, 1190}, {107, 107});
+    }
+    SECTION("after a cancellation whose refund is taken back") {
+        const std::string id = post("cancellation").expect(200).text("/refunds/0/id");
+        has({1070, 1070}, {1190, 1190});
+        undo_refund(id);
+        has({535, 535}, {595, 595}, {1130, 0});
+        post("undo").expect(200);
+        has({1070, 0}, {1190, 0});
+    }
+}
+
+TEST_CASE_METHOD(Accountant, "a return gives earlier goodwill its purpose", "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    refund(226);
+    has({1070, 107}, {1190, 119});
+    take_back(2, 964);
+    has({1070, 0}, {1190, 1190});
+    post("undo").expect(200);
+    has({1070, 107}, {1190, 119});
+}
+
+TEST_CASE_METHOD(Accountant, "a refund by two methods pays for its copy before a debt", "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    refund(600);
+    pay(200, "cash");
+    take_back(2, 700).expect(201,
+                             R"({"refunds": [{}, {"method": "cash"}, {"method": "bank"}], "balance": -200})");
+}
+
+TEST_CASE_METHOD(Accountant, "a failed refund goes back to its own book", "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    take_back(1, 1070);
+    take_back(2, 1190);
+    shop.settle();
+    const bool book_fails = GENERATE(false, true);
+    REQUIRE(
+        stripe.fail_refund(session, stripe.sessions().back().refunds.at(book_fails ? 0 : 1).id, shop.now()));
+    has({1070, book_fails ? 0 : 1070}, {1190, book_fails ? 1190 : 0});
+    reports(filled(R"({"tax": $})", book_fails ? 70 : 190));
+    refund(book_fails ? 1070 : 1190);
+    has({1070, 1070}, {1190, 1190});
+}
+
+TEST_CASE_METHOD(Accountant, "by supply, a payment takes back only a write-off that was a refund",
+                 "[api][refunds]") {
+    place(book_and_map);
+    pay(1130);
+    const bool ships_first = GENERATE(false, true);
+    if (ships_first) post("shipment").expect(200);
+    post("adjustments", R"({"write_off": true})").expect(201);
+    if (!ships_first) post("shipment").expect(200);
+    const Rows before = rows("tax" + by_supply);
+    pay(1130);
+    has({1070, 0}, {1190, 0}, {}, by_supply);
+    shop.staff.remove(path + "/payment").expect(200);
+    CHECK(rows("tax" + by_supply) == before);
+}
+
+/// An order of three books and two maps with shipping, and random changes of it.
+struct Story : Accountant {
+    using Change = std::pair<std::string, std::string>; ///< the path, and the body; none: DELETE
+
+    /// Equal seeds give equal changes, whatever the `methods` of the payments are.
+    Story(std::uint64_t seed, std::vector<std::string> methods)
+        : random_(seed), methods_(std::move(methods)) {
+        if (seed % 2 == 0) shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+        shop.staff.patch("/v1/books/2", R"({"stock": 5})").expect(200);
+        shop.settle();
+        place(R"({"delivery": "post", "lines": [{"item": 1, "quantity": 3}, {"item": 2, "quantity": 2}]})");
+    }
+    Change next() {
+        const std::string amount = one_of({"200", "700", "1190", "2500"}), item = one_of({"1", "2"});
+        const std::string copy = R"({"lines": [{"item": )" + item + R"(}], "refund": )";
+        const std::string payment = R"({"for_returns": false, "amount": )" + amount + R"(, "method": ")" +
+                                    methods_[changes_++ % methods_.size()] + R"("})";
+        const std::string tax_class = one_of({"books", "goods"});
+        const std::vector<Change> changes{
+            {"payment", payment},
+            {"payment", payment},
+            {"payment", one_of({payment, ""})},
+            {"returns", copy + one_of({R"("later")", "0", amount, amount}) + "}"},
+            {"returns", R"({"lines": [], "refund": )" + amount + "}"},
+            {"adjustments", one_of({R"({"item": 1, "amount": -107})", R"({"write_off": true})"})},
+            {"tax-class", R"({"item": )" + item + R"(, "tax_class": ")" + tax_class + R"("})"},
+            {one_of({"undo", "undo", "shipment", "cancellation"}), "{}"}};
+        return changes[random_.below(changes.size())];
+    }
+    /// False: the order's state does not allow it.
+    bool make(const Change& change) {
+        const auto& [step, body] = change;
+        told.append(step).append(" ").append(body) += "\n";
+        INFO(told);
+        const auto status = (body.empty() ? shop.staff.remove(path + "/" + step) : post(step, body)).status();
+        REQUIRE((status < 300 || status == 409));
+        return status < 300;
+    }
+    Json order() const { return parse(shop.staff.get(path).response.body); }
+    std::vector<Rows> all_rows() const {
+        return {rows("tax"), rows("book"), rows("tax" + by_supply), rows("book" + by_supply)};
+    }
+    void audit() const {
+        ctl::JournalAudit audit;
+        const Json entries = shop.peer.at("order-0").all("/v1/journal?limit=1000", "entries");
+        for (const Json& entry : entries.as_array())
+            audit.add_entry(
+                record::parse_json<shop::Entry>(filled("$", entry), record::Source::own).value.value());
+        CAPTURE(told, audit.states().faults().kept);
+        REQUIRE(audit.states().faults().count == 0);
+    }
+    std::size_t below(std::size_t count) { return random_.below(count); }
+
+    std::string told;
+
+private:
+    std::string one_of(const std::vector<std::string>& texts) { return texts[below(texts.size())]; }
+
+    base::Random random_;
+    std::vector<std::string> methods_;
+    std::size_t changes_ = 0;
+};
+
+TEST_CASE("after any changes, no row has refunds below 0, and an undo restores all rows",
+          "[api][refunds][heavy]") {
+    const std::uint64_t seed = GENERATE(range(1U, 9U));
+    Story story(seed, {"bank", "cash"});
+    std::vector<Rows> before = story.all_rows();
+    for (int steps = 0; steps < 30; ++steps) {
+        Story::Change change = story.next();
+        const Json order = story.order();
+        if (const Json* refunds = order.as_object().if_contains("refunds");
+            refunds != nullptr && !refunds->as_array().empty() && story.below(8) == 0) {
+            const Json& id = refunds->at(story.below(refunds->as_array().size())).at("id");
+            change = {"refunds/" + std::string(id.as_string()), ""};
+        }
+        if (!story.make(change)) continue;
+        const std::vector<Rows> after = story.all_rows();
+        CAPTURE(seed, story.told);
+        for (const Rows& rows : after)
+            for (const auto& [name, money] : rows) {
+                CAPTURE(name, money);
+                REQUIRE((money.refunds >= 0 && money.takings >= money.refunds));
+            }
+        const std::string& step = change.first;
+        if ((step == "returns" || step == "adjustments" || step == "cancellation") && story.below(3) == 0) {
+            REQUIRE(story.make({"undo", "{}"}));
+            REQUIRE(story.all_rows() == before);
+        } else {
+            before = after;
+        }
+    }
+    story.audit();
+}
+
+TEST_CASE("the methods of the payments change neither the balance nor the rows", "[api][refunds][heavy]") {
+    const std::uint64_t seed = GENERATE(1U, 2U, 3U, 4U, 224U, 232U, 346U, 1914U);
+    Story one(seed, {"bank"}), three(seed, {"bank", "cash", "card"});
+    for (int steps = 0; steps < 30; ++steps) {
+        const bool is_made = one.make(one.next());
+        const bool is_made_too = three.make(three.next());
+        CAPTURE(seed, three.told);
+        REQUIRE(is_made == is_made_too);
+        REQUIRE(one.order().at("balance") == three.order().at("balance"));
+        REQUIRE(one.all_rows() == three.all_rows());
+    }
+    three.audit();
+}
+
+} // namespace bookstore::api::refund_rows_test
