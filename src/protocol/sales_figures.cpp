@@ -69,6 +69,20 @@ std::vector<SalesPart> moved_among_methods(const shop::OrderView& before, const 
     return sum.parts();
 }
 
+/// Adds `sign` times each of the order's `shares` both to the takings and to the refunds of its row.
+void add_to_both(std::vector<SalesPart>& sales, const std::vector<shop::Share>& shares, std::int64_t sign,
+                 const shop::OrderView& order, const shop::Entry& entry, bool by_book) {
+    SalesSum sum;
+    for (std::size_t i = 0; i < shares.size(); ++i) {
+        SalesPart part = part_at(order, shares[i], i, by_book);
+        part.figures = {.takings = sign * shares[i].gross, .refunds = sign * shares[i].gross};
+        sum.add(std::move(part));
+    }
+    std::vector<SalesPart> parts = sum.parts();
+    label_parts(parts, order, by_book ? "" : shop::method_of(order, entry));
+    std::ranges::move(parts, std::back_inserter(sales));
+}
+
 bool has_no_sales(const SalesPart& part) {
     return part.orders == 0 && part.figures == SalesFigures{};
 }
@@ -133,60 +147,18 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
     return parts;
 }
 
-std::vector<SalesPart> moved_takings(const std::vector<shop::Share>& moved, const shop::Entry& entry,
-                                     const shop::OrderView& after, bool by_book) {
-    SalesSum sum;
-    for (std::size_t i = 0; i < moved.size(); ++i) {
-        SalesPart part = part_at(after, moved[i], i, by_book);
-        part.figures = {.takings = moved[i].gross, .refunds = moved[i].gross};
-        sum.add(std::move(part));
+void follow_refunds(shop::RefundRows& rows, std::vector<SalesPart>& by_rate, std::vector<SalesPart>& by_book,
+                    const shop::OrderView& before, const shop::Entry& entry, const shop::OrderView& after,
+                    shop::Basis basis) {
+    if (entry.tax_change) {
+        add_to_both(by_rate, rows.with_rates(before), -1, before, entry, false);
+        rows.follow_tax(after);
+        add_to_both(by_rate, rows.with_rates(after), 1, after, entry, false);
+        return;
     }
-    std::vector<SalesPart> parts = sum.parts();
-    label_parts(parts, after, by_book ? "" : shop::method_of(after, entry));
-    return parts;
-}
-
-std::vector<SalesPart> moved_refunds(const std::vector<SalesPart>& refunds, const shop::Entry& entry,
-                                     const shop::OrderView& after) {
-    SalesSum sum;
-    const auto add = [&](const std::string& country, std::string_view rate, std::int64_t amount) {
-        sum.add({.rate = std::string(rate.empty() ? SalesPart::no_rate : rate),
-                 .figures = {.takings = amount, .refunds = amount},
-                 .country = country,
-                 .method = shop::method_of(after, entry),
-                 .currency = after.currency,
-                 .test = after.test.value_or(false)});
-    };
-    const std::string place = after.tax_place().value_or("unknown");
-    const bool had_rates = entry.tax_change && !entry.tax_change->from.tax.empty();
-    shop::OrderView unrefunded = after;
-    unrefunded.charges = shop::charges_of(after);
-    for (const SalesPart& part : refunds) {
-        const std::int64_t amount = part.figures.refunds;
-        if (part.rate.empty()) {
-            std::size_t i = after.index_of(part.item);
-            std::int64_t rest = amount;
-            for (; after.next_of_item(i) < after.lines.size();
-                 i = after.next_of_item(i)) { // an item in several lines
-                const std::int64_t room =
-                    std::min(rest, shop::ordered_prices(after)[i] - unrefunded.charges[i]);
-                unrefunded.charges[i] += room;
-                rest -= room;
-            }
-            unrefunded.charges[i] += rest;
-            continue;
-        }
-        add(part.country, part.rate, -amount);
-        if (part.rate != SalesPart::no_rate || !had_rates) continue;
-        // An overpayment has no rate, and counts as shipping by book.
-        add(place, part.rate, amount);
-        unrefunded.charges.back() -= amount;
-    }
-    for (const shop::Share& share : shop::by_rate(unrefunded, shop::Basis::charged))
-        add(place, share.rate, share.gross);
-    for (const shop::Share& share : shop::by_rate(after, shop::Basis::charged))
-        add(place, share.rate, -share.gross);
-    return sum.parts();
+    const std::vector<shop::Share> moved = rows.count(before, entry, after, basis);
+    add_to_both(by_rate, moved, 1, after, entry, false);
+    add_to_both(by_book, moved, 1, after, entry, true);
 }
 
 void SalesSum::add(SalesPart part) {

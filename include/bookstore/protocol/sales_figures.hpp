@@ -9,7 +9,7 @@
 
 #include <map>
 
-#include <bookstore/shop/ledger.hpp>
+#include <bookstore/shop/refund_rows.hpp>
 
 namespace bookstore::roles {
 
@@ -79,15 +79,12 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
                                 const shop::OrderView& after, bool by_book,
                                 shop::Basis basis = shop::Basis::paid);
 
-/// The further sales of an entry that counts as a refund. They turn the money that has only `moved` between
-/// the order's rows into takings: see shop::RefundRows.
-std::vector<SalesPart> moved_takings(const std::vector<shop::Share>& moved, const shop::Entry& entry,
-                                     const shop::OrderView& after, bool by_book);
-
-/// The further sales of a corrected address: they move the order's `refunds` so far to the new rows, with
-/// the takings that were paid back. `refunds` has their sums by rate, and again by book.
-std::vector<SalesPart> moved_refunds(const std::vector<SalesPart>& refunds, const shop::Entry& entry,
-                                     const shop::OrderView& after);
+/// Completes the sales_of() a checkout's entry that counts as a refund, or that corrects the tax. In the
+/// first, money that only moves between the order's rows becomes takings. The second takes the earlier
+/// refunds to the new rows, with the takings that they have paid back.
+void follow_refunds(shop::RefundRows& rows, std::vector<SalesPart>& by_rate, std::vector<SalesPart>& by_book,
+                    const shop::OrderView& before, const shop::Entry& entry, const shop::OrderView& after,
+                    shop::Basis basis);
 
 class SalesSum {
 public:

@@ -23,7 +23,7 @@ struct RefundRows {
             return record::list(&Change::names, &Change::refunds, &Change::moved, &Change::was_unpaid);
         }
     };
-    /// Then the oldest is forgotten, and its refund would be taken back from all rows in proportion.
+    /// Older changes are forgotten. If their refunds are taken back, all rows may give up a share.
     static constexpr std::size_t changes_max = 100;
 
     std::vector<std::int64_t> total;
@@ -34,8 +34,10 @@ struct RefundRows {
     /// takings all the same; a loss is below 0. The shares of the lines come first.
     std::vector<Share> count(const OrderView& before, const Entry& entry, const OrderView& after,
                              Basis basis);
+    /// The refunds of an order with these rows. Only `rate` and `gross` are set.
+    std::vector<Share> with_rates(const OrderView& order) const;
     /// Divides the shipping among the rates that the order has after a correction.
-    void follow_tax(const OrderView& before, const OrderView& after);
+    void follow_tax(const OrderView& after);
 };
 
 } // namespace bookstore::shop

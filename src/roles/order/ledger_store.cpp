@@ -8,7 +8,6 @@
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/shop/refund_rows.hpp>
 
 #include "roles/order/journal_reader.hpp"
 #include "storage/sqlite.hpp"
@@ -29,7 +28,6 @@ constexpr const char* ledger_schema = R"(
     CREATE TABLE IF NOT EXISTS position(id INTEGER PRIMARY KEY, value);
     CREATE TABLE IF NOT EXISTS orders(number INTEGER PRIMARY KEY, state, shipped_at);
     CREATE TABLE IF NOT EXISTS indexes(kind, number, PRIMARY KEY(kind, number)) WITHOUT ROWID;
-    CREATE TABLE IF NOT EXISTS refunds(number, kind, parts, PRIMARY KEY(number, kind)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS refund_rows(number, kind, value, PRIMARY KEY(number, kind)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS dated_payments(number, place, entry, PRIMARY KEY(number, place)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS strays(payment_id PRIMARY KEY) WITHOUT ROWID;
@@ -187,10 +185,8 @@ private:
     }
     void post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
               const shop::OrderView& after, bool first = true);
-    void move_takings(SalesKinds& sales, std::size_t kind, const shop::OrderView& before,
+    void post_refunds(SalesKinds& sales, std::size_t kind, const shop::OrderView& before,
                       const shop::Entry& entry, const shop::OrderView& after);
-    void follow_refunds(SalesKinds& sales, std::size_t kind, const shop::Entry& entry,
-                        const shop::OrderView& after);
     void insert(const LedgerTransaction& posted, SalesKinds sales);
     void post_invoice(const shop::Entry& entry, const shop::Invoice& invoice, const shop::OrderView& order);
     void post_dated(const shop::Entry& entry, shop::OrderView before, shop::OrderView after);
@@ -328,15 +324,14 @@ void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, con
         entry.type == shop::entry_type::order_placed ? SalesKinds() : supplies_of(before, entry, after);
     sales[0] = sales_of(before, entry, after, false);
     sales[1] = sales_of(before, entry, after, true);
-    for (std::size_t kind = 0; kind < sales.size() && after.is_checkout(); kind += 2) {
-        move_takings(sales, kind, before, entry, after);
-        follow_refunds(sales, kind, entry, after);
-    }
+    for (std::size_t kind = 0; kind < sales.size() && after.is_checkout(); kind += 2)
+        post_refunds(sales, kind, before, entry, after);
     insert(posted, std::move(sales));
 }
 
-/// Adds moved_takings() to the `sales` of `kind`, which is by rate, and of the next kind, which is by book.
-void LedgerStore::File::move_takings(SalesKinds& sales, std::size_t kind, const shop::OrderView& before,
+/// Applies follow_refunds() to the `sales` of `kind`, which is by rate, and of the next kind, which is by
+/// book.
+void LedgerStore::File::post_refunds(SalesKinds& sales, std::size_t kind, const shop::OrderView& before,
                                      const shop::Entry& entry, const shop::OrderView& after) {
     const shop::Basis basis = kind == 0 ? shop::Basis::paid : shop::Basis::supplied;
     std::optional<SalesParts>&by_rate = sales[kind], &by_book = sales[kind + 1];
@@ -345,43 +340,8 @@ void LedgerStore::File::move_takings(SalesKinds& sales, std::size_t kind, const 
     auto rows = find<shop::RefundRows>("SELECT value FROM refund_rows WHERE number = ? AND kind = ?",
                                        entry.order, kind)
                     .value_or(shop::RefundRows());
-    if (entry.tax_change) {
-        rows.follow_tax(before, after);
-    } else {
-        const std::vector<shop::Share> moved = rows.count(before, entry, after, basis);
-        std::ranges::move(moved_takings(moved, entry, after, false), std::back_inserter(*by_rate));
-        std::ranges::move(moved_takings(moved, entry, after, true), std::back_inserter(*by_book));
-    }
+    follow_refunds(rows, *by_rate, *by_book, before, entry, after, basis);
     sql("REPLACE INTO refund_rows VALUES(?, ?, ?)", entry.order, kind, sealed(rows)).run();
-}
-
-/// Adds up an order's refunds of `kind`, which is by rate, and of the next kind, which is by book. A
-/// corrected address takes them along in its `sales`.
-void LedgerStore::File::follow_refunds(SalesKinds& sales, std::size_t kind, const shop::Entry& entry,
-                                       const shop::OrderView& after) {
-    std::optional<SalesParts>&by_rate = sales[kind], &by_book = sales[kind + 1];
-    if (!by_rate || !by_book) return;
-    SalesSum sum;
-    const auto add_refunds = [&](const SalesParts& parts) {
-        for (const SalesPart& part : parts)
-            sum.add({.rate = part.rate,
-                     .item = part.item,
-                     .figures = {.refunds = part.figures.refunds},
-                     .country = part.country});
-    };
-    add_refunds(*by_rate);
-    add_refunds(*by_book);
-    if (sum.size() == 0 && !entry.tax_change) return;
-    const SalesParts earlier =
-        find<SalesParts>("SELECT parts FROM refunds WHERE number = ? AND kind = ?", entry.order, kind)
-            .value_or(SalesParts());
-    add_refunds(earlier);
-    if (entry.tax_change) {
-        const SalesParts moved = moved_refunds(earlier, entry, after);
-        add_refunds(moved);
-        by_rate->insert(by_rate->end(), moved.begin(), moved.end());
-    }
-    sql("REPLACE INTO refunds VALUES(?, ?, ?)", entry.order, kind, sealed(sum.parts())).run();
 }
 
 void LedgerStore::File::insert(const LedgerTransaction& posted, SalesKinds sales) {

@@ -1,5 +1,7 @@
 // Completes and publishes the entries and papers of a decision about an order (docs/design/checkout.md).
 
+#include <ranges>
+
 #include "shop/catalog/order_decision.hpp"
 
 namespace bookstore::shop {
@@ -42,6 +44,8 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
     } else if (may_change_charges(made)) {
         after.charges = before.charges;
         after.derive();
+        // Purposes fill the newest refund first. Of a split one, the first entry is to get them.
+        if (split_) std::ranges::reverse(after.refunds | std::views::drop(before.refunds.size()));
         const Purposes purposes = purposes_after(before, after, cause, returned_);
         booking.charges = change_to(charges_by_purposes(after, purposes));
         book_purposes(booking, purposes);

@@ -50,8 +50,8 @@ Charges billed_prices(const OrderView& order);
 Charges after_goodwill(const OrderView& order, Charges charges, std::int64_t goodwill);
 /// OrderView::purposes, or those that explain the charges of an order with only OrderView::by_totals.
 Purposes purposes_of(const OrderView& order);
-/// `entry` leads from `before` to `after`. Below level 13, it is each entry of a refund by several methods,
-/// so `returned` carries the unrefunded price of its copies from one call to the next.
+/// `entry` leads from `before` to `after`. Below level 13, a return calls this once for each method of its
+/// refund, so `returned` carries the unrefunded price of its copies from one call to the next.
 Purposes purposes_after(const OrderView& before, const OrderView& after, const Entry& entry,
                         Charges& returned);
 Charges charges_by_purposes(const OrderView& order, const Purposes& stored);

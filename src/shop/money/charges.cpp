@@ -227,17 +227,6 @@ RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& r
                : purposes.refunds.emplace_back(RefundPart{.refund = refund.id, .item = item, .line = line});
 }
 
-std::pair<Charges, std::int64_t> parts_of(const Refund& refund, const OrderView& order) {
-    Charges for_copies = plus(Charges(order.charges.size()), refund.repaid);
-    std::int64_t goodwill = refund.amount;
-    for (const RefundPart& part : purposes_of(order).refunds) {
-        if (part.refund != refund.id) continue;
-        goodwill -= part.amount;
-        if (part.item != ItemId{}) for_copies[charge_of(part, order)] += part.amount;
-    }
-    return {std::move(for_copies), goodwill};
-}
-
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts) {
     if (MUTANT("refunds-at-average-rate")) return;
     for (std::size_t i = 0; i < order.lines.size(); ++i)

@@ -2,7 +2,6 @@
 
 #include <map>
 #include <numeric>
-#include <ranges>
 
 #include "shop/money/purposes.hpp"
 
@@ -35,27 +34,12 @@ std::int64_t unsent_refunds(const OrderView& order) {
     return std::max(failed, order.unsent);
 }
 
-/// Divides the `unsent` money of failed refunds among the prices that have lost it, which are `room`. Each
-/// refund, beginning with the last, goes back to its own copies, and its rest to no copies of another.
-Charges unsent_amounts(const OrderView& order, std::int64_t unsent, const Charges& room) {
-    Charges amounts(room.size()), unclaimed = room;
-    if (unsent <= 0) return amounts;
-    const auto add = [&](const Charges& wanted) {
-        amounts = plus(amounts, part_of(unsent - sum_of(amounts), lesser(wanted, beyond(room, amounts))));
-    };
-    if (order.by_totals) {
-        for (const Refund& refund : order.refunds)
-            unclaimed = beyond(unclaimed, parts_of(refund, order).first);
-        for (const Refund& refund : order.refunds | std::views::reverse) {
-            if (!refund.failed) continue;
-            const Charges for_copies = parts_of(refund, order).first;
-            const Charges rest = part_of(refund.amount - sum_of(for_copies), unclaimed);
-            unclaimed = beyond(unclaimed, rest);
-            add(plus(for_copies, rest));
-        }
-    }
-    add(room);
-    return amounts;
+/// The prices to which the money of failed refunds goes back, within `room`. A repaid debt had none.
+Charges unsent_prices(const OrderView& order, const Charges& room) {
+    if (!order.by_totals || order.unsent == 0 || order.unsent != unsent_refunds(order)) return room;
+    const RefundUse unsent = uses_of_refunds(order).unsent;
+    const Charges lowered = beyond(agreed_prices(order, purposes_of(order)), order.charges);
+    return lesser(plus(unsent.for_copies, part_of(unsent.goodwill, lowered)), room);
 }
 
 bool records_rates(const OrderView& order) {
@@ -192,8 +176,8 @@ Charges amounts_on(const OrderView& order, Basis basis) {
     // A dispute may take money that was refunded already. Its tax has come back then.
     if (money < 0 && order.by_totals) return Charges(order.charges.size());
     if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : held);
-    return plus(held, unsent_amounts(order, std::min(money - charged, unsent_refunds(order)),
-                                     beyond(ordered_prices(order), held)));
+    const Charges room = unsent_prices(order, beyond(ordered_prices(order), held));
+    return plus(held, part_of(std::min(money - charged, unsent_refunds(order)), room));
 }
 
 std::vector<Share> shares_of(const OrderView& order, const Charges& amounts, Basis basis) {

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The parts of an order's bill, and the purposes of its money, which two files of this folder share.
+/// The parts of an order's bill, and the purposes of its money, which the files of this folder share.
 
 #include "shop/money/arithmetic.hpp"
 
@@ -36,11 +36,23 @@ std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole
 /// The part for charge `i`; that of the shipping stands for a debt. Adds it if it is missing under the
 /// present tax.
 RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i);
-/// The money of `refund` that has paid for returned copies, and its goodwill. The rest has paid another debt.
-std::pair<Charges, std::int64_t> parts_of(const Refund& refund, const OrderView& order);
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts);
 /// Up to `most` of the goodwill that has repaid a lower tax is goodwill again.
 void free_goodwill(Purposes& purposes, std::int64_t most);
+
+// ---- failed_refunds.cpp ----
+
+/// What refunded money is for. Its rest has paid a debt, such as Refund::repaid.
+struct RefundUse {
+    Charges for_copies;
+    std::int64_t goodwill = 0;
+};
+struct RefundUses {
+    std::vector<RefundUse> refunds; ///< as OrderView::refunds; a repetition has the use of the failed refund
+    RefundUse unsent;               ///< of OrderView::unsent
+};
+/// Needs OrderView::by_totals.
+RefundUses uses_of_refunds(const OrderView& order);
 
 // ---- corrected_addresses.cpp ----
 

@@ -1,7 +1,5 @@
 #include <bookstore/shop/refund_rows.hpp>
 
-#include <ranges>
-
 #include "shop/money/arithmetic.hpp"
 
 namespace bookstore::shop {
@@ -22,6 +20,11 @@ Charges money_in(const std::vector<Share>& rows) {
     Charges amounts(rows.size());
     std::ranges::transform(rows, amounts.begin(), &Share::gross);
     return amounts;
+}
+
+/// Old orders do not record which of their rates a line has.
+bool lacks_rates(const OrderView& order) {
+    return order.tax && order.tax->size() > 1 && order.lines.front().tax_rate.empty();
 }
 
 Charges above_zero(const Charges& amounts) {
@@ -55,10 +58,10 @@ Charges within(const Charges& wanted, const Charges& free, const std::vector<Cha
 std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry, const OrderView& after,
                                      Basis basis) {
     std::vector<Share> rows = rows_of(after, basis);
-    const Charges lost = plus(money_in(rows_of(before, basis)), money_in(rows), -1), none(lost.size());
+    const Charges had = money_in(rows_of(before, basis)), lost = plus(had, money_in(rows), -1),
+                  none(lost.size());
     total.resize(lost.size());
-    // Old orders record neither part payments nor the rates of their lines.
-    if (!before.has_account() || (before.tax && before.tax->size() > 1 && rows.front().rate.empty())) {
+    if (!before.has_account() || lacks_rates(before)) {
         total = plus(std::move(total), lost);
         return {};
     }
@@ -81,9 +84,10 @@ std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry
     // purpose. What a row gains beyond them, or gains as a debt, has come from another row.
     const Charges counted = beyond(total, redone);
     const Charges own_refunds = lesser(beyond(own->refunds, redone), counted);
+    const Charges overdrawn = lesser(beyond(none, had), counted); // by a dispute
     Charges free = counted;
     for (std::size_t i = 0; i < free.size() && !undoes; ++i)
-        if (own->was_unpaid || i == before.lines.size()) free[i] = own_refunds[i];
+        if (own->was_unpaid || i == before.lines.size()) free[i] = std::max(own_refunds[i], overdrawn[i]);
     std::vector<Charges> reserves{own_refunds, counted};
     if (entry.type == entry_type::order_paid) reserves.clear(); // no other refund is taken back
     const Charges refunds = plus(within(wanted, free, reserves), redone, -1);
@@ -99,15 +103,26 @@ std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry
     return rows;
 }
 
-void RefundRows::follow_tax(const OrderView& before, const OrderView& after) {
-    const std::size_t surplus = after.lines.size();
+std::vector<Share> RefundRows::with_rates(const OrderView& order) const {
+    if (total.empty()) return {};
+    std::vector<Share> shares;
+    if (order.tax && lacks_rates(order)) {
+        const std::int64_t surplus = total[order.lines.size()];
+        shares.push_back({.rate = "", .gross = surplus});
+        for (const TaxPart& part : tax_in(sum_of(total) - surplus, *order.tax))
+            shares.push_back({.rate = part.rate, .gross = part.gross});
+        return shares;
+    }
+    for (const Share& row : rows_of(order, Basis::charged))
+        shares.push_back({.rate = row.rate, .gross = total[shares.size()]});
+    return shares;
+}
+
+void RefundRows::follow_tax(const OrderView& after) {
     const Charges charged = money_in(rows_of(after, Basis::charged));
     const auto divide = [&](Charges& amounts) {
-        amounts.resize(std::max(amounts.size(), charged.size()));
         OrderView unrefunded = after;
-        // Without rates, a report cannot tell the money beyond the charges from the shipping.
-        for (std::size_t i = before.tax && !before.tax->empty() ? surplus + 1 : surplus; i < amounts.size();
-             ++i)
+        for (std::size_t i = after.lines.size() + 1; i < amounts.size(); ++i)
             unrefunded.charges.back() += std::exchange(amounts[i], 0);
         amounts.resize(charged.size());
         amounts = plus(plus(std::move(amounts), money_in(rows_of(unrefunded, Basis::charged))), charged, -1);

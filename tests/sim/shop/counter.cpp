@@ -74,7 +74,8 @@ private:
     awaitable<void> random_work() {
         const std::int64_t percent = random_number(0, 99);
         if (percent < 60) return sell();
-        if (percent < 70) return serve_web_order();
+        if (percent < 67) return serve_web_order();
+        if (percent < 70) return give_deposit_back();
         return percent < 85 ? reorder() : receive_copies();
     }
 
@@ -227,13 +228,37 @@ private:
                               members(R"({"/balance":$,"/flags":["refund_due"]})", -owed));
     }
 
+    awaitable<SentChange> order_on_web(std::int64_t copies) {
+        return change("/v1/checkouts",
+                      members(R"({"lines":[{"item":$,"quantity":$}],"delivery":"pickup","payment":"later",)"
+                              R"("customer":{"name":"A Reader","email":"reader@mail.example"}})",
+                              item_, copies));
+    }
+
+    /// One of two copies leaves a partly paid order. Its refund goes by two methods, and forgives nothing.
+    awaitable<void> give_deposit_back() {
+        if (till_.stock[item_] < 2 || context_.seen.clocks_jump) co_return; // an unpaid order could lapse
+        const SentChange made = co_await order_on_web(2);
+        if (!shows(made, 201) || !made.answer.contains("order")) co_return;
+        const std::string path = "/v1/orders/" + json::serialize(made.answer.at("order"));
+        const std::int64_t price = (made.answer.at("total").as_int64() + 1) / 2;
+        --till_.stock[item_];
+        till_.accounts["assets:cash"] += price;
+        co_await change_order(path, "/payment", members(R"({"amount":$,"method":"cash"})", price + 10), 200,
+                              members(R"({"/payment":"unpaid"})"));
+        co_await change_order(path, "/payment", members(R"({"amount":10,"method":"voucher"})"), 200,
+                              members(R"({"/payment":"unpaid"})"));
+        co_await change_order(path, "/returns", members(R"({"lines":[{"line":1}],"refund":50})"), 201,
+                              members(R"({"/balance":30,"/refunds/0/amount":10,"/refunds/1/amount":40})"));
+        co_await change_order(path, "/payment", members(R"({"method":"cash"})"), 200,
+                              members(R"({"/balance":0})"));
+        co_await change_order(path, "/shipment", members("{}"), 200, members(R"({"/status":"completed"})"));
+    }
+
     /// A parcel leaves during a count, and its customer withdraws.
     awaitable<void> serve_web_order() {
         if (till_.stock[item_] == 0) co_return;
-        const SentChange made = co_await change(
-            "/v1/checkouts", members(R"({"lines":[{"item":$}],"delivery":"pickup","payment":"later",)"
-                                     R"("customer":{"name":"A Reader","email":"reader@mail.example"}})",
-                                     item_));
+        const SentChange made = co_await order_on_web(1);
         if (!shows(made, 201) || !made.answer.contains("order")) co_return;
         const std::string path = "/v1/orders/" + json::serialize(made.answer.at("order"));
         const std::uint64_t version = co_await read_version();

@@ -5,6 +5,7 @@
 
 #include <bookstore/base/random.hpp>
 #include <bookstore/record/json_reader.hpp>
+#include <bookstore/shop/refund_rows.hpp>
 
 #include "ctl/admin/audit_journal.hpp"
 #include "unit/api/counter.hpp"
@@ -69,6 +70,12 @@ struct Accountant : Counter {
     }
     Answer refund(std::int64_t amount) const {
         return post("returns", filled(R"({"lines": [], "refund": $})", amount)).expect(201);
+    }
+    /// Lets the session's refund at `place` fail.
+    void fail(std::size_t place) {
+        shop.settle();
+        REQUIRE(stripe.fail_refund(session, stripe.sessions().back().refunds.at(place).id, shop.now()));
+        shop.settle();
     }
     void undo_refund(const std::string& id) const { shop.staff.remove(path + "/refunds/" + id).expect(200); }
 };
@@ -171,14 +178,107 @@ TEST_CASE_METHOD(Accountant, "a failed refund goes back to its own book", "[api]
     post("shipment").expect(200);
     take_back(1, 1070);
     take_back(2, 1190);
-    shop.settle();
     const bool book_fails = GENERATE(false, true);
-    REQUIRE(
-        stripe.fail_refund(session, stripe.sessions().back().refunds.at(book_fails ? 0 : 1).id, shop.now()));
+    fail(book_fails ? 0 : 1);
     has({1070, book_fails ? 0 : 1070}, {1190, book_fails ? 1190 : 0});
     reports(filled(R"({"tax": $})", book_fails ? 70 : 190));
     refund(book_fails ? 1070 : 1190);
     has({1070, 1070}, {1190, 1190});
+}
+
+TEST_CASE_METHOD(Accountant, "a failed refund stays apart from goodwill and from repetitions",
+                 "[api][refunds]") {
+    by_card(R"({"lines": [{"item": 1, "quantity": 2}, {"item": 2}]})");
+    post("shipment").expect(200);
+    take_back(1, 1070);
+    take_back(2, 1190);
+    refund(300);
+    fail(1);
+    has({2140, 1370}, {1190, 0});
+    refund(1190);
+    fail(0);
+    has({2140, 300}, {1190, 1190});
+    fail(3);
+    has({2140, 300}, {1190, 0});
+    fail(2);
+    has({2140, 0}, {1190, 0});
+    refund(1190);
+    has({2140, 0}, {1190, 1190});
+}
+
+TEST_CASE_METHOD(Accountant, "a failed refund of a debt gets no tax", "[api][refunds]") {
+    by_card(book_and_map);
+    SECTION("after an adjustment") {
+        post("adjustments", R"({"item": 1, "amount": -107})").expect(201);
+        refund(107);
+        fail(0);
+        has({963, 0}, {1190, 0}, {107, 0});
+        reports(R"({"tax": 253})");
+    }
+    SECTION("after a cancellation") {
+        post("cancellation").expect(200);
+        fail(0);
+        has({}, {}, {2260, 0});
+        reports(R"({"tax": 0})");
+    }
+}
+
+TEST_CASE_METHOD(Accountant, "a failed refund is followed by other money", "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    take_back(2, 1190);
+    SECTION("its repetition by another method has its tax") {
+        fail(0);
+        post("returns", R"({"lines": [], "refund": 1190, "method": "bank"})").expect(201);
+        shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=method")
+            .expect(200, R"({"rows": [{"method": "bank", "tax": -190}, {"method": "stripe", "tax": 260}]})");
+    }
+    SECTION("a lost dispute has taken it back") {
+        shop.settle();
+        REQUIRE(stripe.dispute(session, "lost", shop.now()));
+        fail(0);
+        has({1070, 1070}, {1190, 1190});
+    }
+}
+
+TEST_CASE_METHOD(Accountant, "the first method of a refund repays the debt", "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    pay(500, "cash");
+    const bool undoes_cash = GENERATE(false, true);
+    undo_refund(refund(700).text(undoes_cash ? "/refunds/0/id" : "/refunds/1/id"));
+    shows(undoes_cash ? R"({"balance": -500})" : R"({"balance": 0})");
+}
+
+TEST_CASE_METHOD(Accountant, "a corrected class takes along the refund of its own line", "[api][refunds]") {
+    path =
+        shop.staff.new_key()
+            .post(
+                "/v1/sales",
+                R"({"lines": [{"item": 1, "cost": 1000}, {"item": 1, "cost": 500}], "payments": [{"method": "cash"}]})")
+            .expect(201)
+            .header("Location");
+    post("returns", R"({"lines": [{"line": 1}], "refund": "later"})").expect(201);
+    post("returns", R"({"lines": [{"line": 2}], "refund": 500})").expect(201);
+    post("tax-class", R"({"line": 2, "tax_class": "goods"})").expect(200);
+    CHECK(rows("tax") == Rows{{"7", {1000, 0}}, {"19", {500, 500}}});
+}
+
+TEST_CASE_METHOD(Accountant, "a refund that is forgotten leaves all rows in proportion", "[api][refunds]") {
+    place(book_and_map);
+    pay(1500);
+    const std::string id = take_back(2, 700).text("/refunds/0/id");
+    constexpr std::size_t small_refunds = 89;
+    for (std::size_t made = 0; made < small_refunds; ++made)
+        refund(7);
+    post("payment").expect(200);
+    const bool forgets = GENERATE(false, true);
+    for (std::size_t made = 1 + small_refunds; made < shop::RefundRows::changes_max + (forgets ? 1 : 0);
+         ++made)
+        post("adjustments", R"({"item": 1, "amount": -1})").expect(201);
+    undo_refund(id);
+    // The book has refunds of 623, and the map of 700.
+    CHECK(rows("tax")["19"].refunds == (forgets ? 330 : 0));
 }
 
 TEST_CASE_METHOD(Accountant, "by supply, a payment takes back only a write-off that was a refund",
