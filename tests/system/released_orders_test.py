@@ -40,7 +40,7 @@ class ReleasedOrders(unittest.TestCase):
         bank, cash = self.former['report by method']['rows']
         bank.update(copies=57, tax=4803)
         cash.update(copies=22, tax=562)
-        # Another: money that moved between an order's rows counted as refunds, so the rate "none" had refunds of -30.16.
+        # Another: money that moved between an order's rows counted as refunds, so those of the rate "none" were -30.16.
         # They are the five debts that the shop has repaid. Takings less refunds stay in every row.
         by_book = self.former['report by book']
         for rows, refunds in ((self.former['report by tax']['rows'], (343 + 412 + 823 + 1585 + 737, 8956, 4442)),

@@ -38,6 +38,11 @@ std::vector<Share> by_line(const OrderView& order, Basis basis);
 /// none.
 std::map<std::string, Share> by_method(const OrderView& order);
 
+/// For reports, after advance(): notes in a refund what the failed ones that it repeats were for. It repeats
+/// one of the same amount, or else all in proportion. The catalog's orders lack this, as those of old levels
+/// must stay as they are.
+void note_repetition(const OrderView& before, const Entry& entry, OrderView& after);
+
 /// OrderView::charges, also for an order without an account.
 std::vector<std::int64_t> charges_of(const OrderView& order);
 /// The price of each line as it was ordered, and then of the shipping, with tax.

@@ -203,6 +203,7 @@ void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, co
     const shop::OrderView before = stored ? std::move(*stored) : shop::OrderView::of(row);
     shop::OrderView after = before;
     shop::advance(after, entry);
+    shop::note_repetition(before, entry, after);
     post(id, before, entry, after);
     if (places && !entry.checkout && !entry.taxed) return; // its row says it all
     if (entry.invoice) post_invoice(entry, *entry.invoice, after);

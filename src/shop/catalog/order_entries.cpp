@@ -36,8 +36,9 @@ void OrderDecision::book_purposes(Booking& booking, const std::optional<Purposes
 void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView& after) {
     const OrderView& before = split_ ? split_->before : order_;
     const Entry& cause = split_ ? split_->whole : made;
-    after.unsent =
-        unsent_after(before, after, by_purposes() ? refund_for_copies(before, after, cause, returned_) : 0);
+    const std::int64_t for_copies =
+        by_purposes() ? refund_for_copies(before, after, cause, returned_, catalog_.rules_level()) : 0;
+    after.unsent = unsent_after(before, after, for_copies);
     booking.unsent = after.unsent - order_.unsent;
     if (!by_purposes()) {
         booking.charges = change_to(charges_by_totals(after));

@@ -57,7 +57,7 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
 Charges charges_by_purposes(const OrderView& order, const Purposes& stored);
 /// The part of a return's refund that pays for its copies, and so repeats no failed refund.
 std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
-                               const Charges& returned);
+                               const Charges& returned, std::uint64_t level);
 /// OrderView::unsent for `after`, which follows `before`.
 std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies);
 struct OwedReturns {

@@ -319,7 +319,8 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
         for (const Refund& one : after.refunds)
             release_refund(purposes, after, one.id, one.amount);
 
-    const std::int64_t for_copies = refund_copies(purposes, after, refund, returned);
+    const std::size_t count = after.refunds.size() - std::min(before.refunds.size(), after.refunds.size());
+    const std::int64_t for_copies = refund_copies(purposes, after, refund, count, returned);
 
     // Earlier goodwill covers only a debt from a falling bill: a later payment does not take it back.
     const std::int64_t rest = std::max<std::int64_t>(refund - for_copies, 0);
@@ -356,13 +357,16 @@ std::optional<std::int64_t> forgiven_debt(const OrderView& order) {
 }
 
 std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
-                               const Charges& returned) {
+                               const Charges& returned, std::uint64_t level) {
     if (before.unsent == 0) return 0;
     Purposes purposes = present_purposes(before);
     const std::int64_t price =
         sum_of(entry.returned.empty() ? returned : remove_copies(purposes, before, after));
+    // A return that is repeated after a restore has its refund already.
+    const std::int64_t lost =
+        level >= 13 ? std::max<std::int64_t>(before.unexplained - after.unexplained, 0) : 0;
     return std::clamp<std::int64_t>(price - std::max<std::int64_t>(goodwill_of(before, purposes), 0), 0,
-                                    entry.refund);
+                                    entry.refund + lost);
 }
 
 std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies) {

@@ -1,6 +1,6 @@
 // What the money of a failed refund is for, and so that of the refund that repeats it.
 
-#include <set>
+#include <ranges>
 
 #include "shop/money/purposes.hpp"
 
@@ -10,50 +10,32 @@ namespace {
 /// An amount for the returned copies of each charge, then one for a debt, and last the goodwill.
 using Uses = Charges;
 
-Uses named_uses(const Refund& refund, const OrderView& order, const Purposes& purposes) {
+std::size_t use_at(const RefundPart& part, const OrderView& order) {
+    return part.item == ItemId{} ? order.charges.size() : charge_of(part, order);
+}
+
+Uses uses_of(const Refund& refund, const OrderView& order, const Purposes& purposes) {
     Uses uses(order.charges.size() + 2);
-    uses.back() = refund.amount;
-    for (const RefundPart& part : purposes.refunds) {
-        if (part.refund != refund.id) continue;
-        const std::int64_t amount = std::min(part.amount, uses.back());
-        uses[part.item == ItemId{} ? order.charges.size() : charge_of(part, order)] += amount;
-        uses.back() -= amount;
-    }
+    for (const RefundPart& part : purposes.refunds)
+        if (part.refund == refund.id) uses[use_at(part, order)] += part.amount;
+    const Uses repeated = part_of(refund.amount - sum_of(uses), refund.repeats);
+    uses = plus(std::move(uses), repeated);
+    uses.back() += std::max<std::int64_t>(refund.amount - sum_of(uses), 0);
     return uses;
 }
 
-/// The part of each refund that repeats failed ones. The order records only their sum, and a repetition has
-/// no purposes of its own. So it is a later refund of the same size, or else one of the last.
-std::vector<std::int64_t> repetitions(const OrderView& order, const std::vector<Uses>& uses) {
-    std::int64_t rest = -order.unsent;
-    for (const Refund& refund : order.refunds)
-        rest += refund.failed ? refund.amount : 0;
-    std::vector<std::int64_t> repeats(uses.size());
-    std::multiset<std::int64_t> failed;
-    for (std::size_t i = 0; i < uses.size(); ++i) {
-        if (uses[i].back() <= rest && !failed.extract(uses[i].back()).empty()) repeats[i] = uses[i].back();
-        rest -= repeats[i];
-        if (order.refunds[i].failed) failed.insert(order.refunds[i].amount);
+/// Those of OrderView::unsent.
+Uses unsent_uses(const OrderView& order, const Purposes& purposes) {
+    Uses failed(order.charges.size() + 2), repeated = failed;
+    for (const Refund& refund : order.refunds) {
+        if (refund.failed) failed = plus(std::move(failed), uses_of(refund, order, purposes));
+        repeated = plus(std::move(repeated), refund.repeats);
     }
-    for (std::size_t i = uses.size(); i-- > 0 && rest > 0;) {
-        const std::int64_t more = std::min(uses[i].back() - repeats[i], rest);
-        repeats[i] += more;
-        rest -= more;
-    }
-    return repeats;
-}
-
-/// Takes up to `amount` from the failed refund of that size, or else from the oldest ones.
-Uses take_failed(std::vector<Uses>& failed, std::int64_t amount) {
-    if (const auto same = std::ranges::find(failed, amount, sum_of); same != failed.end())
-        std::rotate(failed.begin(), same, same + 1);
-    Uses taken(failed.front().size());
-    for (Uses& uses : failed) {
-        const Uses part = part_of(amount - sum_of(taken), uses);
-        uses = plus(std::move(uses), part, -1);
-        taken = plus(std::move(taken), part);
-    }
-    return taken;
+    // After a failure, a refund that is taken back counts as unsent, too, and keeps its purposes.
+    for (const RefundPart& part : purposes.refunds)
+        if (std::ranges::count(order.refunds, part.refund, &Refund::id) == 0)
+            failed[use_at(part, order)] += part.amount;
+    return part_of(order.unsent, beyond(failed, repeated));
 }
 
 RefundUse without_debt(Uses uses) {
@@ -64,27 +46,25 @@ RefundUse without_debt(Uses uses) {
 
 } // namespace
 
-RefundUses uses_of_refunds(const OrderView& order) {
-    const Purposes purposes = purposes_of(order);
-    std::vector<Uses> all, failed;
-    for (const Refund& refund : order.refunds)
-        all.push_back(named_uses(refund, order, purposes));
-    const std::vector<std::int64_t> repeats = repetitions(order, all);
-    RefundUses found;
-    for (std::size_t i = 0; i < all.size(); ++i) {
-        if (!failed.empty() && repeats[i] > 0) {
-            const Uses taken = take_failed(failed, repeats[i]);
-            all[i] = plus(all[i], taken);
-            all[i].back() -= sum_of(taken);
-        }
-        if (order.refunds[i].failed) failed.push_back(all[i]);
-        found.refunds.push_back(without_debt(all[i]));
+RefundUse use_of(const Refund& refund, const OrderView& order) {
+    return without_debt(uses_of(refund, order, purposes_of(order)));
+}
+
+RefundUse use_of_unsent(const OrderView& order) {
+    return without_debt(unsent_uses(order, purposes_of(order)));
+}
+
+void note_repetition(const OrderView& before, const Entry& entry, OrderView& after) {
+    const std::int64_t amount = before.unsent - after.unsent;
+    if (amount <= 0 || entry.undone || after.refunds.empty() || !before.by_totals) return;
+    const Purposes purposes = purposes_of(before);
+    const Uses unsent = unsent_uses(before, purposes);
+    Uses repeats = part_of(amount, unsent);
+    for (const Refund& refund : before.refunds | std::views::reverse) {
+        if (!refund.failed || refund.amount != amount) continue;
+        if (const Uses own = uses_of(refund, before, purposes); lesser(own, unsent) == own) repeats = own;
     }
-    Uses unsent(order.charges.size() + 2);
-    for (const Uses& uses : failed)
-        unsent = plus(std::move(unsent), uses);
-    found.unsent = without_debt(part_of(order.unsent, unsent));
-    return found;
+    after.refunds.back().repeats = plus(std::move(repeats), after.refunds.back().repeats);
 }
 
 } // namespace bookstore::shop

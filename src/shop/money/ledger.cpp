@@ -37,7 +37,7 @@ std::int64_t unsent_refunds(const OrderView& order) {
 /// The prices to which the money of failed refunds goes back, within `room`. A repaid debt had none.
 Charges unsent_prices(const OrderView& order, const Charges& room) {
     if (!order.by_totals || order.unsent == 0 || order.unsent != unsent_refunds(order)) return room;
-    const RefundUse unsent = uses_of_refunds(order).unsent;
+    const RefundUse unsent = use_of_unsent(order);
     const Charges lowered = beyond(agreed_prices(order, purposes_of(order)), order.charges);
     return lesser(plus(unsent.for_copies, part_of(unsent.goodwill, lowered)), room);
 }

@@ -67,17 +67,16 @@ std::map<std::string, Share> by_method(const OrderView& order) {
     Charges bill = amounts_on(order, Basis::paid);
     std::int64_t copies = paid_figure(&Share::copies, order, bill);
     Copies returned = returned_copies(order);
-    const std::vector<RefundUse> uses = uses_of_refunds(order).refunds;
-    for (std::size_t i = uses.size(); i-- > 0;) {
-        const Refund& refund = order.refunds[i];
+    for (const Refund& refund : order.refunds | std::views::reverse) {
         const std::string method = method_of(order, refund);
         const std::int64_t foreign = std::min(refund.amount, -held[method]);
         if (refund.failed || foreign <= 0 || order.refundable() < 0) continue;
         held[method] += foreign;
-        const Charges all_copies = plus(uses[i].for_copies, refund.repaid);
+        const RefundUse use = use_of(refund, order);
+        const Charges all_copies = plus(use.for_copies, refund.repaid);
         const Charges for_copies = part_of(fraction(sum_of(all_copies), foreign, refund.amount), all_copies);
         const Charges lowered =
-            part_of(fraction(uses[i].goodwill, foreign, refund.amount), prices_of_rest(order));
+            part_of(fraction(use.goodwill, foreign, refund.amount), prices_of_rest(order));
         const Charges taxed = part_of(foreign, plus(for_copies, lowered));
         const Charges unpaid = beyond(order.charges, plus(bill, taxed));
         Share& share = shares[method];

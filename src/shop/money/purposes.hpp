@@ -47,12 +47,9 @@ struct RefundUse {
     Charges for_copies;
     std::int64_t goodwill = 0;
 };
-struct RefundUses {
-    std::vector<RefundUse> refunds; ///< as OrderView::refunds; a repetition has the use of the failed refund
-    RefundUse unsent;               ///< of OrderView::unsent
-};
-/// Needs OrderView::by_totals.
-RefundUses uses_of_refunds(const OrderView& order);
+/// Both need OrderView::by_totals. A repetition has the use of the failed refund.
+RefundUse use_of(const Refund& refund, const OrderView& order);
+RefundUse use_of_unsent(const OrderView& order);
 
 // ---- corrected_addresses.cpp ----
 
@@ -64,7 +61,8 @@ void note_write_off(Purposes& purposes, const OrderView& order, const Adjustment
 void pay_debt_from_kept(Purposes& purposes, const OrderView& order);
 /// Lets `refund` pay for the copies that it comes with, whose unrefunded prices are `returned`. Returns that
 /// part. The last copies pay a tax that is owed first, so that refunding all the money leaves no debt.
-std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund,
+/// The order's last `count` refunds make up `refund`.
+std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund, std::size_t count,
                            Charges& returned);
 /// The tax was deducted from a full refund, so the customer has paid it, unless that refund is taken back.
 void deduct_tax_from_refund(Purposes& purposes, const OrderView& order);

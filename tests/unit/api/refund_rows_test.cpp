@@ -206,6 +206,46 @@ TEST_CASE_METHOD(Accountant, "a failed refund stays apart from goodwill and from
     has({2140, 0}, {1190, 1190});
 }
 
+TEST_CASE_METHOD(Accountant, "a part of a repetition stays with its book when another refund fails",
+                 "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    take_back(1, 1070);
+    take_back(2, 1190);
+    fail(1);
+    refund(500);
+    fail(0);
+    has({1070, 0}, {1190, 500});
+    refund(1070);
+    has({1070, 1070}, {1190, 500});
+    reports(R"({"tax": 110})");
+}
+
+TEST_CASE_METHOD(Accountant, "a return that a restore has lost repeats no failed refund", "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    take_back(2, 1190);
+    fail(0);
+    shop.back_up();
+    take_back(1, 1070);
+    shop.run_until([&] { return stripe.balance("eur") == 1190; });
+    shop.settle();
+    shop.restore();
+    shop.run_for(base::seconds(10));
+    shows(R"({"flags": ["refund_failed", "refund_unexplained"]})");
+    take_back(1, 1070).expect(201, R"({"balance": -1190, "flags": ["refund_failed"]})");
+    has({1070, 1070}, {1190, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "each method of a refund has its share of all copies", "[api][refunds]") {
+    place(book_and_map);
+    pay(1130);
+    pay(1130, "cash");
+    post("shipment").expect(200);
+    undo_refund(post("returns", R"({"refund": 2260})").expect(201).text("/refunds/0/id"));
+    has({1070, 535}, {1190, 595});
+}
+
 TEST_CASE_METHOD(Accountant, "a failed refund of a debt gets no tax", "[api][refunds]") {
     by_card(book_and_map);
     SECTION("after an adjustment") {
