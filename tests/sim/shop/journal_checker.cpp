@@ -232,10 +232,13 @@ private:
                 known.push_back({*operation.returned, number(found->second->number)});
         }
         std::set<const SentChange*> made;
-        for (const auto& [entries, change] : decisions)
-            if (change != nullptr && made.insert(change).second && change->returned &&
-                !seen_.may_be_lost(change->call))
+        for (const auto& [entries, change] : decisions) {
+            if (change == nullptr || !made.insert(change).second || !change->returned) continue;
+            // A delayed attempt may succeed after the shop has forgotten the key of its refusal.
+            const bool came_later = change->status >= 400 && seen_.may_forget_keys();
+            if (!came_later && !seen_.may_be_lost(change->call))
                 known.push_back({*change->returned, number(entries.back().number)});
+        }
         for (const JournalRead& read : seen_.journal_reads)
             known.push_back({read.returned, read.next});
         std::ranges::sort(known, {}, &KnownEntry::since);
