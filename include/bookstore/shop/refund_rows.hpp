@@ -4,21 +4,21 @@
 /// Decides in which rows of a report an order's refunds count. Pure.
 ///
 /// A row loses money to a refund, but also to the order's other rows: when a book comes back, its share of a
-/// part payment goes to the books that stay, or becomes a debt of the shop. Only the first is a refund.
+/// part payment goes to the books that stay, or becomes a debt of the shop. Such a move is no refund.
 
 #include <bookstore/shop/ledger.hpp>
 
 namespace bookstore::shop {
 
-/// What one order's entries have counted as refunds, on one basis. Each list has an amount for every line,
-/// one for the money beyond the charges, and then one for the shipping at every rate.
+/// The refunds of one order in each row, on one basis. Each list has an amount for every line, one for the
+/// money beyond the charges, and then one for the shipping at every rate.
 struct RefundRows {
     /// The entries of one command, and those that have taken it back.
     struct Change {
         std::vector<std::string> names; ///< of its entries and refunds, or of its payment
         std::vector<std::int64_t> refunds;
-        std::vector<std::int64_t> moved; ///< what the rows have gained beyond that
-        bool was_unpaid = false;         ///< the order, before the command
+        std::vector<std::int64_t> moved; ///< the money that has moved into each row as takings
+        bool was_unpaid = false;         ///< the order was unpaid before the command
         static constexpr auto fields() {
             return record::list(&Change::names, &Change::refunds, &Change::moved, &Change::was_unpaid);
         }

@@ -1,4 +1,4 @@
-// What the money of a failed refund is for, and so that of the refund that repeats it.
+// The purposes of failed refunds, and of the refunds that repeat them.
 
 #include <ranges>
 
@@ -24,7 +24,7 @@ Uses uses_of(const Refund& refund, const OrderView& order, const Purposes& purpo
     return uses;
 }
 
-/// Those of OrderView::unsent.
+/// The uses of the money in OrderView::unsent.
 Uses unsent_uses(const OrderView& order, const Purposes& purposes) {
     Uses failed(order.charges.size() + 2), repeated = failed;
     for (const Refund& refund : order.refunds) {

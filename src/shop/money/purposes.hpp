@@ -42,7 +42,7 @@ void free_goodwill(Purposes& purposes, std::int64_t most);
 
 // ---- failed_refunds.cpp ----
 
-/// What refunded money is for. Its rest has paid a debt, such as Refund::repaid.
+/// The use of refunded money. The rest has paid a debt, such as Refund::repaid.
 struct RefundUse {
     Charges for_copies;
     std::int64_t goodwill = 0;

@@ -81,7 +81,7 @@ std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry
     const Charges wanted = plus(plus(lost, redone), continues || undoes ? own->moved : none, -1);
 
     // A row takes back only refunds that it has. In a paid order these may be earlier ones, which get a new
-    // purpose. What a row gains beyond them, or gains as a debt, has come from another row.
+    // purpose. Any further gain, and any new debt, has come from another row.
     const Charges counted = beyond(total, redone);
     const Charges own_refunds = lesser(beyond(own->refunds, redone), counted);
     const Charges overdrawn = lesser(beyond(none, had), counted); // by a dispute
