@@ -97,6 +97,7 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
             {.id = id, .amount = entry.refund, .lost = entry.booking && entry.booking->unexplained > 0});
         if (order.by_totals) order.refunds.back().method = method_of(order, entry);
         order.refunds.back().gives_back = entry.booking && entry.booking->gives_back;
+        order.refunds.back().original = entry.booking ? entry.booking->original : 0;
         if (entry.booking)
             for (const std::int64_t change : entry.booking->owed)
                 order.refunds.back().repaid.push_back(std::abs(change));

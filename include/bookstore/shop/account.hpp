@@ -86,7 +86,7 @@ struct RefundPart {
     std::int64_t amount = 0;
     std::int64_t price = 0;    ///< of its line, with the tax of that time; 0: no correction has followed
     std::int64_t deducted = 0; ///< further money for these copies, which has paid a corrected address's tax
-    std::int64_t line = 0;
+    std::int64_t line = 0;     ///< without an item: the debt was for this line's copies, whose refund is owed
     static constexpr auto fields() {
         return list(field("refund", &RefundPart::refund), field("item", &RefundPart::item),
                     field("amount", &RefundPart::amount, {.min = 0}),
@@ -302,6 +302,7 @@ struct Booking {
     std::optional<Purposes> purposes = {}, former_purposes = {}; ///< if they change
     std::optional<bool> prepays = {};                            ///< OrderView::prepays, if it changes
     std::vector<std::int64_t> owed = {}, unfunded = {}; ///< added to those of OrderView; empty: they stay
+    std::int64_t original = 0;                          ///< see Refund
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -317,7 +318,7 @@ struct Booking {
             field("purposes", &B::purposes, optional_since(12)),
             field("former_purposes", &B::former_purposes, hidden_since(12)),
             field("prepays", &B::prepays, optional_since(12)), field("owed", &B::owed, debts),
-            field("unfunded", &B::unfunded, debts));
+            field("unfunded", &B::unfunded, debts), field("original", &B::original, hidden_since(13)));
     }
     bool operator==(const Booking&) const = default;
 };

@@ -20,7 +20,7 @@ using OrderSet = boost::icl::interval_set<std::uint64_t>;
 using storage::sqlite::Statement;
 
 /// Raise it when the tables, the postings, the figures or the flags change: replicas then build a new file.
-constexpr std::uint64_t ledger_format = 6;
+constexpr std::uint64_t ledger_format = 7;
 
 constexpr const char* ledger_schema = R"(
     PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
@@ -341,8 +341,10 @@ void LedgerStore::File::post_refunds(SalesKinds& sales, std::size_t kind, const 
     auto rows = find<shop::RefundRows>("SELECT value FROM refund_rows WHERE number = ? AND kind = ?",
                                        entry.order, kind)
                     .value_or(shop::RefundRows());
+    const std::string former = sealed(rows);
     follow_refunds(rows, *by_rate, *by_book, before, entry, after, basis);
-    sql("REPLACE INTO refund_rows VALUES(?, ?, ?)", entry.order, kind, sealed(rows)).run();
+    if (const std::string value = sealed(rows); value != former)
+        sql("REPLACE INTO refund_rows VALUES(?, ?, ?)", entry.order, kind, value).run();
 }
 
 void LedgerStore::File::insert(const LedgerTransaction& posted, SalesKinds sales) {

@@ -1,7 +1,5 @@
 // Completes and publishes the entries and papers of a decision about an order (docs/design/checkout.md).
 
-#include <ranges>
-
 #include "shop/catalog/order_decision.hpp"
 
 namespace bookstore::shop {
@@ -38,16 +36,19 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
     const Entry& cause = split_ ? split_->whole : made;
     const std::int64_t for_copies =
         by_purposes() ? refund_for_copies(before, after, cause, returned_, catalog_.rules_level()) : 0;
-    after.unsent = unsent_after(before, after, for_copies);
+    // Booking::original is set already if the refund is taken back.
+    after.unsent = unsent_after(before, after, for_copies - booking.original);
     booking.unsent = after.unsent - order_.unsent;
+    if (catalog_.rules_level() >= 13 && made.type == entry_type::order_returned &&
+        !order_.payment_id.empty() && booking.method != money_method::stripe)
+        booking.original = std::clamp<std::int64_t>(made.refund + booking.unsent, 0, made.refund);
     if (!by_purposes()) {
         booking.charges = change_to(charges_by_totals(after));
     } else if (may_change_charges(made)) {
         after.charges = before.charges;
         after.derive();
-        // Purposes fill the newest refund first. Of a split one, the first entry is to get them.
-        if (split_) std::ranges::reverse(after.refunds | std::views::drop(before.refunds.size()));
-        const Purposes purposes = purposes_after(before, after, cause, returned_);
+        Purposes purposes = purposes_after(before, after, cause, returned_);
+        if (split_) divide_among_methods(purposes, before, after);
         booking.charges = change_to(charges_by_purposes(after, purposes));
         book_purposes(booking, purposes);
     }
@@ -55,6 +56,7 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
 
 void OrderDecision::book_owed(const Entry& made, Booking& booking, OrderView& after) const {
     after.charges = plus(order_.charges, booking.charges);
+    if (booking.purposes) after.purposes = booking.purposes;
     const auto change = [](const Charges& from, Charges to) {
         to = plus(std::move(to), from, -1);
         return std::ranges::any_of(to, std::identity()) ? to : Charges();

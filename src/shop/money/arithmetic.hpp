@@ -22,6 +22,9 @@ inline Charges lesser(Charges amounts, const Charges& limits) {
 inline Charges beyond(const Charges& amounts, const Charges& limits) {
     return plus(amounts, lesser(amounts, limits), -1);
 }
+inline Charges above_zero(const Charges& amounts) {
+    return beyond(amounts, Charges(amounts.size()));
+}
 /// Divides `amount` in proportion to `limits`, as far as they reach.
 inline Charges part_of(std::int64_t amount, const Charges& limits) {
     return apportion(std::max<std::int64_t>(std::min(amount, sum_of(limits)), 0), limits);
@@ -58,8 +61,9 @@ Charges charges_by_purposes(const OrderView& order, const Purposes& stored);
 /// The part of a return's refund that pays for its copies, and so repeats no failed refund.
 std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
                                const Charges& returned, std::uint64_t level);
-/// OrderView::unsent for `after`, which follows `before`.
-std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies);
+/// OrderView::unsent for `after`, which follows `before`. `original`: a change of the refunds that has
+/// nothing to do with failed ones.
+std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t original);
 struct OwedReturns {
     Charges owed, unfunded; ///< see OrderView
 };
@@ -81,6 +85,10 @@ std::int64_t kept_money(const OrderView& order);
 std::string method_of(const OrderView& order, const Refund& refund);
 /// Divides a refund among the methods by which the money came, beginning with the last payment.
 std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund);
+/// Divides the purposes of one refund among its methods, which `before` does not have yet. An overpayment
+/// goes back first, like the last payment. Then come the copies, of which each method has its share, and then
+/// the owed returns.
+void divide_among_methods(Purposes& purposes, const OrderView& before, const OrderView& after);
 
 // ---- ledger.cpp ----
 
@@ -117,6 +125,11 @@ inline std::int64_t copies_left(const OrderView& order) {
     for (const OrderLine& line : order.lines)
         copies += line.left();
     return copies;
+}
+
+/// Old orders do not record which of their rates a line has.
+inline bool records_rates(const OrderView& order) {
+    return !order.lines.empty() && !order.lines.front().tax_rate.empty();
 }
 
 inline bool has_copies(const OrderView& order) {

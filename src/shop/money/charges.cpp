@@ -85,16 +85,46 @@ std::int64_t forgiven(const OrderView& order, const Purposes& purposes) {
 // ---- The purposes of refunds ----
 
 /// Gives `amount` of the newest refunds a purpose: see part_for().
-void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int64_t amount) {
+void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int64_t amount,
+             bool is_owed = false) {
     for (const Refund& refund : order.refunds | std::views::reverse) {
         if (amount <= 0) return;
         std::int64_t free = refund.amount;
         for (const RefundPart& part : purposes.refunds)
             free -= part.refund == refund.id ? part.amount : 0;
         if (free <= 0) continue;
-        part_for(purposes, order, refund, i).amount += std::min(free, amount);
+        part_for(purposes, order, refund, i, is_owed).amount += std::min(free, amount);
         amount -= free;
     }
+}
+
+/// For a return whose refund is owed: earlier refunds have paid a part of its copies. These are `goodwill`,
+/// and the refunds that have left a part of the bill unpaid.
+void pay_for_owed_copies(Purposes& purposes, const OrderView& before, const OrderView& after,
+                         std::int64_t goodwill) {
+    const Purposes former = present_purposes(before);
+    const std::int64_t unpaid = std::max<std::int64_t>(unpaid_part(before, former), 0);
+    std::int64_t freed = 0;
+    for (RefundPart& part : purposes.refunds | std::views::reverse) {
+        const std::int64_t amount = names_line(part) ? 0 : std::min(part.amount, unpaid - freed);
+        part.amount -= amount;
+        freed += amount;
+    }
+    Charges prices = beyond(agreed_prices(before, former), agreed_prices(after, purposes));
+    prices.back() = 0;
+    const Charges paid = part_of(goodwill + freed, prices);
+    for (std::size_t i = 0; i < after.lines.size(); ++i)
+        earmark(purposes, after, i, paid[i], true);
+    earmark(purposes, after, after.lines.size(), goodwill + freed - sum_of(paid));
+    drop_empty_parts(purposes);
+}
+
+/// The sum of those payments for each line.
+Charges paid_for_owed_copies(const OrderView& order) {
+    Charges amounts(order.charges.size());
+    for (const RefundPart& part : purposes_of(order).refunds)
+        if (part.item == ItemId{} && names_line(part)) amounts[charge_of(part, order)] += part.amount;
+    return amounts;
 }
 
 /// Removes the purposes of a refund that was taken back. After a failed one, they may be under another id.
@@ -112,8 +142,7 @@ void release_refund(Purposes& purposes, const OrderView& order, const std::strin
     free_goodwill(purposes, -goodwill_of(order, purposes));
     for (RefundPart& part : purposes.refunds | std::views::reverse)
         release(part, -goodwill_of(order, purposes));
-    std::erase_if(purposes.refunds,
-                  [](const RefundPart& part) { return part.amount == 0 && part.deducted == 0; });
+    drop_empty_parts(purposes);
 }
 
 /// The money that the shop owes beyond the bill. Goodwill has repaid none of it.
@@ -178,10 +207,7 @@ Charges agreed_prices(const OrderView& order, const Purposes& purposes) {
 }
 
 Charges free_kept(const Purposes& purposes) {
-    Charges amounts = plus(purposes.kept, purposes.kept_for_tax, -1);
-    for (std::int64_t& amount : amounts)
-        amount = std::max<std::int64_t>(amount, 0);
-    return amounts;
+    return above_zero(plus(purposes.kept, purposes.kept_for_tax, -1));
 }
 
 std::int64_t bill_of(const OrderView& order, const Purposes& purposes) {
@@ -216,15 +242,23 @@ std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole
     return part <= 0 ? 0 : apportion(amount, {part, std::max<std::int64_t>(whole - part, 0)}).front();
 }
 
-RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i) {
-    const ItemId item = i < order.lines.size() ? order.lines[i].item : ItemId{};
-    const std::int64_t line = i < order.lines.size() ? order.line_at(i) : 0;
+RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i,
+                     bool is_owed) {
+    const ItemId item = i < order.lines.size() && !is_owed ? order.lines[i].item : ItemId{};
+    const std::int64_t line = is_owed            ? static_cast<std::int64_t>(i) + 1
+                              : item != ItemId{} ? order.line_at(i)
+                                                 : 0;
     const auto same = std::ranges::find_if(purposes.refunds, [&](const RefundPart& part) {
         return part.refund == refund.id && part.item == item && part.line == line && part.price == 0;
     });
     return same != purposes.refunds.end()
                ? *same
                : purposes.refunds.emplace_back(RefundPart{.refund = refund.id, .item = item, .line = line});
+}
+
+void drop_empty_parts(Purposes& purposes) {
+    std::erase_if(purposes.refunds,
+                  [](const RefundPart& part) { return part.amount == 0 && part.deducted == 0; });
 }
 
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts) {
@@ -297,8 +331,8 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     Purposes purposes = present_purposes(before);
     const std::int64_t former_bill = bill_of(before, purposes);
     if (!entry.returned.empty()) returned = remove_copies(purposes, before, after);
-    if (!entry.returned.empty() && entry.reason == entry_reason::owed)
-        purposes.kept = plus(purposes.kept, std::exchange(returned, {}), -1);
+    const bool is_owed = !entry.returned.empty() && entry.reason == entry_reason::owed;
+    if (is_owed) purposes.kept = plus(purposes.kept, std::exchange(returned, {}), -1);
     if (entry.adjustment && !entry.adjustment->write_off) add_discount(purposes, before, after);
     if (entry.adjustment && entry.adjustment->write_off) note_write_off(purposes, before, *entry.adjustment);
     const std::int64_t fall = std::max<std::int64_t>(former_bill - bill_of(after, purposes), 0);
@@ -319,8 +353,7 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
         for (const Refund& one : after.refunds)
             release_refund(purposes, after, one.id, one.amount);
 
-    const std::size_t count = after.refunds.size() - std::min(before.refunds.size(), after.refunds.size());
-    const std::int64_t for_copies = refund_copies(purposes, after, refund, count, returned);
+    const std::int64_t for_copies = refund_copies(purposes, after, refund, returned);
 
     // Earlier goodwill covers only a debt from a falling bill: a later payment does not take it back.
     const std::int64_t rest = std::max<std::int64_t>(refund - for_copies, 0);
@@ -331,7 +364,11 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     if ((entry.type == entry_type::order_unpaid || before.is_unpaid()) && !was_paid_in_full(after) &&
         debt + write_offs_left(after, purposes) < 0)
         repaid = goodwill + std::exchange(purposes.goodwill_for_tax, 0);
-    earmark(purposes, after, after.lines.size(), std::min(repaid, goodwill_of(after, purposes)));
+    repaid = std::max<std::int64_t>(std::min(repaid, goodwill_of(after, purposes)), 0);
+    if (is_owed)
+        pay_for_owed_copies(purposes, before, after, repaid);
+    else
+        earmark(purposes, after, after.lines.size(), repaid);
     pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), free_kept(purposes)));
     if (refund > 0 || goodwill_of(after, purposes) > 0) deduct_tax_from_refund(purposes, after);
     if (entry.type == entry_type::order_unpaid && !was_paid_in_full(after))
@@ -369,12 +406,12 @@ std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, 
                                     entry.refund + lost);
 }
 
-std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t for_copies) {
+std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t original) {
     std::int64_t failed = 0;
     for (const Refund& refund : after.refunds)
         failed += refund.failed ? refund.amount : 0;
     const std::int64_t sent = after.refunded.value_or(0) - after.unexplained;
-    return std::max<std::int64_t>(std::min(granted_refunds(before) + for_copies - sent, failed), 0);
+    return std::max<std::int64_t>(std::min(granted_refunds(before) + original - sent, failed), 0);
 }
 
 Charges missing_funds(const OrderView& order) {
@@ -399,12 +436,20 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
     if (entry.type == order_paid) unfunded = plus(std::move(unfunded), after.payments.back().funds, -1);
     if (entry.type == order_unpaid) unfunded = plus(std::move(unfunded), before.payments.back().funds);
     unfunded = lesser(std::move(unfunded), owed);
-    if (entry.type == order_returned && entry.reason == entry_reason::owed)
-        owed = plus(std::move(owed),
-                    part_of(shop_debt(after) - shop_debt(before), beyond(before.charges, after.charges)));
-    if (entry.type == refund_undone || entry.type == refund_failed)
+    const std::int64_t new_debt = shop_debt(after) - shop_debt(before);
+    if (entry.type == order_returned && entry.reason == entry_reason::owed) {
+        const auto unrefunded = [](const OrderView& order) {
+            return plus(agreed_prices(order, purposes_of(order)), paid_for_owed_copies(order));
+        };
+        owed = plus(std::move(owed), part_of(new_debt, beyond(unrefunded(before), unrefunded(after))));
+    }
+    if (entry.type == refund_undone || entry.type == refund_failed) {
+        Charges again = part_of(new_debt, beyond(paid_for_owed_copies(before), paid_for_owed_copies(after)));
         for (const Refund& refund : before.refunds)
-            if (refund.id == entry.refund_id) owed = plus(std::move(owed), refund.repaid);
+            if (refund.id == entry.refund_id) again = plus(std::move(again), refund.repaid);
+        // A lower tax may have lowered the price since.
+        owed = plus(owed, lesser(again, beyond(ordered_prices(after), plus(after.charges, owed))));
+    }
     if (entry.tax_change) {
         const Charges former = ordered_prices(before), prices = ordered_prices(after);
         for (std::size_t i = 0; i < owed.size(); ++i) {

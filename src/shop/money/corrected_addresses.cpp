@@ -60,18 +60,12 @@ void pay_debt_from_kept(Purposes& purposes, const OrderView& order) {
     if (!order.is_cancelled() && sum_of(used) > 0) purposes.kept_for_tax = plus(used, purposes.kept_for_tax);
 }
 
-std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund, std::size_t count,
+std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund,
                            Charges& returned) {
     returned.resize(purposes.kept.size());
     const Charges amounts =
         part_of(refund, lesser(returned, has_copies(order) ? purposes.kept : free_kept(purposes)));
-    Charges rest = amounts;
-    for (std::size_t i = 1; i < count; ++i) { // each has its share of all copies
-        const Charges share = part_of(order.refunds[order.refunds.size() - i].amount, rest);
-        pay_for_copies(purposes, order, share);
-        rest = plus(std::move(rest), share, -1);
-    }
-    pay_for_copies(purposes, order, rest);
+    pay_for_copies(purposes, order, amounts);
     returned = plus(returned, amounts, -1);
     if (sum_of(amounts) > 0 && !purposes.kept_for_tax.empty()) {
         purposes.kept_for_tax = lesser(purposes.kept_for_tax, purposes.kept);

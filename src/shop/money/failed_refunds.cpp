@@ -7,12 +7,11 @@
 namespace bookstore::shop {
 namespace {
 
-/// An amount for the returned copies of each charge, then one for a debt, and last the goodwill.
-using Uses = Charges;
-
 std::size_t use_at(const RefundPart& part, const OrderView& order) {
-    return part.item == ItemId{} ? order.charges.size() : charge_of(part, order);
+    return names_line(part) ? charge_of(part, order) : order.charges.size();
 }
+
+} // namespace
 
 Uses uses_of(const Refund& refund, const OrderView& order, const Purposes& purposes) {
     Uses uses(order.charges.size() + 2);
@@ -24,7 +23,6 @@ Uses uses_of(const Refund& refund, const OrderView& order, const Purposes& purpo
     return uses;
 }
 
-/// The uses of the money in OrderView::unsent.
 Uses unsent_uses(const OrderView& order, const Purposes& purposes) {
     Uses failed(order.charges.size() + 2), repeated = failed;
     for (const Refund& refund : order.refunds) {
@@ -36,22 +34,6 @@ Uses unsent_uses(const OrderView& order, const Purposes& purposes) {
         if (std::ranges::count(order.refunds, part.refund, &Refund::id) == 0)
             failed[use_at(part, order)] += part.amount;
     return part_of(order.unsent, beyond(failed, repeated));
-}
-
-RefundUse without_debt(Uses uses) {
-    const std::int64_t goodwill = uses.back();
-    uses.resize(uses.size() - 2);
-    return {std::move(uses), goodwill};
-}
-
-} // namespace
-
-RefundUse use_of(const Refund& refund, const OrderView& order) {
-    return without_debt(uses_of(refund, order, purposes_of(order)));
-}
-
-RefundUse use_of_unsent(const OrderView& order) {
-    return without_debt(unsent_uses(order, purposes_of(order)));
 }
 
 void note_repetition(const OrderView& before, const Entry& entry, OrderView& after) {

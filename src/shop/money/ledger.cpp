@@ -34,16 +34,23 @@ std::int64_t unsent_refunds(const OrderView& order) {
     return std::max(failed, order.unsent);
 }
 
-/// The prices to which the money of failed refunds goes back, within `room`. A repaid debt had none.
-Charges unsent_prices(const OrderView& order, const Charges& room) {
-    if (!order.by_totals || order.unsent == 0 || order.unsent != unsent_refunds(order)) return room;
-    const RefundUse unsent = use_of_unsent(order);
-    const Charges lowered = beyond(agreed_prices(order, purposes_of(order)), order.charges);
-    return lesser(plus(unsent.for_copies, part_of(unsent.goodwill, lowered)), room);
-}
-
-bool records_rates(const OrderView& order) {
-    return !order.lines.empty() && !order.lines.front().tax_rate.empty();
+/// Gives up to `money` of failed refunds back to the prices, which have `held`. A repaid debt had no price.
+Charges unsent_prices(const OrderView& order, const Charges& held, std::int64_t money) {
+    const Charges room = beyond(ordered_prices(order), held);
+    if (!order.by_totals || order.unsent == 0 || order.unsent != unsent_refunds(order))
+        return part_of(money, room);
+    const Purposes purposes = purposes_of(order);
+    const Uses unsent = unsent_uses(order, purposes);
+    const Charges lowered = beyond(agreed_prices(order, purposes), order.charges);
+    const Charges prices = part_of(money, lesser(plus(part_of(unsent.back(), lowered), unsent), room));
+    if (order.is_cancelled()) return prices;
+    // A repetition does not follow the later purposes of its failed refund. Such money goes to all prices
+    // that lack some.
+    const Charges billed = beyond(billed_prices(order), adjusted_amounts(order));
+    const std::int64_t lower_tax = std::max<std::int64_t>(order.total - sum_of(ordered_prices(order)), 0);
+    const std::int64_t debt =
+        std::clamp<std::int64_t>(order.received() - sum_of(billed), 0, unsent[held.size()] + lower_tax);
+    return plus(prices, part_of(money - debt - sum_of(prices), beyond(billed, plus(held, prices))));
 }
 
 std::vector<Share> by_recorded_rate(const OrderView& order, const std::vector<TaxPart>& parts,
@@ -176,8 +183,7 @@ Charges amounts_on(const OrderView& order, Basis basis) {
     // A dispute may take money that was refunded already. Its tax has come back then.
     if (money < 0 && order.by_totals) return Charges(order.charges.size());
     if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : held);
-    const Charges room = unsent_prices(order, beyond(ordered_prices(order), held));
-    return plus(held, part_of(std::min(money - charged, unsent_refunds(order)), room));
+    return plus(held, unsent_prices(order, held, std::min(money - charged, unsent_refunds(order))));
 }
 
 std::vector<Share> shares_of(const OrderView& order, const Charges& amounts, Basis basis) {

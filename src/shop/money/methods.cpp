@@ -57,6 +57,30 @@ std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund) {
     return ways;
 }
 
+void divide_among_methods(Purposes& purposes, const OrderView& before, const OrderView& after) {
+    const auto refunds = after.refunds | std::views::drop(before.refunds.size());
+    Charges copies(after.charges.size());
+    for (RefundPart& part : purposes.refunds)
+        if (std::ranges::count(refunds, part.refund, &Refund::id) > 0)
+            copies[charge_of(part, after)] += std::exchange(part.amount, 0);
+    std::int64_t debt = std::exchange(copies.back(), 0);
+    const std::int64_t for_returns = sum_of(plus(before.owed, missing_funds(before), -1));
+    std::int64_t first = std::min(debt, shop_debt(before) - for_returns);
+    debt -= first;
+    for (const Refund& refund : refunds) {
+        const std::int64_t early = std::min(refund.amount, first);
+        Charges share = part_of(refund.amount - early, copies);
+        const std::int64_t late = std::min(refund.amount - early - sum_of(share), debt);
+        first -= early;
+        debt -= late;
+        copies = plus(std::move(copies), share, -1);
+        share.back() = early + late;
+        for (std::size_t i = 0; i < share.size(); ++i)
+            part_for(purposes, after, refund, i).amount += share[i];
+    }
+    drop_empty_parts(purposes);
+}
+
 std::map<std::string, Share> by_method(const OrderView& order) {
     std::map<std::string, Share> shares;
     std::map<std::string, std::int64_t> held = money_by_method(order);
@@ -72,11 +96,10 @@ std::map<std::string, Share> by_method(const OrderView& order) {
         const std::int64_t foreign = std::min(refund.amount, -held[method]);
         if (refund.failed || foreign <= 0 || order.refundable() < 0) continue;
         held[method] += foreign;
-        const RefundUse use = use_of(refund, order);
-        const Charges all_copies = plus(use.for_copies, refund.repaid);
+        const Uses uses = uses_of(refund, order, purposes_of(order));
+        const Charges all_copies = plus(Charges(uses.begin(), uses.end() - 2), refund.repaid);
         const Charges for_copies = part_of(fraction(sum_of(all_copies), foreign, refund.amount), all_copies);
-        const Charges lowered =
-            part_of(fraction(use.goodwill, foreign, refund.amount), prices_of_rest(order));
+        const Charges lowered = part_of(fraction(uses.back(), foreign, refund.amount), prices_of_rest(order));
         const Charges taxed = part_of(foreign, plus(for_copies, lowered));
         const Charges unpaid = beyond(order.charges, plus(bill, taxed));
         Share& share = shares[method];

@@ -16,6 +16,10 @@ Copies returned_copies(const OrderView& order);
 std::size_t charge_of(const auto& named, const OrderView& order) {
     return order.index_of(named.item, named.line);
 }
+/// False: the part has repaid a debt that belongs to no copies.
+inline bool names_line(const RefundPart& part) {
+    return part.item != ItemId{} || part.line != 0;
+}
 /// As the order shows it: without the tax on top.
 std::int64_t shown_price(const OrderView& order, std::size_t i);
 /// The prices of the copies that are left, and of the shipping, after their discounts.
@@ -34,22 +38,22 @@ std::int64_t write_offs_left(const OrderView& order, const Purposes& purposes);
 /// The share `part` / `whole` of `amount`, and at most all of it.
 std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole);
 /// The part for charge `i`; that of the shipping stands for a debt. Adds it if it is missing under the
-/// present tax.
-RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i);
+/// present tax. `is_owed`: it is the debt for the line's copies, so they are never charged again.
+RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i,
+                     bool is_owed = false);
+void drop_empty_parts(Purposes& purposes);
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts);
 /// Up to `most` of the goodwill that has repaid a lower tax is goodwill again.
 void free_goodwill(Purposes& purposes, std::int64_t most);
 
 // ---- failed_refunds.cpp ----
 
-/// The use of refunded money. The rest has paid a debt, such as Refund::repaid.
-struct RefundUse {
-    Charges for_copies;
-    std::int64_t goodwill = 0;
-};
-/// Both need OrderView::by_totals. A repetition has the use of the failed refund.
-RefundUse use_of(const Refund& refund, const OrderView& order);
-RefundUse use_of_unsent(const OrderView& order);
+/// The uses of refunded money: an amount for the returned copies of each charge, then one for a debt such as
+/// Refund::repaid, and last the goodwill.
+using Uses = Charges;
+/// Both need OrderView::by_totals. A repetition has the uses of the failed refund.
+Uses uses_of(const Refund& refund, const OrderView& order, const Purposes& purposes);
+Uses unsent_uses(const OrderView& order, const Purposes& purposes);
 
 // ---- corrected_addresses.cpp ----
 
@@ -61,8 +65,7 @@ void note_write_off(Purposes& purposes, const OrderView& order, const Adjustment
 void pay_debt_from_kept(Purposes& purposes, const OrderView& order);
 /// Lets `refund` pay for the copies that it comes with, whose unrefunded prices are `returned`. Returns that
 /// part. The last copies pay a tax that is owed first, so that refunding all the money leaves no debt.
-/// The order's last `count` refunds make up `refund`.
-std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund, std::size_t count,
+std::int64_t refund_copies(Purposes& purposes, const OrderView& order, std::int64_t refund,
                            Charges& returned);
 /// The tax was deducted from a full refund, so the customer has paid it, unless that refund is taken back.
 void deduct_tax_from_refund(Purposes& purposes, const OrderView& order);

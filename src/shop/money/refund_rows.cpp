@@ -22,13 +22,8 @@ Charges money_in(const std::vector<Share>& rows) {
     return amounts;
 }
 
-/// Old orders do not record which of their rates a line has.
-bool lacks_rates(const OrderView& order) {
-    return order.tax && order.tax->size() > 1 && order.lines.front().tax_rate.empty();
-}
-
-Charges above_zero(const Charges& amounts) {
-    return beyond(amounts, Charges(amounts.size()));
+bool has_unclear_rates(const OrderView& order) {
+    return order.tax && order.tax->size() > 1 && !records_rates(order);
 }
 
 /// An entry has the name of the one that it takes back.
@@ -61,7 +56,7 @@ std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry
     const Charges had = money_in(rows_of(before, basis)), lost = plus(had, money_in(rows), -1),
                   none(lost.size());
     total.resize(lost.size());
-    if (!before.has_account() || lacks_rates(before)) {
+    if (!before.has_account() || has_unclear_rates(before)) {
         total = plus(std::move(total), lost);
         return {};
     }
@@ -106,7 +101,7 @@ std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry
 std::vector<Share> RefundRows::with_rates(const OrderView& order) const {
     if (total.empty()) return {};
     std::vector<Share> shares;
-    if (order.tax && lacks_rates(order)) {
+    if (order.tax && has_unclear_rates(order)) {
         const std::int64_t surplus = total[order.lines.size()];
         shares.push_back({.rate = "", .gross = surplus});
         for (const TaxPart& part : tax_in(sum_of(total) - surplus, *order.tax))

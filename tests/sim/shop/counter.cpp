@@ -253,6 +253,34 @@ private:
         co_await change_order(path, "/payment", members(R"({"method":"cash"})"), 200,
                               members(R"({"/balance":0})"));
         co_await change_order(path, "/shipment", members("{}"), 200, members(R"({"/status":"completed"})"));
+        if (one_in(context_.random, 2)) co_await correct_refund(path, price);
+    }
+
+    /// The last copy comes back, and the order's third refund turns out to be a mistake. That is goodwill
+    /// before an owed return, or the part of a return's refund that has repaid an overpayment.
+    awaitable<void> correct_refund(std::string path, std::int64_t price) {
+        const bool overpays = one_in(context_.random, 2);
+        if (overpays)
+            co_await change_order(path, "/payment", members(R"({"amount":10,"method":"voucher"})"), 200,
+                                  members(R"({"/balance":-10})"));
+        else
+            co_await change_order(path, "/returns", members(R"({"lines":[],"refund":$})", price), 201,
+                                  members(R"({"/balance":0})"));
+        json::object copy = members(R"({"lines":[{"line":1}],"refund":"later"})");
+        if (overpays) copy["refund"] = price + 10;
+        const SentChange back = co_await change(path + "/returns", std::move(copy));
+        if (!shows(back, 201, members(R"({"/balance":0})"))) co_return;
+        ++till_.stock[item_];
+        till_.accounts["assets:cash"] -= price;
+        const std::string id(back.answer.at("refunds").at(2).at("id").as_string());
+        const SentChange undone =
+            co_await change(path + "/refunds/" + id, members("{}"), http::Verb::delete_);
+        const std::int64_t owed = overpays ? 10 : price;
+        json::object expected = members(R"({"/balance":$})", -owed);
+        expected["/flags/0"] = overpays ? "overpaid" : "refund_due";
+        if (!shows(undone, 200, expected)) co_return;
+        co_await change_order(path, "/returns", members(R"({"lines":[],"refund":$})", owed), 201,
+                              members(R"({"/balance":0})"));
     }
 
     /// A parcel leaves during a count, and its customer withdraws.

@@ -68,6 +68,9 @@ struct Accountant : Counter {
     Answer take_back(int item, std::int64_t refund) const {
         return post("returns", copies_of(item, 1, filled(R"({"refund": $})", refund))).expect(201);
     }
+    Answer owe(int item) const {
+        return post("returns", copies_of(item, 1, R"({"refund": "later"})")).expect(201);
+    }
     Answer refund(std::int64_t amount) const {
         return post("returns", filled(R"({"lines": [], "refund": $})", amount)).expect(201);
     }
@@ -221,6 +224,25 @@ TEST_CASE_METHOD(Accountant, "a part of a repetition stays with its book when an
     reports(R"({"tax": 110})");
 }
 
+TEST_CASE_METHOD(Accountant, "only a repetition that is taken back makes a failed refund due again",
+                 "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    const auto by_bank = [&](int amount, const char* id) {
+        return post("returns", filled(R"({"lines": [], "refund": $, "method": "bank"})", amount))
+            .expect(201)
+            .text(id);
+    };
+    const std::string earlier = by_bank(100, "/refunds/0/id");
+    refund(200);
+    fail(0);
+    const std::string repetition = by_bank(250, "/refunds/2/id");
+    undo_refund(GENERATE(false, true) ? earlier : by_bank(700, "/refunds/3/id"));
+    shows(R"({"balance": 0})");
+    undo_refund(repetition);
+    shows(R"({"balance": -200, "flags": ["refund_failed"]})");
+}
+
 TEST_CASE_METHOD(Accountant, "a return that a restore has lost repeats no failed refund", "[api][refunds]") {
     by_card(book_and_map);
     post("shipment").expect(200);
@@ -288,6 +310,79 @@ TEST_CASE_METHOD(Accountant, "the first method of a refund repays the debt", "[a
     const bool undoes_cash = GENERATE(false, true);
     undo_refund(refund(700).text(undoes_cash ? "/refunds/0/id" : "/refunds/1/id"));
     shows(undoes_cash ? R"({"balance": -500})" : R"({"balance": 0})");
+}
+
+TEST_CASE_METHOD(Accountant, "the first method of a return's refund repays an overpayment",
+                 "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    pay(500, "cash");
+    const Answer returned = take_back(2, 1690);
+    SECTION("the cash is taken back") {
+        undo_refund(returned.text("/refunds/0/id"));
+        shows(R"({"balance": -500, "flags": ["overpaid"]})");
+        has({1070, 0}, {1190, 1190}, {500, 0});
+    }
+    SECTION("the transfer is taken back") {
+        undo_refund(returned.text("/refunds/1/id"));
+        shows(R"({"balance": 0})");
+        has({1070, 0}, {1190, 0}, {500, 500});
+    }
+}
+
+TEST_CASE_METHOD(Accountant, "the last method of a return's refund pays an owed return", "[api][refunds]") {
+    place(book_and_map);
+    pay(1190);
+    pay(1070, "cash");
+    post("shipment").expect(200);
+    owe(2);
+    undo_refund(take_back(1, 2260).text("/refunds/1/id"));
+    shows(R"({"balance": -1190, "flags": ["refund_due"]})");
+    has({1070, 1070}, {1190, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "failed goodwill goes to the copy whose refund is owed", "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    refund(226);
+    const bool fails_first = GENERATE(false, true);
+    if (fails_first) fail(0);
+    owe(2);
+    if (!fails_first) fail(0);
+    shows(R"({"balance": -1190})");
+    has({1070, 0}, {1190, 0});
+    reports(R"({"tax": 260})");
+    refund(1190);
+    has({1070, 0}, {1190, 1190});
+    fail(1);
+    has({1070, 0}, {1190, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "a refund that is taken back goes to the copy whose refund is owed",
+                 "[api][refunds]") {
+    place(book_and_map);
+    const auto [paid, refunded] =
+        GENERATE(table<int, int>({{2260, 226}, {2260, 1300}, {2000, 200}, {1100, 200}}));
+    pay(paid);
+    const std::string id = refund(refunded).text("/refunds/0/id");
+    owe(2);
+    undo_refund(id);
+    shows(filled(R"({"balance": $, "flags": ["refund_due"]})", 1070 - paid));
+    has({1070, 0}, {paid - 1070, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "an owed return has no more than its price under a lower tax",
+                 "[api][refunds]") {
+    shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+    shop.settle();
+    place(R"({"lines": [{"item": 2}]})");
+    pay(1416);
+    post("shipment").expect(200);
+    owe(2);
+    const std::string id = refund(1416).text("/refunds/0/id");
+    post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+    undo_refund(id);
+    CHECK(rows("tax") == Rows{{"7", {1273, 0}}, {"none", {143, 0}}});
 }
 
 TEST_CASE_METHOD(Accountant, "a corrected class takes along the refund of its own line", "[api][refunds]") {
@@ -443,6 +538,58 @@ TEST_CASE("the methods of the payments change neither the balance nor the rows",
         REQUIRE(one.all_rows() == three.all_rows());
     }
     three.audit();
+}
+
+TEST_CASE_METHOD(Accountant, "whichever refunds fail or are taken back, the money keeps its rate",
+                 "[api][refunds][heavy]") {
+    const std::uint64_t seed = GENERATE(1U, 17U, 23U, 57U, 82U, 128U, 141U, 180U, 198U);
+    base::Random random(seed);
+    const auto one_of = [&](const std::vector<std::string>& texts) {
+        return texts[random.below(texts.size())];
+    };
+    shop.staff.patch("/v1/books/2", R"({"stock": 5})").expect(200);
+    shop.settle();
+    by_card(R"({"delivery": "post", "lines": [{"item": 1, "quantity": 3}, {"item": 2, "quantity": 2}]})");
+    post("shipment").expect(200);
+    const Rows paid = rows("book");
+    std::string told;
+    // False: no refund stands.
+    const auto end_refund = [&] {
+        std::vector<std::pair<Json, std::size_t>> standing; // with its place at Stripe
+        std::size_t place = 0;
+        const Json order = parse(shop.staff.get(path).response.body);
+        if (const Json* refunds = order.as_object().if_contains("refunds"))
+            for (const Json& one : refunds->as_array()) {
+                if (!one.as_object().contains("failed")) standing.emplace_back(one, place);
+                if (one.at("method") == "stripe") ++place;
+            }
+        if (standing.empty()) return false;
+        const auto& [one, at] = standing[random.below(standing.size())];
+        told += filled("end $\n", one);
+        if (one.at("method") == "stripe")
+            fail(at);
+        else
+            undo_refund(std::string(one.at("id").as_string()));
+        return true;
+    };
+    for (int steps = 0; steps < 12 || end_refund(); ++steps) {
+        if (steps < 12 && (random.below(3) > 0 || !end_refund())) {
+            const std::string copy = R"({"lines": [{"item": )" + one_of({"1", "2"}) + R"(}], "refund": )";
+            const std::string money =
+                one_of({"200", "700", "1190"}) + one_of({"}", R"(, "method": "bank"})"});
+            const std::string body = one_of({copy + R"("later"})", copy + one_of({"0}", money, money}),
+                                             R"({"lines": [], "refund": )" + money});
+            const auto status = post("returns", body).status();
+            REQUIRE((status == 201 || status == 409));
+            if (status == 201) told += body + "\n";
+        }
+        shop.settle();
+        CAPTURE(seed, told);
+        Rows all = rows("tax");
+        REQUIRE(all["none"].takings == all["none"].refunds);
+    }
+    CAPTURE(seed, told);
+    REQUIRE(rows("book") == paid);
 }
 
 } // namespace bookstore::api::refund_rows_test
