@@ -98,9 +98,6 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
         if (order.by_totals) order.refunds.back().method = method_of(order, entry);
         order.refunds.back().gives_back = entry.booking && entry.booking->gives_back;
         order.refunds.back().original = entry.booking ? entry.booking->original : 0;
-        if (entry.booking)
-            for (const std::int64_t change : entry.booking->owed)
-                order.refunds.back().repaid.push_back(std::abs(change));
     }
     std::uint64_t sum = 0; // wraps around only for a damaged entry
     for (const Refund& refund : order.refunds)
@@ -233,7 +230,6 @@ record::Problem OrderView::problem() const {
     };
     if (!are_debts(owed) || !are_debts(unfunded) || !are_debts(plus(owed, unfunded, -1)) ||
         !std::ranges::all_of(steps, are_debts, &StaffStep::owed) ||
-        !std::ranges::all_of(refunds, are_debts, &Refund::repaid) ||
         !std::ranges::all_of(payments, are_debts, &Payment::funds))
         return "an owed refund is negative, or too large";
     const Charges prices = ordered_prices(*this);

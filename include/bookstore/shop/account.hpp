@@ -86,7 +86,7 @@ struct RefundPart {
     std::int64_t amount = 0;
     std::int64_t price = 0;    ///< of its line, with the tax of that time; 0: no correction has followed
     std::int64_t deducted = 0; ///< further money for these copies, which has paid a corrected address's tax
-    std::int64_t line = 0;     ///< without an item: the debt was for this line's copies, whose refund is owed
+    std::int64_t line = 0;     ///< of the copies; also of a debt that was the refund of an owed return
     static constexpr auto fields() {
         return list(field("refund", &RefundPart::refund), field("item", &RefundPart::item),
                     field("amount", &RefundPart::amount, {.min = 0}),

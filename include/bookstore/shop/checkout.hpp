@@ -206,11 +206,8 @@ struct Refund {
     bool lost = false;       ///< the shop has made it, but a restore has lost its entry
     bool gives_back = false; ///< it returned a part payment of an unpaid order, and so lowers no charge
     std::string method = {}; ///< a money_method; only with OrderView::by_totals
-    std::vector<std::int64_t> repaid = {};  ///< the part of OrderView::owed that this refund has paid
     std::vector<std::int64_t> repeats = {}; ///< only in the copy for reports: see note_repetition()
-    /// The part that repeats no failed refund. Only for one that the staff can take back, in an order that
-    /// was paid at Stripe.
-    std::int64_t original = 0;
+    std::int64_t original = 0;              ///< the part that repeats no failed refund; 0 below level 13
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
                     field("failed", &Refund::failed, {.optional = true}),
@@ -218,7 +215,6 @@ struct Refund {
                     field("lost", &Refund::lost, hidden_since(10)),
                     field("method", &Refund::method, optional_since(11)),
                     field("gives_back", &Refund::gives_back, hidden_since(11)),
-                    field("repaid", &Refund::repaid, hidden_since(13)),
                     field("repeats", &Refund::repeats, hidden_since(13)),
                     field("original", &Refund::original, hidden_since(13)));
     }

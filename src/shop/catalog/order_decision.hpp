@@ -126,7 +126,8 @@ private:
     void book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const;
     /// Replaces the change of the charges in `booking` by the one of charges.cpp or level11_charges.cpp.
     void book_charges(const Entry& made, Booking& booking, OrderView& after);
-    /// Sets Booking::owed and `unfunded`. Call it when Booking::charges is final.
+    /// Sets Booking::owed and `unfunded`, and notes which owed returns a refund pays. Call it when
+    /// Booking::charges is final.
     void book_owed(const Entry& made, Booking& booking, OrderView& after) const;
     /// Completes `step`, which begins with `made`.
     StaffStep recorded(StaffStep step, const Entry& made, const Booking& booking,

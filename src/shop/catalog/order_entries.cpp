@@ -36,12 +36,12 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
     const Entry& cause = split_ ? split_->whole : made;
     const std::int64_t for_copies =
         by_purposes() ? refund_for_copies(before, after, cause, returned_, catalog_.rules_level()) : 0;
-    // Booking::original is set already if the refund is taken back.
-    after.unsent = unsent_after(before, after, for_copies - booking.original);
+    const std::int64_t taken_back = made.type == entry_type::refund_undone ? booking.original : 0;
+    after.unsent = unsent_after(before, after, for_copies - taken_back);
     booking.unsent = after.unsent - order_.unsent;
-    if (catalog_.rules_level() >= 13 && made.type == entry_type::order_returned &&
-        !order_.payment_id.empty() && booking.method != money_method::stripe)
-        booking.original = std::clamp<std::int64_t>(made.refund + booking.unsent, 0, made.refund);
+    if (catalog_.rules_level() >= 13 && after.refunds.size() > order_.refunds.size())
+        booking.original = after.refunds.back().original =
+            std::clamp<std::int64_t>(made.refund + booking.unsent, 0, made.refund);
     if (!by_purposes()) {
         booking.charges = change_to(charges_by_totals(after));
     } else if (may_change_charges(made)) {
@@ -62,8 +62,12 @@ void OrderDecision::book_owed(const Entry& made, Booking& booking, OrderView& af
         return std::ranges::any_of(to, std::identity()) ? to : Charges();
     };
     auto [owed, unfunded] = owed_after(order_, after, made);
-    booking.owed = change(order_.owed, std::move(owed));
+    booking.owed = change(order_.owed, owed);
     booking.unfunded = change(order_.unfunded, std::move(unfunded));
+    after.owed = std::move(owed);
+    if (const OrderView& before = split_ ? split_->before : order_;
+        !before.owed.empty() && granted_refunds(after) > granted_refunds(before))
+        book_purposes(booking, with_owed_returns_paid(before, after));
 }
 
 StaffStep OrderDecision::recorded(StaffStep step, const Entry& made, const Booking& booking,

@@ -61,9 +61,9 @@ Charges charges_by_purposes(const OrderView& order, const Purposes& stored);
 /// The part of a return's refund that pays for its copies, and so repeats no failed refund.
 std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, const Entry& entry,
                                const Charges& returned, std::uint64_t level);
-/// OrderView::unsent for `after`, which follows `before`. `original`: a change of the refunds that has
-/// nothing to do with failed ones.
-std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t original);
+/// OrderView::unsent for `after`, which follows `before`. `unrelated` is the part of the change of the
+/// refunds that concerns no failed one.
+std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t unrelated);
 struct OwedReturns {
     Charges owed, unfunded; ///< see OrderView
 };
@@ -72,6 +72,8 @@ Charges missing_funds(const OrderView& order);
 /// The owed returns after `entry`, which leads from `before` to `after`. A refund pays the shop's other debts
 /// first, and then those for returned copies in proportion.
 OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry);
+/// The purposes of `after`, in which the newest refunds name the lines whose owed returns they have paid.
+Purposes with_owed_returns_paid(const OrderView& before, const OrderView& after);
 /// Sets the members of a new payment that later charges depend on. `level`: that of the shop's rules.
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level);
 /// Adjustment::lowers; empty if all adjustments together would exceed the price.

@@ -98,32 +98,44 @@ void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int
     }
 }
 
-/// For a return whose refund is owed: earlier refunds have paid a part of its copies. These are `goodwill`,
-/// and the refunds that have left a part of the bill unpaid.
-void pay_for_owed_copies(Purposes& purposes, const OrderView& before, const OrderView& after,
-                         std::int64_t goodwill) {
-    const Purposes former = present_purposes(before);
-    const std::int64_t unpaid = std::max<std::int64_t>(unpaid_part(before, former), 0);
+/// Turns up to `most` of the newest repaid debts into goodwill, and returns that amount.
+std::int64_t free_debts(Purposes& purposes, std::int64_t most) {
     std::int64_t freed = 0;
     for (RefundPart& part : purposes.refunds | std::views::reverse) {
-        const std::int64_t amount = names_line(part) ? 0 : std::min(part.amount, unpaid - freed);
+        const std::int64_t amount = names_line(part) ? 0 : std::min(part.amount, most - freed);
         part.amount -= amount;
         freed += amount;
     }
-    Charges prices = beyond(agreed_prices(before, former), agreed_prices(after, purposes));
-    prices.back() = 0;
-    const Charges paid = part_of(goodwill + freed, prices);
-    for (std::size_t i = 0; i < after.lines.size(); ++i)
-        earmark(purposes, after, i, paid[i], true);
-    earmark(purposes, after, after.lines.size(), goodwill + freed - sum_of(paid));
     drop_empty_parts(purposes);
+    return freed;
 }
 
-/// The sum of those payments for each line.
-Charges paid_for_owed_copies(const OrderView& order) {
+/// Lets `amount` of goodwill repay debts: first those for the owed returns `owed`, and then others.
+void pay_debts(Purposes& purposes, const OrderView& order, std::int64_t amount, const Charges& owed) {
+    const Charges paid = part_of(amount, Charges(owed.begin(), owed.end() - 1));
+    for (std::size_t i = 0; i < paid.size(); ++i)
+        earmark(purposes, order, i, paid[i], true);
+    earmark(purposes, order, order.lines.size(), amount - sum_of(paid));
+}
+
+/// Earlier refunds have paid a part of an owed return. These are `goodwill`, and the refunds that have left a
+/// part of the bill unpaid, as far as the return ends that debt.
+void pay_with_earlier_refunds(Purposes& purposes, const OrderView& before, const OrderView& after,
+                              std::int64_t goodwill) {
+    const Purposes former = present_purposes(before);
+    const std::int64_t still_unpaid = std::max<std::int64_t>(unpaid_part(after, purposes) + goodwill, 0);
+    const std::int64_t amount =
+        goodwill + free_debts(purposes, std::max<std::int64_t>(unpaid_part(before, former), 0));
+    const Charges prices = beyond(agreed_prices(before, former), agreed_prices(after, purposes));
+    pay_debts(purposes, after, amount, part_of(amount - still_unpaid, prices));
+}
+
+/// The refunds that each line has had for owed returns.
+Charges paid_for_owed_returns(const OrderView& order) {
     Charges amounts(order.charges.size());
     for (const RefundPart& part : purposes_of(order).refunds)
-        if (part.item == ItemId{} && names_line(part)) amounts[charge_of(part, order)] += part.amount;
+        if (part.item == ItemId{} && names_line(part))
+            amounts[charge_of(part, order)] += present_amount(part, order);
     return amounts;
 }
 
@@ -366,7 +378,7 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
         repaid = goodwill + std::exchange(purposes.goodwill_for_tax, 0);
     repaid = std::max<std::int64_t>(std::min(repaid, goodwill_of(after, purposes)), 0);
     if (is_owed)
-        pay_for_owed_copies(purposes, before, after, repaid);
+        pay_with_earlier_refunds(purposes, before, after, repaid);
     else
         earmark(purposes, after, after.lines.size(), repaid);
     pay_for_copies(purposes, after, part_of(goodwill_of(after, purposes), free_kept(purposes)));
@@ -406,12 +418,12 @@ std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, 
                                     entry.refund + lost);
 }
 
-std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t original) {
+std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t unrelated) {
     std::int64_t failed = 0;
     for (const Refund& refund : after.refunds)
         failed += refund.failed ? refund.amount : 0;
     const std::int64_t sent = after.refunded.value_or(0) - after.unexplained;
-    return std::max<std::int64_t>(std::min(granted_refunds(before) + original - sent, failed), 0);
+    return std::max<std::int64_t>(std::min(granted_refunds(before) + unrelated - sent, failed), 0);
 }
 
 Charges missing_funds(const OrderView& order) {
@@ -436,26 +448,25 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
     if (entry.type == order_paid) unfunded = plus(std::move(unfunded), after.payments.back().funds, -1);
     if (entry.type == order_unpaid) unfunded = plus(std::move(unfunded), before.payments.back().funds);
     unfunded = lesser(std::move(unfunded), owed);
-    const std::int64_t new_debt = shop_debt(after) - shop_debt(before);
     if (entry.type == order_returned && entry.reason == entry_reason::owed) {
-        const auto unrefunded = [](const OrderView& order) {
-            return plus(agreed_prices(order, purposes_of(order)), paid_for_owed_copies(order));
+        const auto accounted = [](const OrderView& order) {
+            return plus(agreed_prices(order, purposes_of(order)), paid_for_owed_returns(order));
         };
-        owed = plus(std::move(owed), part_of(new_debt, beyond(unrefunded(before), unrefunded(after))));
+        owed = plus(std::move(owed), part_of(shop_debt(after) - shop_debt(before),
+                                             beyond(accounted(before), accounted(after))));
     }
-    if (entry.type == refund_undone || entry.type == refund_failed) {
-        Charges again = part_of(new_debt, beyond(paid_for_owed_copies(before), paid_for_owed_copies(after)));
-        for (const Refund& refund : before.refunds)
-            if (refund.id == entry.refund_id) again = plus(std::move(again), refund.repaid);
-        // A lower tax may have lowered the price since.
-        owed = plus(owed, lesser(again, beyond(ordered_prices(after), plus(after.charges, owed))));
-    }
+    if (entry.type == refund_undone)
+        owed = plus(std::move(owed), beyond(paid_for_owed_returns(before), paid_for_owed_returns(after)));
     if (entry.tax_change) {
         const Charges former = ordered_prices(before), prices = ordered_prices(after);
         for (std::size_t i = 0; i < owed.size(); ++i) {
             owed[i] = fraction(prices[i], owed[i], former[i]);
             unfunded[i] = fraction(prices[i], unfunded[i], former[i]);
         }
+        // Each line may have been rounded by a cent, and the correction back must not add to that.
+        if (prices != former && unfunded == none &&
+            std::abs(shop_debt(after) - sum_of(owed)) <= std::ranges::count_if(owed, std::identity()))
+            owed = apportion(shop_debt(after), owed);
     }
     if (settles) owed = plus(unfunded, part_of(shop_debt(after), plus(owed, unfunded, -1)));
     // Without another debt it is only hidden again, so that a step and its undoing leave no trace.
@@ -463,6 +474,13 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
         part_of(shop_debt(after), owed) == part_of(shop_debt(after), plus(owed, unfunded, -1)))
         unfunded = none;
     return {std::move(owed), std::move(unfunded)};
+}
+
+Purposes with_owed_returns_paid(const OrderView& before, const OrderView& after) {
+    Purposes purposes = purposes_of(after);
+    const Charges paid = beyond(plus(Charges(after.owed.size()), before.owed), after.owed);
+    pay_debts(purposes, after, free_debts(purposes, sum_of(paid)), paid);
+    return purposes;
 }
 
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level) {

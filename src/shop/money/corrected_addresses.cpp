@@ -36,6 +36,12 @@ void set_kept(Purposes& purposes, const OrderView& order, std::size_t i, const E
 
 } // namespace
 
+std::int64_t present_amount(const RefundPart& part, const OrderView& order) {
+    if (part.price == 0) return part.amount;
+    return std::min(part.amount,
+                    fraction(ordered_prices(order)[charge_of(part, order)], part.amount, part.price));
+}
+
 void keep_again(Purposes& purposes, const OrderView& order, const RefundPart& part, std::int64_t amount) {
     const std::size_t i = charge_of(part, order);
     const std::int64_t price = ordered_prices(order)[i];
@@ -115,8 +121,7 @@ Purposes after_correction(const Purposes& former, const OrderView& before, const
     for (std::size_t i = 0; i < purposes.kept.size(); ++i)
         set_kept(purposes, after, i, uncorrected_charge(before, former, i));
     for (RefundPart& part : purposes.refunds)
-        if (part.price == 0 && part.item != ItemId{})
-            part.price = ordered_prices(before)[charge_of(part, before)];
+        if (part.price == 0 && names_line(part)) part.price = ordered_prices(before)[charge_of(part, before)];
     // A bill that was refunded or written off in full before the corrections has no tax.
     if (!former.tax_fall && sum_of(before.charges) == 0) {
         purposes.waived_tax = 0;

@@ -7,8 +7,11 @@
 namespace bookstore::shop {
 namespace {
 
-std::size_t use_at(const RefundPart& part, const OrderView& order) {
-    return names_line(part) ? charge_of(part, order) : order.charges.size();
+/// The tax that the copies have lost since was a debt.
+void add_use(Uses& uses, const RefundPart& part, const OrderView& order) {
+    const std::int64_t for_copies = names_line(part) ? present_amount(part, order) : 0;
+    uses[charge_of(part, order)] += for_copies;
+    uses[order.charges.size()] += part.amount - for_copies;
 }
 
 } // namespace
@@ -16,7 +19,7 @@ std::size_t use_at(const RefundPart& part, const OrderView& order) {
 Uses uses_of(const Refund& refund, const OrderView& order, const Purposes& purposes) {
     Uses uses(order.charges.size() + 2);
     for (const RefundPart& part : purposes.refunds)
-        if (part.refund == refund.id) uses[use_at(part, order)] += part.amount;
+        if (part.refund == refund.id) add_use(uses, part, order);
     const Uses repeated = part_of(refund.amount - sum_of(uses), refund.repeats);
     uses = plus(std::move(uses), repeated);
     uses.back() += std::max<std::int64_t>(refund.amount - sum_of(uses), 0);
@@ -29,10 +32,9 @@ Uses unsent_uses(const OrderView& order, const Purposes& purposes) {
         if (refund.failed) failed = plus(std::move(failed), uses_of(refund, order, purposes));
         repeated = plus(std::move(repeated), refund.repeats);
     }
-    // After a failure, a refund that is taken back counts as unsent, too, and keeps its purposes.
+    // A repetition that is taken back keeps the purposes that it has got since.
     for (const RefundPart& part : purposes.refunds)
-        if (std::ranges::count(order.refunds, part.refund, &Refund::id) == 0)
-            failed[use_at(part, order)] += part.amount;
+        if (std::ranges::count(order.refunds, part.refund, &Refund::id) == 0) add_use(failed, part, order);
     return part_of(order.unsent, beyond(failed, repeated));
 }
 

@@ -39,13 +39,13 @@ Charges unsent_prices(const OrderView& order, const Charges& held, std::int64_t 
     const Charges room = beyond(ordered_prices(order), held);
     if (!order.by_totals || order.unsent == 0 || order.unsent != unsent_refunds(order))
         return part_of(money, room);
+    if (order.is_cancelled()) return Charges(held.size());
     const Purposes purposes = purposes_of(order);
     const Uses unsent = unsent_uses(order, purposes);
     const Charges lowered = beyond(agreed_prices(order, purposes), order.charges);
     const Charges prices = part_of(money, lesser(plus(part_of(unsent.back(), lowered), unsent), room));
-    if (order.is_cancelled()) return prices;
-    // A repetition does not follow the later purposes of its failed refund. Such money goes to all prices
-    // that lack some.
+    // If a failed refund has got a new purpose after its repetition, money is left that was no debt. It goes
+    // to the billed prices that are not fully paid.
     const Charges billed = beyond(billed_prices(order), adjusted_amounts(order));
     const std::int64_t lower_tax = std::max<std::int64_t>(order.total - sum_of(ordered_prices(order)), 0);
     const std::int64_t debt =

@@ -65,19 +65,23 @@ void divide_among_methods(Purposes& purposes, const OrderView& before, const Ord
             copies[charge_of(part, after)] += std::exchange(part.amount, 0);
     std::int64_t debt = std::exchange(copies.back(), 0);
     const std::int64_t for_returns = sum_of(plus(before.owed, missing_funds(before), -1));
-    std::int64_t first = std::min(debt, shop_debt(before) - for_returns);
+    std::int64_t first = std::clamp<std::int64_t>(shop_debt(before) - before.unsent - for_returns, 0, debt);
     debt -= first;
-    for (const Refund& refund : refunds) {
-        const std::int64_t early = std::min(refund.amount, first);
-        Charges share = part_of(refund.amount - early, copies);
-        const std::int64_t late = std::min(refund.amount - early - sum_of(share), debt);
+    const auto fill = [&](const Refund& refund, std::int64_t amount) {
+        const std::int64_t early = std::min(amount, first);
+        Charges share = part_of(amount - early, copies);
+        const std::int64_t late = std::min(amount - early - sum_of(share), debt);
         first -= early;
         debt -= late;
         copies = plus(std::move(copies), share, -1);
         share.back() = early + late;
         for (std::size_t i = 0; i < share.size(); ++i)
             part_for(purposes, after, refund, i).amount += share[i];
-    }
+    };
+    for (const Refund& refund : refunds)
+        fill(refund, refund.original);
+    for (const Refund& refund : refunds) // the purposes that failed goodwill has got
+        fill(refund, refund.amount - refund.original);
     drop_empty_parts(purposes);
 }
 
@@ -97,7 +101,7 @@ std::map<std::string, Share> by_method(const OrderView& order) {
         if (refund.failed || foreign <= 0 || order.refundable() < 0) continue;
         held[method] += foreign;
         const Uses uses = uses_of(refund, order, purposes_of(order));
-        const Charges all_copies = plus(Charges(uses.begin(), uses.end() - 2), refund.repaid);
+        const Charges all_copies(uses.begin(), uses.end() - 2);
         const Charges for_copies = part_of(fraction(sum_of(all_copies), foreign, refund.amount), all_copies);
         const Charges lowered = part_of(fraction(uses.back(), foreign, refund.amount), prices_of_rest(order));
         const Charges taxed = part_of(foreign, plus(for_copies, lowered));

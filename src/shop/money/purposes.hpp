@@ -48,8 +48,8 @@ void free_goodwill(Purposes& purposes, std::int64_t most);
 
 // ---- failed_refunds.cpp ----
 
-/// The uses of refunded money: an amount for the returned copies of each charge, then one for a debt such as
-/// Refund::repaid, and last the goodwill.
+/// The uses of refunded money: an amount for the returned copies of each charge, then one for a debt, and
+/// last the goodwill.
 using Uses = Charges;
 /// Both need OrderView::by_totals. A repetition has the uses of the failed refund.
 Uses uses_of(const Refund& refund, const OrderView& order, const Purposes& purposes);
@@ -57,6 +57,8 @@ Uses unsent_uses(const OrderView& order, const Purposes& purposes);
 
 // ---- corrected_addresses.cpp ----
 
+/// The amount of `part`, less the tax that corrections have taken from its copies since.
+std::int64_t present_amount(const RefundPart& part, const OrderView& order);
 /// Charges the copies again that `part` has refunded. Its `amount` has the tax of its own time.
 void keep_again(Purposes& purposes, const OrderView& order, const RefundPart& part, std::int64_t amount);
 /// `order` does not have the write-off yet.

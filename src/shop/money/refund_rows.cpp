@@ -1,5 +1,7 @@
 #include <bookstore/shop/refund_rows.hpp>
 
+#include <ranges>
+
 #include "shop/money/arithmetic.hpp"
 
 namespace bookstore::shop {
@@ -48,6 +50,24 @@ Charges within(const Charges& wanted, const Charges& free, const std::vector<Cha
     return refunds;
 }
 
+/// The rows of the refund that `entry` ends, as far as its purposes tell them.
+Charges purposes_in_rows(const OrderView& before, const Entry& entry, Charges rows) {
+    for (const RefundPart& part : before.purposes.value_or(Purposes()).refunds)
+        if (part.refund == entry.refund_id) rows[before.index_of(part.item, part.line)] += part.amount;
+    return rows;
+}
+
+/// If `own` has given earlier refunds another row, their changes get that row, newest first.
+void pass_on(RefundRows::Change& own, std::vector<RefundRows::Change>& changes) {
+    for (RefundRows::Change& other : changes | std::views::reverse) {
+        const Charges gained = above_zero(own.refunds), lost = plus(gained, own.refunds, -1);
+        const Charges from = part_of(sum_of(gained), lesser(above_zero(other.refunds), lost));
+        const Charges move = plus(part_of(sum_of(from), gained), from, -1);
+        other.refunds = plus(std::move(other.refunds), move);
+        own.refunds = plus(std::move(own.refunds), move, -1);
+    }
+}
+
 } // namespace
 
 std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry, const OrderView& after,
@@ -71,7 +91,8 @@ std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry
         changes, [&](const Change& change) { return std::ranges::count(change.names, name) > 0; });
     if (own == changes.end()) own = changes.insert(own, {{name}, none, none});
     const bool undoes = entry.undone || entry.type == entry_type::order_unpaid;
-    if (!continues) own->was_unpaid = before.is_unpaid();
+    if (!continues)
+        own->was_unpaid = before.is_unpaid() || (own->was_unpaid && entry.type == entry_type::refund_undone);
     const Charges redone = continues ? own->refunds : none;
     const Charges wanted = plus(plus(lost, redone), continues || undoes ? own->moved : none, -1);
 
@@ -83,7 +104,8 @@ std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry
     Charges free = counted;
     for (std::size_t i = 0; i < free.size() && !undoes; ++i)
         if (own->was_unpaid || i == before.lines.size()) free[i] = std::max(own_refunds[i], overdrawn[i]);
-    std::vector<Charges> reserves{own_refunds, counted};
+    std::vector<Charges> reserves{lesser(purposes_in_rows(before, entry, none), own_refunds), own_refunds,
+                                  counted};
     if (entry.type == entry_type::order_paid) reserves.clear(); // no other refund is taken back
     const Charges refunds = plus(within(wanted, free, reserves), redone, -1);
 
@@ -91,6 +113,7 @@ std::vector<Share> RefundRows::count(const OrderView& before, const Entry& entry
     total = plus(std::move(total), refunds);
     own->refunds = plus(std::move(own->refunds), refunds);
     own->moved = plus(std::move(own->moved), moved);
+    pass_on(*own, changes);
     if (undoes || (own->refunds == none && own->moved == none)) changes.erase(own);
     if (changes.size() > changes_max) changes.erase(changes.begin());
     for (std::size_t i = 0; i < rows.size(); ++i)

@@ -74,6 +74,9 @@ struct Accountant : Counter {
     Answer refund(std::int64_t amount) const {
         return post("returns", filled(R"({"lines": [], "refund": $})", amount)).expect(201);
     }
+    Answer refund_by_bank(std::int64_t amount) const {
+        return post("returns", filled(R"({"lines": [], "refund": $, "method": "bank"})", amount)).expect(201);
+    }
     /// Lets the session's refund at `place` fail.
     void fail(std::size_t place) {
         shop.settle();
@@ -228,19 +231,32 @@ TEST_CASE_METHOD(Accountant, "only a repetition that is taken back makes a faile
                  "[api][refunds]") {
     by_card(book_and_map);
     post("shipment").expect(200);
-    const auto by_bank = [&](int amount, const char* id) {
-        return post("returns", filled(R"({"lines": [], "refund": $, "method": "bank"})", amount))
-            .expect(201)
-            .text(id);
-    };
-    const std::string earlier = by_bank(100, "/refunds/0/id");
+    const std::string earlier = refund_by_bank(100).text("/refunds/0/id");
     refund(200);
     fail(0);
-    const std::string repetition = by_bank(250, "/refunds/2/id");
-    undo_refund(GENERATE(false, true) ? earlier : by_bank(700, "/refunds/3/id"));
+    const std::string repetition = refund_by_bank(250).text("/refunds/2/id");
+    undo_refund(GENERATE(false, true) ? earlier : refund_by_bank(700).text("/refunds/3/id"));
     shows(R"({"balance": 0})");
     undo_refund(repetition);
     shows(R"({"balance": -200, "flags": ["refund_failed"]})");
+}
+
+TEST_CASE_METHOD(Accountant, "a part in cash is taken back after a failed refund", "[api][refunds]") {
+    by_card(book_and_map);
+    refund(200);
+    fail(0);
+    SECTION("it has repeated that refund, and repaid a part of an overpayment") {
+        pay(500, "cash");
+        undo_refund(refund(700).text("/refunds/1/id"));
+        shows(R"({"balance": -500, "flags": ["refund_failed"]})");
+        has({1070, 0}, {1190, 0}, {500, 200});
+    }
+    SECTION("it belongs to a cancellation after the repetition") {
+        refund(200);
+        pay(500, "cash");
+        undo_refund(post("cancellation").expect(200).text("/refunds/2/id"));
+        shows(R"({"balance": -500, "flags": ["refund_due"]})");
+    }
 }
 
 TEST_CASE_METHOD(Accountant, "a return that a restore has lost repeats no failed refund", "[api][refunds]") {
@@ -281,6 +297,13 @@ TEST_CASE_METHOD(Accountant, "a failed refund of a debt gets no tax", "[api][ref
         post("cancellation").expect(200);
         fail(0);
         has({}, {}, {2260, 0});
+        reports(R"({"tax": 0})");
+    }
+    SECTION("goodwill, after a cancellation") {
+        refund(226);
+        post("cancellation").expect(200);
+        fail(0);
+        has({963, 963}, {1071, 1071}, {226, 0});
         reports(R"({"tax": 0})");
     }
 }
@@ -374,15 +397,62 @@ TEST_CASE_METHOD(Accountant, "a refund that is taken back goes to the copy whose
 TEST_CASE_METHOD(Accountant, "an owed return has no more than its price under a lower tax",
                  "[api][refunds]") {
     shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+    shop.staff.patch("/v1/books/2", R"({"stock": 2})").expect(200);
     shop.settle();
-    place(R"({"lines": [{"item": 2}]})");
-    pay(1416);
+    by_card(R"({"lines": [{"item": 2, "quantity": 2}]})");
     post("shipment").expect(200);
+    take_back(2, 1416);
     owe(2);
-    const std::string id = refund(1416).text("/refunds/0/id");
+    const bool fails = GENERATE(false, true);
+    const std::string id = (fails ? refund(1416) : refund_by_bank(1416)).text("/refunds/1/id");
     post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
-    undo_refund(id);
-    CHECK(rows("tax") == Rows{{"7", {1273, 0}}, {"none", {143, 0}}});
+    if (fails)
+        fail(1);
+    else
+        undo_refund(id);
+    // Two maps now cost 2547, so one has 1274.
+    CHECK(rows("tax") == Rows{{"7", {1416 + 1274, 1416}}, {"none", {142, 0}}});
+}
+
+TEST_CASE_METHOD(Accountant, "a class that is corrected back leaves an owed return as it was",
+                 "[api][refunds]") {
+    shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+    shop.settle();
+    by_card(book_and_map);
+    refund(500);
+    owe(2);
+    post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
+    post("tax-class", R"({"item": 2, "tax_class": "goods"})").expect(200);
+    has({1145, 0}, {1416, 500});
+}
+
+TEST_CASE_METHOD(Accountant, "a refund that is taken back leaves the rows that it has by then",
+                 "[api][refunds]") {
+    place(book_and_map);
+    SECTION("an adjustment has given it to the book") {
+        pay(2260);
+        const std::string id = refund(200).text("/refunds/0/id");
+        post("adjustments", R"({"item": 1, "amount": -200})").expect(201);
+        take_back(2, 1190);
+        undo_refund(id);
+        has({870, 0}, {1190, 1190}, {200, 0});
+    }
+    SECTION("it has repaid a payment that is taken back first") {
+        pay(2260);
+        pay(300, "cash");
+        const std::string id = take_back(2, 1490).text("/refunds/0/id");
+        shop.staff.remove(path + "/payment").expect(200);
+        undo_refund(id);
+        has({1070, 0}, {1190, 1190});
+    }
+    SECTION("it has given back a part payment") {
+        pay(2000);
+        const std::string id = refund(500).text("/refunds/0/id");
+        owe(2);
+        refund(100);
+        undo_refund(id);
+        has({1070, 0}, {930, 100});
+    }
 }
 
 TEST_CASE_METHOD(Accountant, "a corrected class takes along the refund of its own line", "[api][refunds]") {
