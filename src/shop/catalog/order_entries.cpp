@@ -26,9 +26,9 @@ Charges OrderDecision::change_to(const Charges& charges) const {
 }
 
 void OrderDecision::book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const {
-    if (!purposes || purposes == order_.purposes) return;
-    booking.purposes = purposes;
-    booking.former_purposes = order_.purposes;
+    const bool changes = purposes && purposes != order_.purposes;
+    booking.purposes = changes ? purposes : std::nullopt;
+    booking.former_purposes = changes ? order_.purposes : std::nullopt;
 }
 
 void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView& after) {

@@ -49,6 +49,8 @@ std::int64_t granted_refunds(const OrderView& order);
 bool was_paid_in_full(const OrderView& order);
 /// The prices without the copies that have left before the payment, or while the order waited.
 Charges billed_prices(const OrderView& order);
+/// The same after adjustments. Only money beyond their sum can be a debt without tax.
+Charges adjusted_bill(const OrderView& order);
 /// Refunded money without a purpose lowers the shipping if copies came back, and then all charges.
 Charges after_goodwill(const OrderView& order, Charges charges, std::int64_t goodwill);
 /// OrderView::purposes, or those that explain the charges of an order with only OrderView::by_totals.
@@ -64,6 +66,15 @@ std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, 
 /// OrderView::unsent for `after`, which follows `before`. `unrelated` is the part of the change of the
 /// refunds that concerns no failed one.
 std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t unrelated);
+/// Sets the members of a new payment that later charges depend on. `level`: that of the shop's rules.
+void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level);
+/// Adjustment::lowers; empty if all adjustments together would exceed the price.
+Charges lowered_by(const Adjustment& adjustment, const OrderView& order);
+/// The money that stays charged for returned copies. The shop does not owe it.
+std::int64_t kept_money(const OrderView& order);
+
+// ---- owed_returns.cpp ----
+
 struct OwedReturns {
     Charges owed, unfunded; ///< see OrderView
 };
@@ -74,12 +85,6 @@ Charges missing_funds(const OrderView& order);
 OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry);
 /// The purposes of `after`, in which the newest refunds name the lines whose owed returns they have paid.
 Purposes with_owed_returns_paid(const OrderView& before, const OrderView& after);
-/// Sets the members of a new payment that later charges depend on. `level`: that of the shop's rules.
-void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level);
-/// Adjustment::lowers; empty if all adjustments together would exceed the price.
-Charges lowered_by(const Adjustment& adjustment, const OrderView& order);
-/// The money that stays charged for returned copies. The shop does not owe it.
-std::int64_t kept_money(const OrderView& order);
 
 // ---- methods.cpp ----
 

@@ -84,61 +84,6 @@ std::int64_t forgiven(const OrderView& order, const Purposes& purposes) {
 
 // ---- The purposes of refunds ----
 
-/// Gives `amount` of the newest refunds a purpose: see part_for().
-void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int64_t amount,
-             bool is_owed = false) {
-    for (const Refund& refund : order.refunds | std::views::reverse) {
-        if (amount <= 0) return;
-        std::int64_t free = refund.amount;
-        for (const RefundPart& part : purposes.refunds)
-            free -= part.refund == refund.id ? part.amount : 0;
-        if (free <= 0) continue;
-        part_for(purposes, order, refund, i, is_owed).amount += std::min(free, amount);
-        amount -= free;
-    }
-}
-
-/// Turns up to `most` of the newest repaid debts into goodwill, and returns that amount.
-std::int64_t free_debts(Purposes& purposes, std::int64_t most) {
-    std::int64_t freed = 0;
-    for (RefundPart& part : purposes.refunds | std::views::reverse) {
-        const std::int64_t amount = names_line(part) ? 0 : std::min(part.amount, most - freed);
-        part.amount -= amount;
-        freed += amount;
-    }
-    drop_empty_parts(purposes);
-    return freed;
-}
-
-/// Lets `amount` of goodwill repay debts: first those for the owed returns `owed`, and then others.
-void pay_debts(Purposes& purposes, const OrderView& order, std::int64_t amount, const Charges& owed) {
-    const Charges paid = part_of(amount, Charges(owed.begin(), owed.end() - 1));
-    for (std::size_t i = 0; i < paid.size(); ++i)
-        earmark(purposes, order, i, paid[i], true);
-    earmark(purposes, order, order.lines.size(), amount - sum_of(paid));
-}
-
-/// Earlier refunds have paid a part of an owed return. These are `goodwill`, and the refunds that have left a
-/// part of the bill unpaid, as far as the return ends that debt.
-void pay_with_earlier_refunds(Purposes& purposes, const OrderView& before, const OrderView& after,
-                              std::int64_t goodwill) {
-    const Purposes former = present_purposes(before);
-    const std::int64_t still_unpaid = std::max<std::int64_t>(unpaid_part(after, purposes) + goodwill, 0);
-    const std::int64_t amount =
-        goodwill + free_debts(purposes, std::max<std::int64_t>(unpaid_part(before, former), 0));
-    const Charges prices = beyond(agreed_prices(before, former), agreed_prices(after, purposes));
-    pay_debts(purposes, after, amount, part_of(amount - still_unpaid, prices));
-}
-
-/// The refunds that each line has had for owed returns.
-Charges paid_for_owed_returns(const OrderView& order) {
-    Charges amounts(order.charges.size());
-    for (const RefundPart& part : purposes_of(order).refunds)
-        if (part.item == ItemId{} && names_line(part))
-            amounts[charge_of(part, order)] += present_amount(part, order);
-    return amounts;
-}
-
 /// Removes the purposes of a refund that was taken back. After a failed one, they may be under another id.
 void release_refund(Purposes& purposes, const OrderView& order, const std::string& id, std::int64_t amount) {
     const auto release = [&](RefundPart& part, std::int64_t most) {
@@ -268,6 +213,18 @@ RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& r
                : purposes.refunds.emplace_back(RefundPart{.refund = refund.id, .item = item, .line = line});
 }
 
+void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int64_t amount, bool is_owed) {
+    for (const Refund& refund : order.refunds | std::views::reverse) {
+        if (amount <= 0) return;
+        std::int64_t free = refund.amount;
+        for (const RefundPart& part : purposes.refunds)
+            free -= part.refund == refund.id ? part.amount : 0;
+        if (free <= 0) continue;
+        part_for(purposes, order, refund, i, is_owed).amount += std::min(free, amount);
+        amount -= free;
+    }
+}
+
 void drop_empty_parts(Purposes& purposes) {
     std::erase_if(purposes.refunds,
                   [](const RefundPart& part) { return part.amount == 0 && part.deducted == 0; });
@@ -318,6 +275,10 @@ Charges adjusted_amounts(const OrderView& order) {
     for (const Adjustment& one : order.adjustments)
         if (one.write_off) lowered = plus(std::move(lowered), one.lowers);
     return lowered;
+}
+
+Charges adjusted_bill(const OrderView& order) {
+    return beyond(billed_prices(order), adjusted_amounts(order));
 }
 
 Charges after_goodwill(const OrderView& order, Charges charges, std::int64_t goodwill) {
@@ -424,63 +385,6 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::
         failed += refund.failed ? refund.amount : 0;
     const std::int64_t sent = after.refunded.value_or(0) - after.unexplained;
     return std::max<std::int64_t>(std::min(granted_refunds(before) + unrelated - sent, failed), 0);
-}
-
-Charges missing_funds(const OrderView& order) {
-    return plus(order.owed, part_of(shop_debt(order), plus(order.owed, order.unfunded, -1)), -1);
-}
-
-OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry) {
-    using namespace entry_type;
-    const auto settled = [](const OrderView& order) {
-        return order.refunded.value_or(0) - order.unexplained + order.kept_surplus();
-    };
-    const bool restores = entry.undone && entry.step && entry.step->kind != step_kind::shipment;
-    const bool settles = settled(after) > settled(before);
-    // A payment that is taken back, a dispute or a higher tax hides the debt, and a correction restores it.
-    // The hidden part must not claim a debt with another cause.
-    const bool corrects =
-        entry.type == order_disputed || (entry.tax_change && sum_of(ordered_prices(before)) > before.total);
-    const bool adds_debt = !corrects && shop_debt(after) > shop_debt(before);
-    const Charges none(after.charges.size());
-    Charges owed = plus(none, restores ? entry.step->owed : before.owed);
-    Charges unfunded = plus(none, adds_debt || settles ? missing_funds(before) : before.unfunded);
-    if (entry.type == order_paid) unfunded = plus(std::move(unfunded), after.payments.back().funds, -1);
-    if (entry.type == order_unpaid) unfunded = plus(std::move(unfunded), before.payments.back().funds);
-    unfunded = lesser(std::move(unfunded), owed);
-    if (entry.type == order_returned && entry.reason == entry_reason::owed) {
-        const auto accounted = [](const OrderView& order) {
-            return plus(agreed_prices(order, purposes_of(order)), paid_for_owed_returns(order));
-        };
-        owed = plus(std::move(owed), part_of(shop_debt(after) - shop_debt(before),
-                                             beyond(accounted(before), accounted(after))));
-    }
-    if (entry.type == refund_undone)
-        owed = plus(std::move(owed), beyond(paid_for_owed_returns(before), paid_for_owed_returns(after)));
-    if (entry.tax_change) {
-        const Charges former = ordered_prices(before), prices = ordered_prices(after);
-        for (std::size_t i = 0; i < owed.size(); ++i) {
-            owed[i] = fraction(prices[i], owed[i], former[i]);
-            unfunded[i] = fraction(prices[i], unfunded[i], former[i]);
-        }
-        // Each line may have been rounded by a cent, and the correction back must not add to that.
-        if (prices != former && unfunded == none &&
-            std::abs(shop_debt(after) - sum_of(owed)) <= std::ranges::count_if(owed, std::identity()))
-            owed = apportion(shop_debt(after), owed);
-    }
-    if (settles) owed = plus(unfunded, part_of(shop_debt(after), plus(owed, unfunded, -1)));
-    // Without another debt it is only hidden again, so that a step and its undoing leave no trace.
-    if (unfunded != none &&
-        part_of(shop_debt(after), owed) == part_of(shop_debt(after), plus(owed, unfunded, -1)))
-        unfunded = none;
-    return {std::move(owed), std::move(unfunded)};
-}
-
-Purposes with_owed_returns_paid(const OrderView& before, const OrderView& after) {
-    Purposes purposes = purposes_of(after);
-    const Charges paid = beyond(plus(Charges(after.owed.size()), before.owed), after.owed);
-    pay_debts(purposes, after, free_debts(purposes, sum_of(paid)), paid);
-    return purposes;
 }
 
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level) {

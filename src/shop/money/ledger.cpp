@@ -46,7 +46,7 @@ Charges unsent_prices(const OrderView& order, const Charges& held, std::int64_t 
     const Charges prices = part_of(money, lesser(plus(part_of(unsent.back(), lowered), unsent), room));
     // If a failed refund has got a new purpose after its repetition, money is left that was no debt. It goes
     // to the billed prices that are not fully paid.
-    const Charges billed = beyond(billed_prices(order), adjusted_amounts(order));
+    const Charges billed = adjusted_bill(order);
     const std::int64_t lower_tax = std::max<std::int64_t>(order.total - sum_of(ordered_prices(order)), 0);
     const std::int64_t debt =
         std::clamp<std::int64_t>(order.received() - sum_of(billed), 0, unsent[held.size()] + lower_tax);

@@ -80,7 +80,8 @@ void divide_among_methods(Purposes& purposes, const OrderView& before, const Ord
     };
     for (const Refund& refund : refunds)
         fill(refund, refund.original);
-    for (const Refund& refund : refunds) // the purposes that failed goodwill has got
+    // A return gives failed goodwill a purpose, too. That goes to the parts which repeat it.
+    for (const Refund& refund : refunds)
         fill(refund, refund.amount - refund.original);
     drop_empty_parts(purposes);
 }

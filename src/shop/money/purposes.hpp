@@ -41,10 +41,20 @@ std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole
 /// present tax. `is_owed`: it is the debt for the line's copies, so they are never charged again.
 RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i,
                      bool is_owed = false);
+/// Gives `amount` of the newest refunds a purpose: see part_for().
+void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int64_t amount,
+             bool is_owed = false);
 void drop_empty_parts(Purposes& purposes);
 void pay_for_copies(Purposes& purposes, const OrderView& order, const Charges& amounts);
 /// Up to `most` of the goodwill that has repaid a lower tax is goodwill again.
 void free_goodwill(Purposes& purposes, std::int64_t most);
+
+// ---- owed_returns.cpp ----
+
+/// Earlier refunds have paid a part of the owed return that leads to `after`. These are `goodwill`, and the
+/// refunds that have left a part of the bill unpaid, as far as the return ends that debt.
+void pay_with_earlier_refunds(Purposes& purposes, const OrderView& before, const OrderView& after,
+                              std::int64_t goodwill);
 
 // ---- failed_refunds.cpp ----
 

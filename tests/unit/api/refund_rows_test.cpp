@@ -364,6 +364,29 @@ TEST_CASE_METHOD(Accountant, "the last method of a return's refund pays an owed 
     has({1070, 1070}, {1190, 0});
 }
 
+TEST_CASE_METHOD(Accountant, "each method of a refund keeps its purpose beside an owed return",
+                 "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    pay(500, "cash");
+    owe(2);
+    const std::int64_t goodwill = GENERATE(0, 300);
+    undo_refund(refund(1690 + goodwill).text("/refunds/0/id"));
+    shows(R"({"balance": -500, "flags": ["overpaid"]})");
+    has({1070, goodwill}, {1190, 1190}, {500, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "the first method of a refund pays an owed return before goodwill",
+                 "[api][refunds]") {
+    place(book_and_map);
+    pay(1070);
+    pay(1190, "cash");
+    owe(2);
+    undo_refund(refund(1490).text("/refunds/0/id"));
+    shows(R"({"balance": -1190, "flags": ["refund_due"]})");
+    has({1070, 300}, {1190, 0});
+}
+
 TEST_CASE_METHOD(Accountant, "failed goodwill goes to the copy whose refund is owed", "[api][refunds]") {
     by_card(book_and_map);
     post("shipment").expect(200);
@@ -419,11 +442,45 @@ TEST_CASE_METHOD(Accountant, "a class that is corrected back leaves an owed retu
     shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
     shop.settle();
     by_card(book_and_map);
-    refund(500);
-    owe(2);
+    post("shipment").expect(200);
+    const auto set_class = [&](int item, const char* name) {
+        post("tax-class", filled(R"({"item": $, "tax_class": $})", item, name)).expect(200);
+    };
+    SECTION("after goodwill") {
+        refund(500);
+        owe(2);
+        set_class(2, "books");
+        set_class(2, "goods");
+        has({1145, 0}, {1416, 500});
+    }
+    SECTION("another line had a higher tax at the return") {
+        set_class(1, "goods");
+        owe(2);
+        set_class(1, "books");
+        has({1145, 0}, {1416, 0});
+    }
+    SECTION("its refund is taken back") {
+        owe(1);
+        const bool refunds_first = GENERATE(false, true);
+        if (!refunds_first) set_class(1, "goods");
+        const std::string id = refund_by_bank(1145).text("/refunds/0/id");
+        set_class(1, refunds_first ? "goods" : "books");
+        undo_refund(id);
+        if (refunds_first) set_class(1, "books");
+        has({1145, 0}, {1416, 0});
+    }
+}
+
+TEST_CASE_METHOD(Accountant, "the rounding of an owed return stays within its line's price",
+                 "[api][refunds]") {
+    shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+    shop.staff.patch("/v1/books/2", R"({"stock": 2})").expect(200);
+    shop.settle();
+    by_card(R"({"lines": [{"item": 1, "quantity": 2}, {"item": 2, "quantity": 2}]})");
+    owe(1);
     post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
-    post("tax-class", R"({"item": 2, "tax_class": "goods"})").expect(200);
-    has({1145, 0}, {1416, 500});
+    post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200);
+    CHECK(rows("tax")["19"].takings == 2547);
 }
 
 TEST_CASE_METHOD(Accountant, "a refund that is taken back leaves the rows that it has by then",
