@@ -36,7 +36,8 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
     const Entry& cause = split_ ? split_->whole : made;
     const std::int64_t for_copies =
         by_purposes() ? refund_for_copies(before, after, cause, returned_, catalog_.rules_level()) : 0;
-    const std::int64_t taken_back = made.type == entry_type::refund_undone ? booking.original : 0;
+    const std::int64_t taken_back =
+        made.type == entry_type::refund_undone ? not_due_again(order_, made.refund_id) : 0;
     after.unsent = unsent_after(before, after, for_copies - taken_back);
     booking.unsent = after.unsent - order_.unsent;
     if (catalog_.rules_level() >= 13 && after.refunds.size() > order_.refunds.size())

@@ -86,6 +86,11 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
 /// The purposes of `after`, in which the newest refunds name the lines whose owed returns they have paid.
 Purposes with_owed_returns_paid(const OrderView& before, const OrderView& after);
 
+// ---- undone_refunds.cpp ----
+
+/// The part of the refund `id` for which no failed refund becomes due again when it is taken back.
+std::int64_t not_due_again(const OrderView& order, const std::string& id);
+
 // ---- methods.cpp ----
 
 /// A refund may not record it.

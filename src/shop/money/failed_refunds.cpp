@@ -40,6 +40,13 @@ Uses unsent_uses(const OrderView& order, const Purposes& purposes) {
 
 void note_repetition(const OrderView& before, const Entry& entry, OrderView& after) {
     const std::int64_t amount = before.unsent - after.unsent;
+    if (entry.type == entry_type::refund_undone && !after.refunds.empty()) {
+        // What does not become due again, later goodwill repeats from now on.
+        Uses& repeats = after.refunds.back().repeats;
+        for (const Refund& gone : before.refunds)
+            if (gone.id == entry.refund_id && !gone.repeats.empty())
+                repeats = plus(part_of(sum_of(gone.repeats) + amount, gone.repeats), repeats);
+    }
     if (amount <= 0 || entry.undone || after.refunds.empty() || !before.by_totals) return;
     const Purposes purposes = purposes_of(before);
     const Uses unsent = unsent_uses(before, purposes);

@@ -176,8 +176,8 @@ Charges amounts_on(const OrderView& order, Basis basis) {
     if (basis == Basis::charged || (basis == Basis::supplied && order.status == order_status::completed))
         return charges_of(order);
     const std::int64_t money = order.refundable();
-    const Charges held =
-        plus(order.charges, part_of(money - sum_of(order.charges), plus(order.owed, order.unfunded, -1)));
+    const std::int64_t for_returns = order.is_cancelled() ? 0 : money - sum_of(order.charges);
+    const Charges held = plus(order.charges, part_of(for_returns, plus(order.owed, order.unfunded, -1)));
     const std::int64_t charged = sum_of(held);
     if (!order.has_account()) return prices_after(order, sum_of(ordered_prices(order)) - money);
     // A dispute may take money that was refunded already. Its tax has come back then.

@@ -56,6 +56,13 @@ void free_goodwill(Purposes& purposes, std::int64_t most);
 void pay_with_earlier_refunds(Purposes& purposes, const OrderView& before, const OrderView& after,
                               std::int64_t goodwill);
 
+// ---- undone_refunds.cpp ----
+
+/// Gives the debts that the refund `id` has repaid to the goodwill of later refunds.
+void hand_on_debts(Purposes& purposes, const OrderView& before, const std::string& id);
+/// False for a refund from below level 13.
+bool has_only_repaid_debts(const OrderView& order, const Purposes& purposes, const std::string& id);
+
 // ---- failed_refunds.cpp ----
 
 /// The uses of refunded money: an amount for the returned copies of each charge, then one for a debt, and

@@ -332,7 +332,8 @@ TEST_CASE_METHOD(Accountant, "the first method of a refund repays the debt", "[a
     pay(500, "cash");
     const bool undoes_cash = GENERATE(false, true);
     undo_refund(refund(700).text(undoes_cash ? "/refunds/0/id" : "/refunds/1/id"));
-    shows(undoes_cash ? R"({"balance": -500})" : R"({"balance": 0})");
+    // The other 200 then repay a part of it.
+    shows(undoes_cash ? R"({"balance": -300})" : R"({"balance": 0})");
 }
 
 TEST_CASE_METHOD(Accountant, "the first method of a return's refund repays an overpayment",
@@ -372,8 +373,8 @@ TEST_CASE_METHOD(Accountant, "each method of a refund keeps its purpose beside a
     owe(2);
     const std::int64_t goodwill = GENERATE(0, 300);
     undo_refund(refund(1690 + goodwill).text("/refunds/0/id"));
-    shows(R"({"balance": -500, "flags": ["overpaid"]})");
-    has({1070, goodwill}, {1190, 1190}, {500, 0});
+    shows(filled(R"({"balance": $, "flags": ["overpaid"]})", goodwill - 500));
+    has({1070, 0}, {1190, 1190}, {500, goodwill});
 }
 
 TEST_CASE_METHOD(Accountant, "the first method of a refund pays an owed return before goodwill",
@@ -383,8 +384,70 @@ TEST_CASE_METHOD(Accountant, "the first method of a refund pays an owed return b
     pay(1190, "cash");
     owe(2);
     undo_refund(refund(1490).text("/refunds/0/id"));
-    shows(R"({"balance": -1190, "flags": ["refund_due"]})");
-    has({1070, 300}, {1190, 0});
+    shows(R"({"balance": -890, "flags": ["refund_due"]})");
+    has({1070, 0}, {1190, 300});
+}
+
+TEST_CASE_METHOD(Accountant, "the right refund may be entered before the wrong one is taken back",
+                 "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    const bool repeats = GENERATE(false, true);
+    if (repeats) {
+        take_back(2, 1190);
+        fail(0);
+    } else {
+        owe(2);
+    }
+    const char* const first = repeats ? "/refunds/1/id" : "/refunds/0/id";
+    const std::string wrong = refund_by_bank(GENERATE(119, 1000)).text(first);
+    post("returns", R"({"lines": [], "refund": 1190, "method": "cash"})").expect(201);
+    undo_refund(wrong);
+    const std::string right = shows(R"({"balance": 0})").text(first);
+    has({1070, 0}, {1190, 1190});
+    shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=method")
+        .expect(200, R"({"rows": [{"method": "cash", "tax": -190}, {"method": "stripe", "tax": 260}]})");
+    undo_refund(right);
+    shows(filled(R"({"balance": -1190, "flags": [$]})", repeats ? "refund_failed" : "refund_due"));
+    has({1070, 0}, {1190, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "earlier goodwill stays when a refund is taken back", "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    refund(226);
+    pay(500);
+    undo_refund(refund(500).text("/refunds/1/id"));
+    shows(R"({"balance": -500})");
+}
+
+TEST_CASE_METHOD(Accountant, "kept money still pays a higher tax after a refund is taken back",
+                 "[api][refunds]") {
+    shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+    shop.settle();
+    place(book_and_map);
+    pay(2561);
+    post("shipment").expect(200);
+    take_back(1, 0);
+    post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200);
+    owe(2);
+    const std::string id = refund(300).text("/refunds/0/id");
+    if (GENERATE(false, true))
+        undo_refund(id);
+    else
+        post("undo").expect(200);
+    shows(R"({"balance": -1416})");
+    CHECK(rows("tax") == Rows{{"19", {2561, 0}}});
+}
+
+TEST_CASE_METHOD(Accountant, "a cancellation takes the tax from an owed return, too", "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    owe(2);
+    post("cancellation", R"({"refund": "later"})").expect(200);
+    has({}, {}, {2260, 0});
+    post("undo").expect(200);
+    has({1070, 0}, {1190, 0});
 }
 
 TEST_CASE_METHOD(Accountant, "failed goodwill goes to the copy whose refund is owed", "[api][refunds]") {
