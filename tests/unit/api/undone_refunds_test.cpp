@@ -1,0 +1,130 @@
+/// \file
+/// The debts that return when the staff takes a refund back.
+#include "unit/api/accountant.hpp"
+
+namespace bookstore::api::undone_refunds_test {
+
+using namespace counter;
+
+TEST_CASE_METHOD(Accountant, "only a repetition that is taken back makes a failed refund due again",
+                 "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    const std::string earlier = refund_by_bank(100).text("/refunds/0/id");
+    refund(200);
+    fail(0);
+    const std::string repetition = refund_by_bank(250).text("/refunds/2/id");
+    undo_refund(GENERATE(false, true) ? earlier : refund_by_bank(700).text("/refunds/3/id"));
+    shows(R"({"balance": 0})");
+    undo_refund(repetition);
+    shows(R"({"balance": -200, "flags": ["refund_failed"]})");
+}
+
+TEST_CASE_METHOD(Accountant, "a part in cash is taken back after a failed refund", "[api][refunds]") {
+    by_card(book_and_map);
+    refund(200);
+    fail(0);
+    SECTION("it has repeated that refund, and repaid a part of an overpayment") {
+        pay(500, "cash");
+        undo_refund(refund(700).text("/refunds/1/id"));
+        shows(R"({"balance": -500, "flags": ["refund_failed"]})");
+        has({1070, 0}, {1190, 0}, {500, 200});
+    }
+    SECTION("it belongs to a cancellation after the repetition") {
+        refund(200);
+        pay(500, "cash");
+        undo_refund(post("cancellation").expect(200).text("/refunds/2/id"));
+        shows(R"({"balance": -500, "flags": ["refund_due"]})");
+    }
+}
+
+TEST_CASE_METHOD(Accountant, "each method of a refund has its share of all copies", "[api][refunds]") {
+    place(book_and_map);
+    pay(1130);
+    pay(1130, "cash");
+    post("shipment").expect(200);
+    undo_refund(post("returns", R"({"refund": 2260})").expect(201).text("/refunds/0/id"));
+    has({1070, 535}, {1190, 595});
+}
+
+TEST_CASE_METHOD(Accountant, "the first method of a refund repays the debt", "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    pay(500, "cash");
+    const bool undoes_cash = GENERATE(false, true);
+    undo_refund(refund(700).text(undoes_cash ? "/refunds/0/id" : "/refunds/1/id"));
+    // The other 200 then repay a part of it.
+    shows(undoes_cash ? R"({"balance": -300})" : R"({"balance": 0})");
+}
+
+TEST_CASE_METHOD(Accountant, "the first method of a return's refund repays an overpayment",
+                 "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    pay(500, "cash");
+    const Answer returned = take_back(2, 1690);
+    SECTION("the cash is taken back") {
+        undo_refund(returned.text("/refunds/0/id"));
+        shows(R"({"balance": -500, "flags": ["overpaid"]})");
+        has({1070, 0}, {1190, 1190}, {500, 0});
+    }
+    SECTION("the transfer is taken back") {
+        undo_refund(returned.text("/refunds/1/id"));
+        shows(R"({"balance": 0})");
+        has({1070, 0}, {1190, 0}, {500, 500});
+    }
+}
+
+TEST_CASE_METHOD(Accountant, "the right refund may be entered before the wrong one is taken back",
+                 "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    const bool repeats = GENERATE(false, true);
+    if (repeats) {
+        take_back(2, 1190);
+        fail(0);
+    } else {
+        owe(2);
+    }
+    const char* const first = repeats ? "/refunds/1/id" : "/refunds/0/id";
+    const std::string wrong = refund_by_bank(GENERATE(119, 1000)).text(first);
+    post("returns", R"({"lines": [], "refund": 1190, "method": "cash"})").expect(201);
+    undo_refund(wrong);
+    const std::string right = shows(R"({"balance": 0})").text(first);
+    has({1070, 0}, {1190, 1190});
+    shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=method")
+        .expect(200, R"({"rows": [{"method": "cash", "tax": -190}, {"method": "stripe", "tax": 260}]})");
+    undo_refund(right);
+    shows(filled(R"({"balance": -1190, "flags": [$]})", repeats ? "refund_failed" : "refund_due"));
+    has({1070, 0}, {1190, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "earlier goodwill stays when a refund is taken back", "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    refund(226);
+    pay(500);
+    undo_refund(refund(500).text("/refunds/1/id"));
+    shows(R"({"balance": -500})");
+}
+
+TEST_CASE_METHOD(Accountant, "kept money still pays a higher tax after a refund is taken back",
+                 "[api][refunds]") {
+    shop.staff.patch("/v1/settings", R"({"prices": "without-tax"})").expect(200);
+    shop.settle();
+    place(book_and_map);
+    pay(2561);
+    post("shipment").expect(200);
+    take_back(1, 0);
+    post("tax-class", R"({"item": 1, "tax_class": "goods"})").expect(200);
+    owe(2);
+    const std::string id = refund(300).text("/refunds/0/id");
+    if (GENERATE(false, true))
+        undo_refund(id);
+    else
+        post("undo").expect(200);
+    shows(R"({"balance": -1416})");
+    CHECK(rows("tax") == Rows{{"19", {2561, 0}}});
+}
+
+} // namespace bookstore::api::undone_refunds_test
