@@ -96,8 +96,11 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
         order.refunds.push_back(
             {.id = id, .amount = entry.refund, .lost = entry.booking && entry.booking->unexplained > 0});
         if (order.by_totals) order.refunds.back().method = method_of(order, entry);
-        order.refunds.back().gives_back = entry.booking && entry.booking->gives_back;
-        order.refunds.back().original = entry.booking ? entry.booking->original : 0;
+        if (entry.booking) {
+            order.refunds.back().gives_back = entry.booking->gives_back;
+            order.refunds.back().original = entry.booking->original;
+            order.refunds.back().spare = entry.booking->spare;
+        }
     }
     std::uint64_t sum = 0; // wraps around only for a damaged entry
     for (const Refund& refund : order.refunds)

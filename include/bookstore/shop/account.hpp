@@ -302,7 +302,7 @@ struct Booking {
     std::optional<Purposes> purposes = {}, former_purposes = {}; ///< if they change
     std::optional<bool> prepays = {};                            ///< OrderView::prepays, if it changes
     std::vector<std::int64_t> owed = {}, unfunded = {}; ///< added to those of OrderView; empty: they stay
-    std::int64_t original = 0;                          ///< see Refund
+    std::int64_t original = 0, spare = 0;               ///< see Refund
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -318,7 +318,8 @@ struct Booking {
             field("purposes", &B::purposes, optional_since(12)),
             field("former_purposes", &B::former_purposes, hidden_since(12)),
             field("prepays", &B::prepays, optional_since(12)), field("owed", &B::owed, debts),
-            field("unfunded", &B::unfunded, debts), field("original", &B::original, hidden_since(13)));
+            field("unfunded", &B::unfunded, debts), field("original", &B::original, hidden_since(13)),
+            field("spare", &B::spare, hidden_since(13)));
     }
     bool operator==(const Booking&) const = default;
 };

@@ -207,7 +207,9 @@ struct Refund {
     bool gives_back = false; ///< it returned a part payment of an unpaid order, and so lowers no charge
     std::string method = {}; ///< a money_method; only with OrderView::by_totals
     std::vector<std::int64_t> repeats = {}; ///< only in the copy for reports: see note_repetition()
-    std::int64_t original = 0;              ///< the part that repeats no failed refund; 0 below level 13
+    // For a refund that is taken back, from level 13.
+    std::int64_t original = 0; ///< the part that repeats no failed refund
+    std::int64_t spare = 0;    ///< the part of that which has paid neither its own copies nor a debt
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
                     field("failed", &Refund::failed, {.optional = true}),
@@ -216,7 +218,8 @@ struct Refund {
                     field("method", &Refund::method, optional_since(11)),
                     field("gives_back", &Refund::gives_back, hidden_since(11)),
                     field("repeats", &Refund::repeats, hidden_since(13)),
-                    field("original", &Refund::original, hidden_since(13)));
+                    field("original", &Refund::original, hidden_since(13)),
+                    field("spare", &Refund::spare, hidden_since(13)));
     }
     bool operator==(const Refund&) const = default;
 };

@@ -40,7 +40,8 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
         made.type == entry_type::refund_undone ? not_due_again(order_, made.refund_id) : 0;
     after.unsent = unsent_after(before, after, for_copies - taken_back);
     booking.unsent = after.unsent - order_.unsent;
-    if (catalog_.rules_level() >= 13 && after.refunds.size() > order_.refunds.size())
+    const bool notes_refund = catalog_.rules_level() >= 13 && after.refunds.size() > order_.refunds.size();
+    if (notes_refund)
         booking.original = after.refunds.back().original =
             std::clamp<std::int64_t>(made.refund + booking.unsent, 0, made.refund);
     if (!by_purposes()) {
@@ -50,6 +51,7 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
         after.derive();
         Purposes purposes = purposes_after(before, after, cause, returned_);
         if (split_) divide_among_methods(purposes, before, after);
+        if (notes_refund) booking.spare = std::min(spare_money(before, after, purposes), booking.original);
         booking.charges = change_to(charges_by_purposes(after, purposes));
         book_purposes(booking, purposes);
     }

@@ -107,8 +107,10 @@ CatalogOutcome OrderDecision::undo_refund(const std::string& id) {
 CatalogOutcome OrderDecision::remove_refund(const Refund& refund, std::string_view reason) {
     Entry made = refund_entry(entry_type::refund_undone, refund.id, refund.amount);
     made.reason = reason;
-    return commit(std::move(made),
-                  {.method = refund.method, .gives_back = refund.gives_back, .original = refund.original});
+    return commit(std::move(made), {.method = refund.method,
+                                    .gives_back = refund.gives_back,
+                                    .original = refund.original,
+                                    .spare = refund.spare});
 }
 
 Entry OrderDecision::refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const {

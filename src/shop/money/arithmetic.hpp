@@ -88,6 +88,8 @@ Purposes with_owed_returns_paid(const OrderView& before, const OrderView& after)
 
 // ---- undone_refunds.cpp ----
 
+/// Refund::spare of the new refunds of `after`, which has `purposes`.
+std::int64_t spare_money(const OrderView& before, const OrderView& after, const Purposes& purposes);
 /// The part of the refund `id` for which no failed refund becomes due again when it is taken back.
 std::int64_t not_due_again(const OrderView& order, const std::string& id);
 
@@ -97,9 +99,9 @@ std::int64_t not_due_again(const OrderView& order, const std::string& id);
 std::string method_of(const OrderView& order, const Refund& refund);
 /// Divides a refund among the methods by which the money came, beginning with the last payment.
 std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund);
-/// Divides the purposes of one refund among its methods, which `before` does not have yet. An overpayment
-/// goes back first, like the last payment. Then come the copies, of which each method has its share, and then
-/// the owed returns.
+/// Divides the purposes of one refund among its methods, which `before` does not have yet. Debts come first,
+/// as an overpayment came with the last payment. Each method then has its share of the copies. Owed returns
+/// follow the copies that the refund comes with.
 void divide_among_methods(Purposes& purposes, const OrderView& before, const OrderView& after);
 
 // ---- ledger.cpp ----

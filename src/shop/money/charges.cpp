@@ -314,7 +314,7 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     if (refund < 0) {
         if (!has_only_repaid_debts(before, purposes, entry.refund_id))
             purposes.kept_for_tax.clear(); // the refund may have caused that debt
-        hand_on_debts(purposes, before, entry.refund_id);
+        hand_on_purposes(purposes, before, entry.refund_id);
         release_refund(purposes, after, entry.refund_id, -refund);
         if (sum_of(charges_by_purposes(after, purposes)) > 0) purposes.waived_tax = 0;
     }

@@ -41,7 +41,7 @@ Uses unsent_uses(const OrderView& order, const Purposes& purposes) {
 void note_repetition(const OrderView& before, const Entry& entry, OrderView& after) {
     const std::int64_t amount = before.unsent - after.unsent;
     if (entry.type == entry_type::refund_undone && !after.refunds.empty()) {
-        // What does not become due again, later goodwill repeats from now on.
+        // A later refund now repeats the part that is not due again.
         Uses& repeats = after.refunds.back().repeats;
         for (const Refund& gone : before.refunds)
             if (gone.id == entry.refund_id && !gone.repeats.empty())

@@ -63,19 +63,22 @@ void divide_among_methods(Purposes& purposes, const OrderView& before, const Ord
     for (RefundPart& part : purposes.refunds)
         if (std::ranges::count(refunds, part.refund, &Refund::id) > 0)
             copies[charge_of(part, after)] += std::exchange(part.amount, 0);
+    drop_empty_parts(purposes);
     std::int64_t debt = std::exchange(copies.back(), 0);
-    const std::int64_t for_returns = sum_of(plus(before.owed, missing_funds(before), -1));
+    const bool has_own_copies = copies_left(after) < copies_left(before);
+    const std::int64_t for_returns =
+        has_own_copies ? sum_of(plus(before.owed, missing_funds(before), -1)) : 0;
     std::int64_t first = std::clamp<std::int64_t>(shop_debt(before) - before.unsent - for_returns, 0, debt);
     debt -= first;
     const auto fill = [&](const Refund& refund, std::int64_t amount) {
         const std::int64_t early = std::min(amount, first);
-        Charges share = part_of(amount - early, copies);
+        const Charges share = part_of(amount - early, copies);
         const std::int64_t late = std::min(amount - early - sum_of(share), debt);
         first -= early;
         debt -= late;
         copies = plus(std::move(copies), share, -1);
-        share.back() = early + late;
-        for (std::size_t i = 0; i < share.size(); ++i)
+        part_for(purposes, after, refund, after.lines.size()).amount += early + late;
+        for (std::size_t i = 0; i < after.lines.size(); ++i)
             part_for(purposes, after, refund, i).amount += share[i];
     };
     for (const Refund& refund : refunds)

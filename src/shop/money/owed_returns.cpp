@@ -12,11 +12,16 @@ void name_debts(Purposes& purposes, const OrderView& order, Charges amounts) {
     amounts.resize(order.lines.size());
     for (const Refund& refund : order.refunds | std::views::reverse) {
         if (sum_of(amounts) == 0) break;
-        RefundPart& debt = part_for(purposes, order, refund, order.lines.size());
-        const Charges share = part_of(debt.amount, amounts);
-        debt.amount -= sum_of(share);
+        const auto debt = std::ranges::find_if(purposes.refunds, [&](const RefundPart& part) {
+            return part.refund == refund.id && !names_line(part);
+        });
+        if (debt == purposes.refunds.end()) continue;
+        const Charges share = part_of(debt->amount, amounts);
+        debt->amount -= sum_of(share);
+        std::vector<RefundPart> named(share.size());
         for (std::size_t i = 0; i < share.size(); ++i)
-            if (share[i] > 0) part_for(purposes, order, refund, i, true).amount += share[i];
+            named[i] = {.refund = refund.id, .amount = share[i], .line = static_cast<std::int64_t>(i) + 1};
+        purposes.refunds.insert(debt, named.begin(), named.end()); // see hand_on_purposes()
         amounts = plus(std::move(amounts), share, -1);
     }
     drop_empty_parts(purposes);

@@ -58,8 +58,9 @@ void pay_with_earlier_refunds(Purposes& purposes, const OrderView& before, const
 
 // ---- undone_refunds.cpp ----
 
-/// Gives the debts that the refund `id` has repaid to the goodwill of later refunds.
-void hand_on_debts(Purposes& purposes, const OrderView& before, const std::string& id);
+/// Gives the purposes of the refund `id` to the spare money of later refunds. The last parts of a refund must
+/// be those of its spare money.
+void hand_on_purposes(Purposes& purposes, const OrderView& before, const std::string& id);
 /// False for a refund from below level 13.
 bool has_only_repaid_debts(const OrderView& order, const Purposes& purposes, const std::string& id);
 

@@ -1,5 +1,5 @@
-// A refund that the staff takes back. The goodwill of later refunds takes its place, as if it had never been
-// made. So it does not matter whether the staff enters the right refund before it removes the wrong one.
+// A refund that the staff takes back. The spare money of later refunds takes its place, as if it had never
+// been made. So the staff may enter the right refund before it removes the wrong one.
 
 #include <ranges>
 
@@ -8,12 +8,22 @@
 namespace bookstore::shop {
 namespace {
 
-/// The part that has no purpose, and repeats no failed refund. 0 for a refund from below level 13.
-std::int64_t goodwill_in(const Refund& refund, const Purposes& purposes) {
-    std::int64_t rest = refund.original;
-    for (const RefundPart& part : purposes.refunds)
-        rest -= part.refund == refund.id ? part.amount : 0;
-    return std::max<std::int64_t>(rest, 0);
+using Parts = std::vector<RefundPart>;
+
+/// Moves up to `most` from the `parts` of the refund `from` into new ones of the refund `to`, and returns
+/// that amount.
+std::int64_t move_parts(auto&& parts, const std::string& from, std::int64_t most, const std::string& to,
+                        Parts& moved) {
+    std::int64_t sum = 0;
+    for (RefundPart& part : parts) {
+        const std::int64_t amount = part.refund == from ? std::min(part.amount, most - sum) : 0;
+        if (amount <= 0) continue;
+        moved.push_back(
+            {.refund = to, .item = part.item, .amount = amount, .price = part.price, .line = part.line});
+        part.amount -= amount;
+        sum += amount;
+    }
+    return sum;
 }
 
 auto refunds_after(const std::string& id, const OrderView& order) {
@@ -23,35 +33,43 @@ auto refunds_after(const std::string& id, const OrderView& order) {
 
 } // namespace
 
+std::int64_t spare_money(const OrderView& before, const OrderView& after, const Purposes& purposes) {
+    const Purposes former = present_purposes(before);
+    return std::max<std::int64_t>(goodwill_of(after, purposes) - goodwill_of(before, former) +
+                                      sum_of(former.kept) - sum_of(purposes.kept),
+                                  0);
+}
+
 std::int64_t not_due_again(const OrderView& order, const std::string& id) {
     const auto own = std::ranges::find(order.refunds, id, &Refund::id);
     if (own == order.refunds.end()) return 0;
-    const Purposes purposes = purposes_of(order);
-    std::int64_t taken_over = -order.unsent; // repetitions whose place goodwill has taken before
+    std::int64_t taken_over = -order.unsent; // repetitions whose place spare money has taken before
     for (const Refund& refund : order.refunds)
         taken_over += (refund.failed ? refund.amount : 0) - (refund.amount - refund.original);
     std::int64_t later = 0;
     for (const Refund& refund : refunds_after(id, order))
-        later += refund.failed ? 0 : goodwill_in(refund, purposes);
-    const std::int64_t free =
-        later - std::clamp<std::int64_t>(taken_over, 0, later + goodwill_in(*own, purposes));
+        later += refund.failed ? 0 : refund.spare;
+    const std::int64_t free = later - std::clamp<std::int64_t>(taken_over, 0, later + own->spare);
     return std::min(own->original + free, own->amount);
 }
 
-void hand_on_debts(Purposes& purposes, const OrderView& before, const std::string& id) {
-    std::int64_t goodwill = goodwill_of(before, purposes);
+void hand_on_purposes(Purposes& purposes, const OrderView& before, const std::string& id) {
+    const auto is_debt = [](const RefundPart& part) { return part.item == ItemId{}; };
+    Parts& parts = purposes.refunds;
     for (const Refund& refund : refunds_after(id, before)) {
-        std::int64_t free = std::min(goodwill_in(refund, purposes), goodwill);
-        for (std::size_t i = 0; i < purposes.refunds.size() && free > 0; ++i) {
-            RefundPart moved = purposes.refunds[i];
-            if (moved.refund != id || moved.item != ItemId{}) continue;
-            moved.refund = refund.id;
-            moved.amount = std::min(moved.amount, free);
-            purposes.refunds[i].amount -= moved.amount;
-            free -= moved.amount;
-            goodwill -= moved.amount;
-            purposes.refunds.push_back(std::move(moved));
-        }
+        std::int64_t goodwill = refund.original;
+        for (const RefundPart& part : parts)
+            goodwill -= part.refund == refund.id ? part.amount : 0;
+        // Its spare money has got its purposes last. It keeps these only if some of it is left.
+        Parts former, taken;
+        std::int64_t spare = refund.spare;
+        move_parts(parts | std::views::reverse, refund.id, spare - std::max<std::int64_t>(goodwill, 0), id,
+                   former);
+        spare -= move_parts(parts | std::views::filter(is_debt), id, spare, refund.id, taken);
+        spare -= move_parts(parts, id, spare, refund.id, taken);
+        move_parts(former | std::views::reverse, id, spare, refund.id, taken);
+        std::ranges::move(former, std::back_inserter(parts));
+        std::ranges::move(taken, std::back_inserter(parts));
     }
 }
 

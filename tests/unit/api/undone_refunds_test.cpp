@@ -99,6 +99,91 @@ TEST_CASE_METHOD(Accountant, "the right refund may be entered before the wrong o
     has({1070, 0}, {1190, 0});
 }
 
+TEST_CASE_METHOD(Accountant, "a duplicate has paid for another copy when the first refund is taken back",
+                 "[api][refunds]") {
+    place(R"({"lines": [{"item": 1, "quantity": 3}, {"item": 2}]})");
+    pay(4400);
+    post("shipment").expect(200);
+    SECTION("that copy was exchanged") {
+        const bool exchanges_first = GENERATE(false, true);
+        if (exchanges_first) take_back(1, 0);
+        owe(2);
+        const std::string id = refund(1190).text("/refunds/0/id");
+        refund(1190);
+        if (!exchanges_first) take_back(1, 0);
+        undo_refund(id);
+        shows(R"({"balance": 0})");
+    }
+    SECTION("the refund of that copy is owed") {
+        const std::string id = take_back(2, 1190).text("/refunds/0/id");
+        refund(1190);
+        owe(1);
+        undo_refund(id);
+        shows(R"({"balance": -1070, "flags": ["refund_due"]})");
+    }
+    has({3210, 0}, {1190, 1190});
+}
+
+TEST_CASE_METHOD(Accountant, "the right refund has paid the rest of the debt, too", "[api][refunds]") {
+    place(book_and_map);
+    pay(2260);
+    post("shipment").expect(200);
+    SECTION("and an exchanged copy") {
+        take_back(1, 0);
+        owe(2);
+        const std::string id = refund(1070).text("/refunds/0/id");
+        refund(1190);
+        undo_refund(id);
+    }
+    SECTION("the wrong one came with a copy") {
+        pay(300);
+        const std::string id = take_back(2, 1280).text("/refunds/0/id");
+        refund(1190);
+        undo_refund(id);
+    }
+    SECTION("the wrong one went by two methods") {
+        pay(300, "cash");
+        const Answer wrong = take_back(2, 1190);
+        refund_by_bank(1070);
+        undo_refund(wrong.text("/refunds/0/id"));
+        undo_refund(wrong.text("/refunds/1/id"));
+    }
+    SECTION("the right one goes by two methods") {
+        take_back(1, 0);
+        owe(2);
+        pay(300, "cash");
+        const std::string id = refund_by_bank(1400).text("/refunds/0/id");
+        refund(1070);
+        undo_refund(id);
+        refund(420);
+    }
+    SECTION("after two wrong ones") {
+        if (GENERATE(false, true)) take_back(1, 0);
+        owe(2);
+        const std::string first = refund(1190).text("/refunds/0/id"),
+                          second = refund(100).text("/refunds/1/id");
+        refund(900);
+        undo_refund(first);
+        undo_refund(second);
+        refund(290);
+    }
+    shows(R"({"balance": 0})");
+    CHECK(rows("tax")["7"] == Money{1070, 0});
+}
+
+TEST_CASE_METHOD(Accountant, "a duplicate of a repetition has paid for another copy", "[api][refunds]") {
+    by_card(book_and_map);
+    post("shipment").expect(200);
+    take_back(1, 0);
+    take_back(2, 500);
+    fail(0);
+    const std::string id = refund_by_bank(500).text("/refunds/1/id");
+    refund_by_bank(500);
+    undo_refund(id);
+    shows(R"({"balance": 0})");
+    has({1070, 0}, {1190, 500});
+}
+
 TEST_CASE_METHOD(Accountant, "earlier goodwill stays when a refund is taken back", "[api][refunds]") {
     place(book_and_map);
     pay(2260);
