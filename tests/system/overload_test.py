@@ -175,7 +175,8 @@ class Searches(unittest.TestCase):
 class Pages(unittest.TestCase):
     def test_lists_are_refused_while_others_have_waited_too_long(self):
         """Each reader asks for its next list when it has got the last, and so finds all others in the queue."""
-        books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 1} for i in range(1, 3_001)]
+        authors = [f'Author {n}' for n in range(50)]    # a fast machine renders 900 plain lists before any has waited too long
+        books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 1, 'authors': authors} for i in range(1, 3_001)]
         with Shop(1, 1, books=books) as shop, contextlib.ExitStack() as opened:
             shop.start()
             address = http.split(shop.frontend().address)
