@@ -65,7 +65,7 @@ TEST_CASE("the types that each purchase and checkout copies do not grow", "[cost
     CHECK(sizeof(shop::Order) <= 96);
     CHECK(sizeof(roles::Purchase) <= 72);
     CHECK(sizeof(roles::PurchaseAnswer) <= 168);
-    CHECK(sizeof(shop::CatalogCommand) <= 2456);
+    CHECK(sizeof(shop::CatalogCommand) <= 2440);
     CHECK(sizeof(shop::CatalogOutcome) <= 816);
     CHECK(sizeof(shop::OrderCommand) <= 672);
     CHECK(sizeof(shop::Reserve) <= 1064);

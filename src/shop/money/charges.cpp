@@ -213,12 +213,17 @@ RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& r
                : purposes.refunds.emplace_back(RefundPart{.refund = refund.id, .item = item, .line = line});
 }
 
+std::int64_t earmarked(const Purposes& purposes, const Refund& refund) {
+    std::int64_t sum = 0;
+    for (const RefundPart& part : purposes.refunds)
+        sum += part.refund == refund.id ? part.amount : 0;
+    return sum;
+}
+
 void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int64_t amount, bool is_owed) {
     for (const Refund& refund : order.refunds | std::views::reverse) {
         if (amount <= 0) return;
-        std::int64_t free = refund.amount;
-        for (const RefundPart& part : purposes.refunds)
-            free -= part.refund == refund.id ? part.amount : 0;
+        const std::int64_t free = refund.amount - earmarked(purposes, refund);
         if (free <= 0) continue;
         part_for(purposes, order, refund, i, is_owed).amount += std::min(free, amount);
         amount -= free;
@@ -382,11 +387,9 @@ std::int64_t refund_for_copies(const OrderView& before, const OrderView& after, 
 }
 
 std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::int64_t unrelated) {
-    std::int64_t failed = 0;
-    for (const Refund& refund : after.refunds)
-        failed += refund.failed ? refund.amount : 0;
     const std::int64_t sent = after.refunded.value_or(0) - after.unexplained;
-    return std::max<std::int64_t>(std::min(granted_refunds(before) + unrelated - sent, failed), 0);
+    return std::max<std::int64_t>(std::min(granted_refunds(before) + unrelated - sent, failed_amount(after)),
+                                  0);
 }
 
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level) {

@@ -16,6 +16,13 @@ void add_use(Uses& uses, const RefundPart& part, const OrderView& order) {
 
 } // namespace
 
+std::int64_t failed_amount(const OrderView& order) {
+    std::int64_t sum = 0;
+    for (const Refund& refund : order.refunds)
+        sum += refund.failed ? refund.amount : 0;
+    return sum;
+}
+
 Uses uses_of(const Refund& refund, const OrderView& order, const Purposes& purposes) {
     Uses uses(order.charges.size() + 2);
     for (const RefundPart& part : purposes.refunds)

@@ -41,6 +41,8 @@ std::int64_t fraction(std::int64_t amount, std::int64_t part, std::int64_t whole
 /// present tax. `is_owed`: it is the debt for the line's copies, so they are never charged again.
 RefundPart& part_for(Purposes& purposes, const OrderView& order, const Refund& refund, std::size_t i,
                      bool is_owed = false);
+/// The part of `refund` that has a purpose.
+std::int64_t earmarked(const Purposes& purposes, const Refund& refund);
 /// Gives `amount` of the newest refunds a purpose: see part_for().
 void earmark(Purposes& purposes, const OrderView& order, std::size_t i, std::int64_t amount,
              bool is_owed = false);
@@ -66,6 +68,8 @@ bool has_only_repaid_debts(const OrderView& order, const Purposes& purposes, con
 
 // ---- failed_refunds.cpp ----
 
+/// The sum of the failed refunds, repeated or not.
+std::int64_t failed_amount(const OrderView& order);
 /// The uses of refunded money: an amount for the returned copies of each charge, then one for a debt, and
 /// last the goodwill.
 using Uses = Charges;

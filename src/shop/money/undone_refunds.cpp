@@ -43,9 +43,10 @@ std::int64_t spare_money(const OrderView& before, const OrderView& after, const 
 std::int64_t not_due_again(const OrderView& order, const std::string& id) {
     const auto own = std::ranges::find(order.refunds, id, &Refund::id);
     if (own == order.refunds.end()) return 0;
-    std::int64_t taken_over = -order.unsent; // repetitions whose place spare money has taken before
+    // Repetitions whose place spare money has taken before.
+    std::int64_t taken_over = failed_amount(order) - order.unsent;
     for (const Refund& refund : order.refunds)
-        taken_over += (refund.failed ? refund.amount : 0) - (refund.amount - refund.original);
+        taken_over -= refund.amount - refund.original;
     std::int64_t later = 0;
     for (const Refund& refund : refunds_after(id, order))
         later += refund.failed ? 0 : refund.spare;
@@ -57,14 +58,12 @@ void hand_on_purposes(Purposes& purposes, const OrderView& before, const std::st
     const auto is_debt = [](const RefundPart& part) { return part.item == ItemId{}; };
     Parts& parts = purposes.refunds;
     for (const Refund& refund : refunds_after(id, before)) {
-        std::int64_t goodwill = refund.original;
-        for (const RefundPart& part : parts)
-            goodwill -= part.refund == refund.id ? part.amount : 0;
+        const std::int64_t goodwill =
+            std::max<std::int64_t>(refund.original - earmarked(purposes, refund), 0);
         // Its spare money has got its purposes last. It keeps these only if some of it is left.
         Parts former, taken;
         std::int64_t spare = refund.spare;
-        move_parts(parts | std::views::reverse, refund.id, spare - std::max<std::int64_t>(goodwill, 0), id,
-                   former);
+        move_parts(parts | std::views::reverse, refund.id, spare - goodwill, id, former);
         spare -= move_parts(parts | std::views::filter(is_debt), id, spare, refund.id, taken);
         spare -= move_parts(parts, id, spare, refund.id, taken);
         move_parts(former | std::views::reverse, id, spare, refund.id, taken);
