@@ -60,7 +60,7 @@ struct ShopRow {
     bool invoices_by_year = false;
     EntryNumber packed_from{};
     ItemId conditions_from{};
-    bool level_12 = false, knows_awaited = false, level_13 = false;
+    bool level_12 = false, knows_awaited = false, level_13 = false, level_14 = false;
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -90,11 +90,12 @@ struct ShopRow {
             field("packed_from", &S::packed_from, counter),
             field("conditions_from", &S::conditions_from, item_rules),
             field("release_0_4", &S::level_12, flag), field("knows_awaited", &S::knows_awaited, flag),
-            field("level_13", &S::level_13, flag));
+            field("level_13", &S::level_13, flag), field("level_14", &S::level_14, flag));
     }
 
     std::uint64_t memory_max() const { return memory == 0 ? 1u << 30 : memory; }
     std::uint64_t rules_level() const {
+        if (level_14) return 14;
         if (level_13) return 13;
         return level_12 ? 12 : packed_from != EntryNumber{} ? 11 : 10;
     }

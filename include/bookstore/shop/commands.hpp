@@ -397,13 +397,14 @@ struct SwitchRules {
     /// A page of the open orders. With `level_12`, the outcome is Outdated until the last page has come.
     std::vector<AwaitedCopies> awaited = {};
     bool is_last_page = false;
-    bool level_13 = false;
+    bool level_13 = false, level_14 = false;
     static constexpr auto fields() {
         return list(field("plain_tariff", &SwitchRules::plain_tariff),
                     field(&SwitchRules::level_12, optional_since(12)),
                     field(&SwitchRules::awaited, optional_since(12)),
                     field(&SwitchRules::is_last_page, optional_since(12)),
-                    field(&SwitchRules::level_13, optional_since(13)));
+                    field(&SwitchRules::level_13, optional_since(13)),
+                    field(&SwitchRules::level_14, optional_since(14)));
     }
 
     bool operator==(const SwitchRules&) const = default;

@@ -134,6 +134,7 @@ awaitable<void> JournalCopier::set_rules(std::uint64_t level, bool catalog_waits
     if (level < shop::SwitchRules::feature_level || (!is_new && !recalls)) co_return;
     shop::SwitchRules change{shop::tariff_at_counter(context_.config.settings), level >= 12};
     change.level_13 = level >= 13;
+    change.level_14 = level >= 14;
     std::vector<shop::OrderNumber> orders;
     if (recalls)
         orders = replica_.state().open_orders(recalled_.value_or(shop::OrderNumber{}), recalled_at_once);

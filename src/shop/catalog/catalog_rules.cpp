@@ -139,6 +139,7 @@ CatalogOutcome decide(Catalog& catalog, const SwitchRules& command) {
         for (const WithdrawnBook& row : catalog.withdrawn_books.rows())
             if (row.staying == 0) catalog.withdrawn_books.put({row.id, row.import, WithdrawnBook::none});
     if (command.level_13) catalog.shop.level_13 = true;
+    if (command.level_14) catalog.shop.level_14 = true;
     for (const AwaitedCopies& first : command.awaited)
         recall_awaited(catalog.holdings, first);
     if (command.is_last_page) catalog.shop.knows_awaited = true;
