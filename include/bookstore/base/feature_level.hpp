@@ -34,4 +34,8 @@ namespace bookstore::base {
 /// Levels from 11 on also change rules for older commands. Those rules begin with shop::SwitchRules.
 inline constexpr std::uint64_t feature_level = 14;
 
+/// The lowest level at which a group serves: that of the previous release. Data of lower levels still opens,
+/// and its group rises to the floor as soon as a majority supports it.
+inline constexpr std::uint64_t feature_floor = 13;
+
 } // namespace bookstore::base
