@@ -1,23 +1,23 @@
 /** The frame of the back office: the menu, and the page that the address names. */
 import '../common/style.css';
 import './office.css';
-import './orders.css';
-import './settings.css';
+import './orders/orders.css';
+import './settings/settings.css';
 import '../common/translated';
 import {render} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import {Notice} from '../common/parts';
 import {route} from '../common/route';
 import {name} from '../common/settings';
-import {resume_actions} from './actions';
-import {resume_sale} from './counter_paying';
-import {resume_drafts} from './drafts';
+import {resume_actions} from './shared/actions';
+import {resume_sale} from './counter/counter_paying';
+import {resume_drafts} from './books/drafts';
 import {page_of, pages} from './pages';
-import {scan_lists} from './scans';
-import {is_personal, repeating, sign_out, token, useSignedIn} from './session';
-import {useShop} from './shop';
+import {scan_lists} from './scanning/scans';
+import {is_personal, repeating, sign_out, token, useSignedIn} from './shared/session';
+import {useShop} from './shared/shop';
 import {JoinPage, SignInPage} from './sign_in';
-import {t} from './texts';
+import {t} from './shared/texts';
 
 /** The bar at the bottom of a small screen has so many entries, and a button for the rest. */
 const bar_entries = 4;

@@ -2,17 +2,17 @@
 import {useEffect} from 'preact/hooks';
 import {Notice} from '../common/parts';
 import {signal} from '../common/signal';
-import {BooksPage} from './books';
-import {CounterPage} from './counter';
-import {Health} from './findings';
-import {Guide} from './guide';
-import {OrdersPage} from './orders';
-import {scan_lists} from './scans';
-import type {Shop} from './shop';
-import {StockPage} from './stock_page';
-import './supplier_order';
-import {load_rare_texts, t} from './texts';
-import {LockOutWarning, TodayPage} from './today';
+import {BooksPage} from './books/books';
+import {CounterPage} from './counter/counter';
+import {Health} from './today/findings';
+import {Guide} from './today/guide';
+import {OrdersPage} from './orders/orders';
+import {scan_lists} from './scanning/scans';
+import type {Shop} from './shared/shop';
+import {StockPage} from './stock/stock_page';
+import './stock/supplier_order';
+import {load_rare_texts, t} from './shared/texts';
+import {LockOutWarning, TodayPage} from './today/today';
 
 /** `shop` is undefined until it has loaded. `person` is the name of the person who has signed in. */
 interface Visit { query: URLSearchParams; shop?: Shop; is_owner: boolean; person?: string }

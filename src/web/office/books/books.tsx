@@ -1,0 +1,102 @@
+/** Lists of books: all, and those that a search finds. */
+import {ComponentChildren} from 'preact';
+import {useEffect, useState} from 'preact/hooks';
+import type {Book} from '../../common/api';
+import {read_list, useList} from '../../common/list';
+import {Notice} from '../../common/parts';
+import {go, link} from '../../common/route';
+import {price} from '../../common/settings';
+import {count_text, parse_isbn} from '../shared/numbers';
+import {BookName, Explained, HiddenCovers, More, PageHead} from '../shared/parts';
+import {staff_request} from '../shared/session';
+import {t} from '../shared/texts';
+
+const page_books = 50;
+const search_pause_ms = 150;
+const usual_stock_limit = 2;
+
+/** A look-up by ISBN finds unlisted books, too. It takes no other parameter. */
+function useBooks(filter: Record<string, string>) {
+    return useList<Book>('books', page_books, filter, async (path, options) => filter['isbn']
+        ? {items: (await staff_request<{books: Book[]}>(`v1/books?isbn=${filter['isbn']}`, options)).books, has_more: false}
+        : read_list('books', path, options, staff_request));
+}
+
+function BookTable({filter, empty}: {filter: Record<string, string>; empty: ComponentChildren}) {
+    const {list, show_more, refused, trouble} = useBooks(filter);
+    return (
+        <>
+            {trouble && <Notice kind="warn">{t.trouble}</Notice>}
+            <Explained problem={refused} />
+            <HiddenCovers covers={list?.items.map(book => book.cover) ?? []} />
+            {list?.corrected && <p class="remark soft" role="status">{t.corrected(list.corrected)}</p>}
+            {list?.items.length === 0 && <div class="empty">{empty}</div>}
+            {list && list.items.length > 0 && (
+                <table class="books">
+                    <thead>
+                        <tr><th>{t.book}</th><th class="wide">{t.fields.topic}</th><th class="amount">{t.fields.cost}</th><th class="amount">{t.fields.stock}</th></tr>
+                    </thead>
+                    <tbody>
+                        {list.items.map(book => (
+                            <tr key={book.id}>
+                                <td><BookName book={book} /></td>
+                                <td class="wide soft">{book.topic}</td>
+                                <td class="amount">{price(book.cost)}</td>
+                                <td class="amount">
+                                    {book.untracked ? <span class="plain">–</span>
+                                        : <span class={book.stock === 0 ? 'pill bad' : book.stock <= usual_stock_limit ? 'pill warn' : 'plain'}>{count_text(book.stock)}</span>}
+                                    {book.waiting ? <p class="soft small wide">{t.waiting.awaited(count_text(book.waiting))}</p> : null}
+                                </td>
+                            </tr>
+                        ))}
+                    </tbody>
+                </table>
+            )}
+            <More shown={list?.has_more} more={show_more} />
+        </>
+    );
+}
+
+const list_link = (words: string, unlisted: boolean) => words || unlisted ? link({...words && {q: words}, ...unlisted && {unlisted: ''}}) : '?books';
+
+function Search({words, unlisted}: {words: string; unlisted: boolean}) {
+    const [typed, setTyped] = useState(words);
+    useEffect(() => setTyped(now => now.trim() === words ? now : words), [words]);
+    useEffect(() => {
+        if (typed.trim() === words) return;
+        const timer = setTimeout(() => go(list_link(typed.trim(), unlisted), {replace: true}), search_pause_ms);
+        return () => clearTimeout(timer);
+    }, [typed]);
+    // Enter selects the text, so that the next scan replaces it.
+    return (
+        <form role="search" onSubmit={event => { event.preventDefault(); event.currentTarget.querySelector('input')!.select(); }}>
+            <input class="field" type="search" data-scanner maxLength={100} aria-label={t.search} placeholder={t.search} value={typed}
+                onInput={event => setTyped(event.currentTarget.value)} />
+        </form>
+    );
+}
+
+export function BooksPage({words, unlisted}: {words: string; unlisted: boolean}) {
+    const isbn = parse_isbn(words);
+    const order: Record<string, string> = words ? {q: words, sort: 'relevance'} : {sort: 'title'};
+    const empty = isbn ? <><p>{t.unknown_isbn}</p><a class="button" href={link({new: '', isbn})}>{t.add_this}</a></>
+        : <p>{words ? t.nothing_found : unlisted ? t.none_unlisted : t.no_books}</p>;
+    return (
+        <>
+            <PageHead title={t.books}>
+                <a class="button" href="?upload">{t.upload}</a>
+                <a class="button main" href="?new">{t.add_book}</a>
+            </PageHead>
+            <section class="card">
+                <div class="tools">
+                    <Search words={words} unlisted={unlisted} />
+                    <div class="tabs">
+                        <a href={list_link(words, false)} aria-current={!unlisted}>{t.listed}</a>
+                        <a href={list_link(words, true)} aria-current={unlisted}>{t.not_online}</a>
+                    </div>
+                </div>
+                <BookTable filter={isbn ? {isbn} : {...order, ...unlisted && {listed: 'false'}}} empty={empty} />
+            </section>
+        </>
+    );
+}

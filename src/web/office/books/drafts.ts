@@ -1,0 +1,151 @@
+/** Changes to one book. Typed texts and a change without an answer stay in the browser, also when the tab is closed. */
+import type {Book, Problem} from '../../common/api';
+import {signal, stored} from '../../common/signal';
+import {FieldName, Texts, field_names, parse_field, text_of} from '../shared/fields';
+import {parse_copies} from '../shared/numbers';
+import {Change, Key, make, new_key, persist, staff_request} from '../shared/session';
+import {t} from '../shared/texts';
+import {Served, orders_could_help, remember_put_aside, stock_change} from '../shared/waiting';
+
+/** The id of a book, or 'new'. */
+export type DraftId = number | 'new';
+type Action = 'save' | 'list' | 'stock' | 'give_up';
+
+export interface Draft {
+    typed: Texts;  ///< only the fields that were touched
+    base?: Book;   ///< the book that the typed texts correct
+    copies?: string;
+    reason?: string;
+    key?: Key;
+    sent?: Change & {action: Action}; ///< has no answer yet; the form is locked meanwhile
+}
+
+/** The result of the latest action. */
+export interface Report {
+    action?: Action;
+    book?: Book;
+    done?: boolean;
+    problem?: Problem;
+    invalid?: Texts & {copies?: string};
+    asks?: boolean; ///< whether open orders should give up the copies that the stock lacks
+    conflicts?: FieldName[]; ///< somebody else has changed these fields, too
+}
+
+/** Every sale changes the version of a book. A correction is sent again so often while its own fields are untouched. */
+const versions_max = 5;
+
+const drafts = stored<Record<string, Draft>>('office-drafts', {}, (value): value is Record<string, Draft> => value instanceof Object);
+const reports = signal<Record<string, Report>>({});
+
+const draft_of = (id: DraftId) => drafts.value[id] ?? {typed: {}};
+export const useDraft = (id: DraftId) => ({draft: drafts.use()[id] ?? {typed: {}}, report: reports.use()[id] ?? {}});
+
+export function change_draft(id: DraftId, change: Partial<Draft>) {
+    const {[id]: before = {typed: {}}, ...others} = drafts.value;
+    const draft = {...before, ...change};
+    const is_empty = Object.keys(draft.typed).length === 0 && !draft.copies && !draft.reason && !draft.key;
+    drafts.value = is_empty ? others : {...others, [id]: draft};
+}
+
+export function set_report(id: DraftId, report: Report) {
+    reports.value = {...reports.value, [id]: {book: reports.value[id]?.book, ...report}};
+}
+
+export function type_into(id: DraftId, book: Book | undefined, name: FieldName, text: string) {
+    const {typed, base = book} = draft_of(id);
+    const next = {typed: {...typed, [name]: text}, base};
+    change_draft(id, edited_fields(next).length > 0 ? next : {typed: {}, base: undefined});
+    if (reports.value[id]?.done) set_report(id, {});
+}
+
+export function discard(id: DraftId) {
+    change_draft(id, {typed: {}, base: undefined});
+    set_report(id, {});
+}
+
+/** The texts that were typed for another ISBN do not belong to this one. */
+export function begin_with_isbn(isbn: string) {
+    if ((draft_of('new').typed.isbn || isbn) !== isbn) discard('new');
+    type_into('new', undefined, 'isbn', isbn);
+}
+
+export const edited_fields = ({typed, base}: Draft) => field_names.filter(name => name in typed && typed[name] !== text_of(base, name));
+
+/** Adds the new book, or sends the fields that were edited. */
+export function save(id: DraftId) {
+    const draft = draft_of(id);
+    const body: Record<string, unknown> = id === 'new' ? {stock: 0} : {};
+    const invalid: Texts = {};
+    for (const name of id === 'new' ? field_names : edited_fields(draft)) {
+        const {value, problem} = parse_field(name, draft.typed[name] ?? '');
+        if (problem) invalid[name] = problem;
+        else if (value !== null || id !== 'new') body[name] = value;
+    }
+    if (Object.keys(invalid).length > 0) return set_report(id, {action: 'save', invalid});
+    const may_lack_level = ['supplier', 'minimum', 'counter_only', 'untracked'].some(name => name in body);
+    if (id === 'new') send(id, 'save', {method: 'POST', path: 'v1/books', body, may_lack_level});
+    else if (Object.keys(body).length > 0) send(id, 'save', {method: 'PATCH', path: `v1/books/${id}`, body, version: draft.base!.version, may_lack_level});
+}
+
+export function set_listed(id: number, listed: boolean) {
+    send(id, 'list', {method: 'PATCH', path: `v1/books/${id}`, body: {listed}});
+}
+
+/** Takes the book out of all orders that wait for it. */
+export function give_up(id: number) {
+    send(id, 'give_up', {method: 'PATCH', path: `v1/books/${id}`, body: {arrives: 'never'}});
+}
+
+export function change_stock(id: number, sign: 1 | -1, takes = false) {
+    const {copies = '', reason = ''} = draft_of(id);
+    const count = parse_copies(copies);
+    if (!count) return set_report(id, {action: 'stock', invalid: {copies: copies.trim() ? t.bad_copies(copies.trim()) : t.required}});
+    send(id, 'stock', stock_change({reason: reason.trim(), changes: [{item: id, delta: sign * count}]}, takes));
+}
+
+function send(id: DraftId, action: Action, change: Change) {
+    const {sent, key} = draft_of(id);
+    if (sent) return;
+    change_draft(id, {sent: {...change, action}, key: key ?? new_key()});
+    set_report(id, {action});
+    void finish(id, key !== undefined);
+}
+
+/** The keys of the changes that this tab is sending. */
+const followed = new Set<string>();
+
+/** Continues the changes that had no answer before a reload, or in another tab, which may be closed by now. */
+export function resume_drafts() {
+    for (const [id, {sent, key}] of Object.entries(drafts.value)) if (sent && !followed.has(key!.key)) void finish(id === 'new' ? id : Number(id), true);
+}
+document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_drafts(); });
+
+const read_book = (id: DraftId) => persist(() => staff_request<Book>(`v1/books/${id}`)).catch(() => undefined);
+
+async function finish(id: DraftId, sent_before: boolean, versions = 1): Promise<void> {
+    const draft = draft_of(id), sent = draft.sent!, {action} = sent, {key} = draft.key!;
+    followed.add(key);
+    const outcome = await make<Book & Served & {books: Book[]}>(sent, draft.key!, action === 'stock' ? 'books' : 'version', sent_before);
+    const book = id !== 'new' ? await read_book(id) : outcome.problem ? undefined : outcome.answer;
+    followed.delete(key);
+    // Another tab has had the answer, so the draft may be a later one.
+    if (draft_of(id).key?.key !== key) return set_report(id, {action, book, done: !outcome.problem, problem: outcome.problem?.status === 412 ? undefined : outcome.problem});
+    const ended = {sent: undefined, key: outcome.problem && outcome.open_key};
+    if (!outcome.problem) {
+        remember_put_aside(outcome.answer, key);
+        change_draft(id, {...ended, ...action === 'save' && {typed: {}, base: undefined}, ...action === 'stock' && {copies: '', reason: ''}});
+        return set_report(id, {action, book, done: true});
+    }
+    if (outcome.problem.status !== 412 || !book) {
+        change_draft(id, ended);
+        return set_report(id, {action, book, problem: outcome.problem, asks: orders_could_help(sent, outcome.problem)});
+    }
+    const edited = edited_fields(draft);
+    const conflicts = edited.filter(name => ![text_of(draft.base, name), draft.typed[name]].includes(text_of(book, name)));
+    if (conflicts.length === 0 && versions < versions_max) {
+        change_draft(id, {sent: {...sent, version: book.version}, key: new_key()});
+        return finish(id, false, versions + 1);
+    }
+    change_draft(id, {...ended, base: book, typed: Object.fromEntries(edited.map(name => [name, draft.typed[name]]))});
+    set_report(id, {action, book, conflicts});
+}

@@ -1,0 +1,217 @@
+/** The end of a sale at the counter: its total, its tenders, and the one request that makes it. */
+import type {ComponentProps} from 'preact';
+import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
+import type {Order} from '../../common/api';
+import {added_tax} from '../../common/order';
+import {Notice} from '../../common/parts';
+import {link} from '../../common/route';
+import {price, rate_text} from '../../common/settings';
+import {signal, stored} from '../../common/signal';
+import {ended} from '../shared/actions';
+import {parse_price, price_text, split_scan} from '../shared/numbers';
+import {OrderProblem, method_label, sum} from '../shared/order_parts';
+import {Field, focus_scanner} from '../shared/parts';
+import {Line, Tender, book_of, scan_lists} from '../scanning/scans';
+import {Key, Outcome, make, new_key} from '../shared/session';
+import {t} from '../shared/texts';
+
+const words = t.counter;
+export const list = scan_lists.counter;
+/** The shop's limit for one sale. */
+const tenders_max = 20;
+const method_keys: Record<string, string> = {cash: 'F8', card: 'F9', voucher: 'F10'};
+
+/** The answer to a dry run. */
+export type PricedSale = Pick<Order, 'lines' | 'tax' | 'total'>;
+
+export const set_form = (name: string, text: string) => list.change({form: {...list.state.value.form, [name]: text}});
+
+/** False if the page has no such element. */
+export function focus_field(selector: string) {
+    const field = document.querySelector<HTMLElement>(selector);
+    field?.focus();
+    if (field instanceof HTMLInputElement) field.select();
+    return field !== null;
+}
+
+/** Enter calls `done`, unless it ends a scan: a barcode is no price, and must not finish a sale. With `any_digits`, only an ISBN is a scan. */
+export function CounterField({done = focus_scanner, any_digits, ...field}: ComponentProps<typeof Field> & {done?: () => void; any_digits?: boolean}) {
+    const follow_enter = (event: KeyboardEvent) => {
+        const {value} = event.currentTarget as HTMLInputElement;
+        if (event.key !== 'Enter' || event.isComposing || split_scan(value).isbn) return; // the list takes an ISBN out of any field
+        event.preventDefault(); // the key would go on to the element that gets the focus
+        const [, rest = '', code] = /^(.*?)(\d{8,})$/.exec(value) ?? [];
+        if (!code || any_digits) return done();
+        field.change(rest);
+        list.scan(code);
+        focus_scanner();
+    };
+    return <Field {...field} onKeyDown={follow_enter} />;
+}
+
+/** Reads "10%" or "1.50". An amount may be at most `most`. */
+export function parse_discount(typed = '', most = Infinity): {discount?: {percent: string} | {amount: number}; problem?: string} {
+    const percent = /^(\d{1,3}(?:[.,]\d{1,3})?)\s*%$/.exec(typed.trim())?.[1]?.replace(',', '.'), amount = parse_price(typed);
+    if (typed.trim() === '') return {};
+    if (Number(percent) > 100 || (amount ?? 0) > most) return {problem: t.orders.problems['discount-above-price']};
+    return percent ? {discount: {percent}} : amount !== undefined ? {discount: {amount}} : {problem: words.bad_discount(price_text(150))};
+}
+
+/** The browser stores it before the first attempt, so that a reload repeats it with the same key. */
+interface Sale { body: object; key: Key }
+
+const pending = stored<Sale | null>('office-sale', null, (value): value is Sale => value instanceof Object && 'body' in value);
+let is_sending = false;
+const latest = signal<Outcome<Order> | null>(null);
+
+async function finish(sale: Sale, sent_before: boolean) {
+    pending.value = sale;
+    latest.value = null;
+    is_sending = true;
+    const outcome = await make<Order>({method: 'POST', path: 'v1/sales', body: sale.body}, sale.key, 'order', sent_before);
+    is_sending = false;
+    if (pending.value?.key.key === sale.key.key) pending.value = null;
+    const {sent, key, parked = []} = list.state.value;
+    if (sent && key?.key === sale.key.key) { // else the sale is another tab's
+        const refused = outcome.problem && {lines: sent.lines, form: sent.form, tenders: sent.tenders, key: outcome.open_key};
+        list.change({sent: undefined, key: undefined, ...refused && list.lines.length > 0 ? {parked: [...parked, refused]} : refused});
+    }
+    latest.value = outcome;
+    ++ended.value;
+}
+
+/** Continues a sale that had no answer before a reload, or in another tab, which may be closed by now. */
+export function resume_sale() {
+    const {sent, key} = list.state.value, sale = pending.value ?? (sent?.body && key && {body: sent.body, key});
+    if (sale && !is_sending) void finish(sale, true);
+}
+document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_sale(); });
+
+function send(body: object) {
+    const {lines, form, tenders, key: open_key} = list.state.value, key = open_key ?? new_key();
+    list.change({lines: [], form: undefined, tenders: undefined, sent: {lines, note: '', form, tenders, body}, key}); // further scans belong to the next customer
+    void finish({body, key}, open_key !== undefined);
+}
+
+/** A sale that is refused after the next customer's first scan waits here. The button exchanges it for the one in the list. */
+export function ParkedSale() {
+    const [first, ...others] = list.state.use().parked ?? [];
+    if (!first) return null;
+    const exchange = () => {
+        const {lines, form, tenders, key, sent} = list.state.value;
+        if (sent) return; // its answer needs the key
+        list.change({lines: first.lines, form: first.form, tenders: first.tenders, key: first.key, parked: lines.length > 0 ? [...others, {lines, form, tenders, key}] : others});
+        list.resume();
+        focus_scanner();
+    };
+    return (
+        <Notice kind="warn">
+            <p>{words.parked(first.lines.map(line => book_of(line)?.title ?? line.code).join(', '))}</p>
+            <button type="button" class="button" onClick={exchange}>{words.show_parked}</button>
+        </Notice>
+    );
+}
+
+/** The latest sale. `has_next`: the list has the next customer's books. `is_priced`: the stock has them. */
+export function Receipt({has_next, is_priced}: {has_next: boolean; is_priced: boolean}) {
+    const outcome = latest.use(), is_sent = pending.use() !== null;
+    useEffect(() => () => { if (!latest.value?.problem) latest.value = null; }, []);
+    if (is_sent) return <Notice kind="info">{t.saving} {has_next && words.not_sold}</Notice>;
+    if (!outcome || outcome.problem) return is_priced && outcome?.problem.short ? null : <OrderProblem problem={outcome?.problem} />;
+    const {order, total, change, payments = []} = outcome.answer, methods = [...new Set(payments.map(({method = ''}) => method_label(method)))];
+    return (
+        <Notice kind="info">
+            {change !== undefined && <p class="figure number">{words.change(price(change))}</p>}
+            <p>{words.sold(price(total), methods.join(', ') || '–')} <a href={link({order})}>{t.orders.order(order)}</a></p>
+            <div class="buttons">
+                <a class="button" href={link({order, print: 'receipt', from: 'counter'})}>{t.papers.receipt}</a>
+                <a class="button quiet" href={link({order, action: 'undo'})}>{t.orders.undoing.sale.button}</a>
+            </div>
+            {has_next && <p><strong>{words.not_sold}</strong></p>}
+        </Notice>
+    );
+}
+
+function Total({priced, is_empty}: {priced?: PricedSale; is_empty: boolean}) {
+    const {bill} = t.orders, added = priced && added_tax(priced, bill.added_tax);
+    const saved = sum(priced?.lines.map(({cost, list_cost = cost, quantity}) => Math.max(list_cost - cost, 0) * quantity) ?? []);
+    return (
+        <>
+            <p class="soft">{bill.total}</p>
+            <p class="figure number">{is_empty || priced ? price(priced?.total ?? 0) : '–'}</p>
+            {added && <p class="soft small">{price(priced.total - added.amount)} + {added.label} {price(added.amount)}</p>}
+            {!added && priced?.tax?.map(({rate, amount}) => amount > 0 && <p key={rate} class="soft small">{bill.tax(rate_text(rate))}: {price(amount)}</p>)}
+            {saved > 0 && <p class="soft small">{words.saved(price(saved))}</p>}
+        </>
+    );
+}
+
+/** `is_ready`: `priced` is the price of `scanned`, and no line has a question. `offered` are the shop's methods. */
+interface PayingProps { sale: object; scanned: Line[]; priced?: PricedSale; is_ready: boolean; has_question: boolean; offered?: string[] }
+
+/** An amount below the rest becomes one of several tenders. Without an amount, another method pays the rest. */
+export function Paying({sale, scanned, priced, is_ready, has_question, offered = ['cash', 'card']}: PayingProps) {
+    const {form = {}, tenders = []} = list.state.use(), [was_early, setEarly] = useState(false), [refusal, setRefusal] = useState<string>();
+    const usual = Object.keys(method_keys).filter(method => offered.includes(method)), methods = usual.some(method => method !== 'voucher') ? usual : ['bank', ...usual];
+    const typed = form['received']?.trim(), received = typed ? parse_price(typed) : undefined, is_unreadable = Boolean(typed) && received === undefined;
+    const due = priced && priced.total - sum(tenders.map(({amount}) => amount)), is_overpaid = due !== undefined && due < 0;
+    const can_pay = pending.use() === null && is_ready && !is_overpaid && !is_unreadable;
+    useEffect(() => setEarly(false), [scanned.length === 0]);
+    useEffect(() => setRefusal(undefined), [typed, due]);
+    const pay = (method: string) => {
+        const drawn = list.state.value;
+        focus_scanner(); // commits a number of copies that is still being typed
+        const is_current = list.lines === scanned && drawn.form?.['discount'] === form['discount'] && drawn.form?.['received'] === form['received'];
+        if (!can_pay || pending.value || drawn.sent || !is_current || (drawn.tenders?.length ?? 0) !== tenders.length) return setEarly(true);
+        setEarly(false);
+        if (received === undefined && due! > 0 && tenders.at(-1)?.method === method) { // its key may have been pressed twice
+            setRefusal(t.required);
+            return void focus_field('[name=received]');
+        }
+        if (received !== undefined && received < due!) {
+            if (received === 0 || tenders.length + 1 >= tenders_max) return setRefusal(words.pay_the_rest);
+            list.change({tenders: [...tenders, {method, amount: received}], form: {...form, received: ''}});
+            return void focus_field('[name=received]');
+        }
+        if (received !== undefined && received > due! && method !== 'cash') return setRefusal(words.only_cash(price(due!)));
+        const tendered = method === 'cash' && received !== undefined ? received + sum(tenders.map(one => one.method === 'cash' ? one.amount : 0)) : undefined;
+        send({...sale, payments: [...tenders, {method}], tendered, expected_total: priced!.total});
+    };
+    useLayoutEffect(() => {
+        const listener = (event: KeyboardEvent) => {
+            const method = methods.find(one => method_keys[one] === event.key);
+            if (method) event.preventDefault();
+            if (method && !event.repeat) pay(method);
+        };
+        addEventListener('keydown', listener);
+        return () => removeEventListener('keydown', listener);
+    });
+    const tender = (one: Tender, at: number) => (
+        <li key={at}>
+            <span>{method_label(one.method)}</span><span class="number">{price(one.amount)}</span>
+            <button type="button" class="remove" aria-label={`${t.remove}: ${method_label(one.method)}`} onClick={() => list.change({tenders: tenders.filter(other => other !== one)})}>×</button>
+        </li>
+    );
+    return (
+        <section class="card padded summary">
+            <div role="status">
+                <Total priced={priced} is_empty={scanned.length === 0} />
+                {has_question && <p class="small invalid">{words.open_lines}</p>}
+                {was_early && can_pay && <p class="small invalid">{words.too_early}</p>}
+            </div>
+            <CounterField name="discount" label={words.sale_discount} value={form['discount'] ?? ''} hint={words.discount_hint(price_text(150))}
+                problem={parse_discount(form['discount']).problem} change={text => set_form('discount', text)} />
+            <CounterField name="received" label={words.received} value={form['received'] ?? ''} inputMode="decimal" hint={words.received_hint}
+                problem={is_unreadable ? t.bad_price(typed!, price_text(1250)) : refusal} change={text => set_form('received', text)}
+                done={() => typed && methods.includes('cash') ? pay('cash') : focus_scanner()} />
+            {tenders.length > 0 && <ul class="tenders">{tenders.map(tender)}</ul>}
+            {tenders.length > 0 && due !== undefined && <p class={is_overpaid ? 'due invalid' : 'due'} role="status">{is_overpaid ? words.overpaid : words.due(price(due))}</p>}
+            {received !== undefined && due !== undefined && received > due && !is_overpaid && <p class="due">{words.change(price(received - due))}</p>}
+            {methods.map(method => (
+                <button key={method} type="button" class="button main" aria-disabled={!can_pay} aria-keyshortcuts={method_keys[method]} onClick={() => pay(method)}>
+                    {method_label(method)}{method_keys[method] && <kbd aria-hidden="true">{method_keys[method]}</kbd>}
+                </button>
+            ))}
+        </section>
+    );
+}

@@ -1,0 +1,201 @@
+/** The takings of a period: by day, book, tax rate, country and method, and as a file for the accountant. */
+import type {ComponentChildren} from 'preact';
+import {useState} from 'preact/hooks';
+import {useAnswer} from '../../common/answer';
+import type {SalesFigures} from '../../common/api';
+import {place_name} from '../../common/customer';
+import {Notice} from '../../common/parts';
+import {Options} from '../../common/request';
+import {go, link, route} from '../../common/route';
+import {Currency, prices_in, rate_text} from '../../common/settings';
+import {DayPlot} from './day_plot';
+import {count_text} from '../shared/numbers';
+import {Trouble} from '../shared/order_parts';
+import {More, PageHead, save_file} from '../shared/parts';
+import {staff_request} from '../shared/session';
+import {has_adjustments, today, useShop} from '../shared/shop';
+import {t} from '../shared/texts';
+
+interface Report<Row> extends Currency { rows: (Row & SalesFigures)[]; total: SalesFigures; test?: SalesFigures; other_currencies?: string[] }
+/** Both days belong to it. They are written as 2026-12-31. */
+interface Period { from: string; to: string }
+
+const days_max = 366;
+const day_ms = 86_400_000;
+/** A little more than the shop allows itself. */
+const report_ms = 65_000;
+const step = 10;
+const no_rate = 'none', no_country = 'none';
+const texts = t.takings;
+
+const day_at = (ms: number) => new Date(ms).toISOString().slice(0, 10);
+const length_of = ({from, to}: Period) => (Date.parse(to) - Date.parse(from)) / day_ms + 1;
+const is_day = (text: string) => /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && !isNaN(Date.parse(text)) && day_at(Date.parse(text)) === text;
+export const is_valid = (period: Period) => is_day(period.from) && is_day(period.to) && length_of(period) >= 1 && length_of(period) <= days_max;
+
+export function usual_periods(): Record<keyof typeof texts.periods, Period> {
+    const to = today(), [year = 0, month = 0, day = 0] = to.split('-').map(Number);
+    const on = (y: number, m: number, d: number) => day_at(Date.UTC(y, m - 1, d));
+    return {
+        days: {from: on(year, month, day - 29), to},
+        today: {from: to, to},
+        month: {from: on(year, month, 1), to: on(year, month + 1, 0)},
+        last_month: {from: on(year, month - 1, 1), to: on(year, month, 0)},
+        year: {from: on(year, 1, 1), to: on(year, 12, 31)},
+        last_year: {from: on(year - 1, 1, 1), to: on(year - 1, 12, 31)},
+    };
+}
+
+/** Without `currency`, a report has the orders in the shop's present one. */
+type Asked = Period & {currency?: string; basis?: 'supply'};
+const report_path = (period: Asked, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
+
+/** Only a shop with `accounts` knows countries and methods. A supply has no method. */
+async function read_reports(period: Asked, accounts: boolean, options: Options) {
+    const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: report_ms});
+    const [days, books, rates, countries, methods] = await Promise.all([
+        read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax'),
+        accounts && read<{country: string; rate: string}>('country'), accounts && !period.basis && read<{method: keyof typeof t.money_methods}>('method'),
+    ]);
+    return {period, days, books, rates, countries, methods};
+}
+
+/** `page` has the other parameters of the address. */
+export function PeriodChoice({period, page, children}: {period: Period; page: Record<string, string>; children?: ComponentChildren}) {
+    const usual = Object.entries(usual_periods());
+    const choose = (next: Period) => go(link({...page, ...next}), {replace: true});
+    const chosen = usual.find(([, {from, to}]) => from === period.from && to === period.to)?.[0] ?? '';
+    const day_field = (name: keyof Period) => (
+        <div class="labelled">
+            <label for={name}>{texts[name]}</label>
+            <input id={name} name={name} class="field" type="date" value={period[name]} onChange={event => choose({...period, [name]: event.currentTarget.value})} />
+        </div>
+    );
+    return (
+        <div class="period">
+            <div class="labelled">
+                <label for="period">{texts.period}</label>
+                <select id="period" class="field" value={chosen} onChange={event => choose(Object.fromEntries(usual)[event.currentTarget.value] ?? period)}>
+                    {usual.map(([name]) => <option key={name} value={name}>{texts.periods[name as keyof typeof texts.periods]}</option>)}
+                    {chosen === '' && <option value="">{texts.other_period}</option>}
+                </select>
+            </div>
+            {day_field('from')}{day_field('to')}{children}
+        </div>
+    );
+}
+
+/** A link cannot carry the token, so the page fetches the file and hands it to the browser. */
+async function download(period: Asked) {
+    const file = await staff_request<Blob>(`${report_path(period, 'day')}&format=csv`, {timeout_ms: report_ms, read: response => response.blob()});
+    if (!file.type.startsWith('text/csv')) throw new Error('This answer is not from the shop.');
+    save_file(file, `${period.basis ? texts.supply_file : texts.file}-${period.from}-${period.to}.csv`);
+}
+
+function BestSellers({rows, ...currency}: Report<{item: number; title: string}>) {
+    const [shown, setShown] = useState(step), price = prices_in(currency);
+    return (
+        <section class="card best-sellers">
+            <h2>{texts.best_sellers}</h2>
+            <table>
+                <thead><tr><th>{t.book}</th><th class="amount">{t.how_many}</th><th class="amount">{texts.after_refunds}</th></tr></thead>
+                <tbody>
+                    {rows.slice(0, shown).map(({item, title, copies, takings, refunds}) => (
+                        <tr key={item}><td><a href={link({book: item})}>{title}</a></td><td class="amount">{count_text(copies)}</td><td class="amount">{price(takings - refunds)}</td></tr>
+                    ))}
+                </tbody>
+            </table>
+            <More shown={rows.length > shown} more={() => setShown(shown + 2 * step)} />
+        </section>
+    );
+}
+
+const country_label = (code: string) => code === no_country ? texts.no_country : code === 'unknown' ? texts.unknown_country : place_name(code);
+const rate_label = ({rate}: {rate: string}) => rate === no_rate ? texts.no_rate : rate_text(rate);
+
+function Sums<Row>({name, report, label}: {name: keyof typeof texts.sums; report: Report<Row>; label: (row: Row) => string}) {
+    const price = prices_in(report);
+    return (
+        <section class={`card shares ${name}`}>
+            <h2>{texts.sums[name].title}</h2>
+            <table>
+                <thead><tr><th>{texts.sums[name].column}</th><th class="amount">{texts.after_refunds}</th><th class="amount">{texts.tax}</th></tr></thead>
+                <tbody>
+                    {report.rows.map(row => (
+                        <tr key={label(row)}><td>{label(row)}</td><td class="amount">{price(row.takings - row.refunds)}</td><td class="amount">{price(row.tax)}</td></tr>
+                    ))}
+                </tbody>
+            </table>
+        </section>
+    );
+}
+
+function Figures({period, days, books, rates, countries, methods}: Awaited<ReturnType<typeof read_reports>>) {
+    const {takings, refunds, tax, copies} = days.total, has_rates = rates.rows.some(row => row.rate !== no_rate);
+    const price = prices_in(days);
+    const by_day = new Map(days.rows.map(row => [row.day, row]));
+    const all_days = Array.from({length: length_of(period)}, (_, index) => day_at(Date.parse(period.from) + index * day_ms))
+        .map(day => by_day.get(day) ?? {day, takings: 0, refunds: 0, copies: 0});
+    const figure = (label: string, text: string) => <li class="card"><p class="soft small">{label}</p><p class="figure number">{text}</p></li>;
+    return (
+        <>
+            {days.test && <Notice kind="warn">{texts.test_share(price(days.test.takings), price(days.test.refunds))}</Notice>}
+            {days.other_currencies?.map(currency => <Notice key={currency} kind="info"><a href={link({takings: '', ...period, currency})}>{texts.other_currency(currency)}</a></Notice>)}
+            <ul class="counts sums">
+                {figure(texts.takings, price(takings))}
+                {figure(texts.refunds, price(refunds))}
+                {has_rates ? figure(texts.tax_included, price(tax)) : figure(texts.after_refunds, price(takings - refunds))}
+                {figure(t.how_many, count_text(copies))}
+            </ul>
+            {takings === 0 && refunds === 0 && copies === 0 ? <section class="card empty"><p>{texts.nothing}</p></section> : (
+                <>
+                    <DayPlot key={`${period.from} ${period.to}`} days={all_days} unit={days} />
+                    <div class={has_rates || methods ? 'columns halves' : 'stack'}>
+                        <BestSellers {...books} />
+                        <div class="stack">
+                            {has_rates && <Sums name="rates" report={rates} label={rate_label} />}
+                            {countries && countries.rows.some(row => row.country !== no_country) && <Sums name="countries" report={countries}
+                                label={row => `${country_label(row.country)} · ${rate_label(row)}`} />}
+                            {methods && <Sums name="methods" report={methods} label={row => t.money_methods[row.method]} />}
+                        </div>
+                    </div>
+                </>
+            )}
+        </>
+    );
+}
+
+export function TakingsPage({from, to}: {from: string | null; to: string | null}) {
+    const currency = route.use().get('currency'), shop = useShop(), accounts = Boolean(shop?.checkout?.accounts);
+    const basis = route.use().get('basis') === 'supply' && has_adjustments(shop) ? {basis: 'supply' as const} : undefined;
+    const days = from === null || to === null ? usual_periods().days : {from, to, ...currency && {currency}}, period = {...days, ...basis}, valid = is_valid(period);
+    const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, accounts, options));
+    const [has_failed, setFailed] = useState(false);
+    const save = () => {
+        setFailed(false);
+        download(period).catch(() => setFailed(true));
+    };
+    return (
+        <>
+            <PageHead title={texts.title} hint={basis ? texts.supply_hint : texts.hint}>
+                {has_adjustments(shop) && <a class="button" href="?invoices">{t.invoices.title}</a>}
+                <button type="button" class="button" disabled={!valid} onClick={save}>{texts.download}</button>
+            </PageHead>
+            <div class="stack takings">
+                <PeriodChoice period={days} page={{takings: '', ...basis}}>
+                    {has_adjustments(shop) && (
+                        <div class="labelled basis">
+                            <label for="basis">{texts.basis}</label>
+                            <select id="basis" class="field" value={basis?.basis ?? 'money'} onChange={event => go(link({takings: '', ...days, basis: event.currentTarget.value}), {replace: true})}>
+                                {Object.entries(texts.bases).map(([name, label]) => <option key={name} value={name}>{label}</option>)}
+                            </select>
+                        </div>
+                    )}
+                </PeriodChoice>
+                {has_failed && <Notice kind="bad">{texts.download_failed}</Notice>}
+                {valid ? <Trouble {...answer} /> : <Notice kind="warn">{texts.bad_period}</Notice>}
+                {valid && answer.value && <div class={answer.current ? 'stack' : 'stack outdated'} aria-busy={!answer.current}><Figures {...answer.value} /></div>}
+            </div>
+        </>
+    );
+}

@@ -1,0 +1,445 @@
+/** The forms with which the staff confirms an action on an order. The order says which are possible, and with how much money. */
+import type {FunctionComponent} from 'preact';
+import {useEffect, useState} from 'preact/hooks';
+import {useAnswer} from '../../common/answer';
+import type {Order} from '../../common/api';
+import {is_too_long, tidy} from '../../common/customer';
+import {full_title, is_written_off} from '../../common/order';
+import {Notice} from '../../common/parts';
+import {prices_in, rate_text} from '../../common/settings';
+import type {Action} from '../shared/actions';
+import {is_embargoed} from '../shared/fields';
+import {count_text, parse_isbn, parse_price, price_text} from '../shared/numbers';
+import order_routes from './order_actions.json';
+import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, sum, useChecked} from '../shared/order_parts';
+import {Field} from '../shared/parts';
+import {address_parts, usePerson} from '../shared/person';
+import {books_by_id} from '../scanning/scans';
+import {Change, staff_request} from '../shared/session';
+import {Shop, day_text, has_adjustments, today, useHasCounter} from '../shared/shop';
+import {t} from '../shared/texts';
+
+export interface FormProps {
+    order: Order;
+    shop: Shop;
+    collected: boolean;
+    accounts: boolean; ///< the shop has the feature level for part payments and the like
+    locked: boolean;
+    refusal?: string; ///< the type of the problem with which the shop has refused the form
+    /** Makes the request of the form's action. `expected` is as in an Action, `ending` follows the action's path, and `other` replaces members. */
+    send: (body?: object, expected?: string | null, ending?: string, other?: Partial<Action>) => void;
+    close: () => void;
+}
+
+/** The payment's form shows this refusal as a question. */
+export const unclear_payment = 'urn:bookstored:unclear-payment';
+
+const texts = t.orders.forms;
+
+const length_problem = (member: string, text: string) => is_too_long(member, tidy(text)) ? t.too_long : undefined;
+const way_back = (order: Order) => order.payment_id ? texts.back_to_card : texts.back_by_hand;
+/** The labels of the ways in which the staff may take and send money. */
+const staff_methods = ({checkout}: Shop) => Object.fromEntries((checkout?.staff_payments ?? ['bank', 'cash', 'card']).map(method => [method, method_label(method)]));
+
+/** The lines of an order. Requests name them by `line` only if an item has several, because a shop that is not upgraded knows only `item`. */
+function named_lines(order: Order) {
+    const by_line = new Set(order.lines.map(({item}) => item)).size < order.lines.length;
+    return order.lines.map((line, at) => ({
+        ...line, id: by_line ? at + 1 : line.item, name: by_line ? {line: at + 1} : {item: line.item},
+        label: by_line ? `${full_title(line)} · ${prices_in(order)(line.cost)}` : full_title(line),
+    }));
+}
+
+/** The lines and the shipping, each with the amount by which its price can still be lowered. */
+function lowerable_parts(order: Order) {
+    const lowered = (item?: number, line?: number) => sum((order.adjustments ?? []).filter(one => !one.write_off && one.item === item && one.line === line).map(one => one.amount ?? 0));
+    const is_shared = (item: number) => order.lines.filter(line => line.item === item).length > 1;
+    return [
+        ...named_lines(order).map(({name, label, item, id, cost, quantity}) => ({name, label, most: cost * quantity + lowered(item, is_shared(item) ? id : undefined)})),
+        ...order.shipping ? [{name: {shipping: true}, label: t.orders.bill.shipping, most: order.shipping + lowered()}] : [],
+    ];
+}
+
+const by_index = (parts: {label: string}[]) => Object.fromEntries(parts.map(({label}, index) => [index, label]));
+
+/** An amount in the order's currency, which follows `suggested` until the staff types another. An empty field is 0. */
+function useAmount({decimals}: Order, suggested: number) {
+    const [typed, change] = useState<string>();
+    const value = typed ?? (suggested > 0 ? price_text(suggested, undefined, decimals) : '');
+    const amount = parse_price(value.trim() || '0', decimals);
+    return {amount, is_typed: typed !== undefined, field: {value, change, inputMode: 'decimal' as const}, unreadable: t.bad_price(value.trim(), price_text(1250, undefined, decimals))};
+}
+
+interface TickProps { value: boolean; change: (value: boolean) => void; locked: boolean }
+
+function Tick({name, label, hint, value, change, locked}: TickProps & {name: string; label: string; hint?: string}) {
+    return (
+        <label class="option">
+            <input type="checkbox" name={name} checked={value} disabled={locked} onChange={event => change(event.currentTarget.checked)} />
+            <span>{label}<span class="soft small"> {hint}</span></span>
+        </label>
+    );
+}
+
+const Restock = (props: TickProps) => <Tick name="restock" label={texts.restock} hint={texts.restock_hint} {...props} />;
+
+function useReason(locked: boolean) {
+    const [typed, change] = useState(''), problem = length_problem('reason', typed);
+    return {
+        reason: tidy(typed) || undefined, problem,
+        field: <Field name="reason" label={t.why} hint={texts.reason_hint} value={typed} change={change} problem={problem} locked={locked} />,
+    };
+}
+
+function Pay({order, shop, collected, accounts, refusal, send, ...rest}: FormProps) {
+    const {balance = 0} = order, price = prices_in(order), methods = staff_methods(shop);
+    const [method, setMethod] = useState([...collected ? ['cash', 'card'] : [], 'bank', 'card'].find(usual => usual in methods) ?? 'cash');
+    const [day, setDay] = useState(today), date = day && day !== today() ? day : undefined;
+    const is_untouched = !order.paid && !order.adjustments && !order.lines.some(line => line.returned); // a cancelled order has no balance to suggest
+    const {amount, field, unreadable} = useAmount(order, is_untouched ? balance || order.total : balance);
+    const [purpose, setPurpose] = useState(''), asks = purpose !== '' || refusal === unclear_payment;
+    useEffect(() => {
+        if (!asks || purpose || rest.locked) return;
+        document.querySelector<HTMLElement>('[name=purpose]')?.focus({preventScroll: true});
+        document.querySelector('.action .notice')?.scrollIntoView({block: 'center'}); // the button is right below
+    }, [asks, rest.locked]);
+    const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send(accounts ? {amount, method, date, ...purpose && {for_returns: purpose === 'returns'}} : {}));
+    const hint = order.status === 'cancelled' ? (order.actions?.includes('pay') ? texts.reopens : texts.stays_cancelled)
+        : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
+    return (
+        <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} blocked={asks && !purpose} submit={submit}>
+            {accounts && <Choice name="method" label={t.orders.facts.payment} options={methods} value={method} change={setMethod} locked={rest.locked} />}
+            {accounts && <Field name="amount" label={t.orders.bill.amount} {...field} hint={hint} locked={rest.locked}
+                problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />}
+            {has_adjustments(shop) && (
+                <div class="labelled">
+                    <label for="date">{texts.paid_on}</label>
+                    <input id="date" name="date" class="field" type="date" required min="2000-01-01" max={today()} value={day} readOnly={rest.locked} onInput={event => setDay(event.currentTarget.value)} />
+                </div>
+            )}
+            {asks && (
+                <Notice kind="warn">
+                    <p>{texts.payment_purpose}</p>
+                    <Choice name="purpose" label={texts.payment_purpose} options={texts.payment_purposes} value={purpose} change={setPurpose} locked={rest.locked} />
+                </Notice>
+            )}
+        </Confirm>
+    );
+}
+
+function UndoPayment({order, send, ...rest}: FormProps) {
+    const amount = prices_in(order)(order.payments?.at(-1)?.amount ?? order.paid ?? 0);
+    return <Confirm {...rest} dangerous title={texts.undo_payment(amount)} button={texts.undo_button} submit={() => send()}><p>{texts.undo_hint}</p></Confirm>;
+}
+
+function Ready({order: {customer}, send, ...rest}: FormProps) {
+    return (
+        <Confirm {...rest} title={texts.ready} button={texts.ready_button} submit={() => send({})}>
+            <p>{customer?.email ? texts.ready_hint : `${texts.no_email} ${customer?.phone ?? ''}`}</p>
+        </Confirm>
+    );
+}
+
+function useTracking(order: Order, locked: boolean, send: (tracking: string) => void) {
+    const [tracking, setTracking] = useState(order.tracking ?? '');
+    const is_book = /^\d{13,18}$/.test(tidy(tracking)) && parse_isbn(tracking) !== undefined;
+    const problem = is_book ? texts.tracking_is_isbn : length_problem('tracking', tracking), {submit} = useChecked(!problem, () => send(tidy(tracking)));
+    return {
+        submit: () => {
+            if (is_book) document.querySelector<HTMLInputElement>('[name=tracking]')!.select(); // the next scan replaces it
+            submit();
+        },
+        field: <Field name="tracking" label={t.orders.facts.tracking} hint={texts.tracking_hint} value={tracking} change={setTracking} problem={problem} locked={locked} />,
+    };
+}
+
+function Ship({order, collected, send, ...rest}: FormProps) {
+    const {balance = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send(tracking ? {tracking} : {}));
+    const books = useAnswer('books', () => books_by_id(order.lines.flatMap(line => line.returned === line.quantity ? [] : line.item))), early = books.value?.filter(is_embargoed) ?? [];
+    const [is_allowed, setAllowed] = useState(false), [is_asked, setAsked] = useState(false), blocked = early.length > 0 && !is_allowed;
+    const is_unread = !books.current && !books.refused;
+    useEffect(() => { // a scanner's Enter may come before the books
+        if (!is_asked || is_unread) return;
+        setAsked(false);
+        if (!blocked) submit();
+    }, [is_asked, is_unread]);
+    return (
+        <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} blocked={blocked} submit={() => setAsked(true)}>
+            {balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}
+            {!collected && field}
+            {early.length > 0 && (
+                <Notice kind="warn">
+                    {early.map(book => <p key={book.id}><strong>{t.counter.embargo(book.title, day_text(book.published!))}</strong></p>)}
+                    <div><Tick name="early" label={texts.ship_early} value={is_allowed} change={setAllowed} locked={rest.locked} /></div>
+                </Notice>
+            )}
+        </Confirm>
+    );
+}
+
+function CorrectTracking({order, send, ...rest}: FormProps) {
+    const {submit, field} = useTracking(order, rest.locked, tracking => send({tracking}));
+    return <Confirm {...rest} title={t.orders.actions.correct_tracking} button={t.save} submit={submit}>{field}</Confirm>;
+}
+
+function Cancel({order, shop, accounts, send, ...rest}: FormProps) {
+    const {reason, problem, field} = useReason(rest.locked), {refundable = 0} = order;
+    const [restock, setRestock] = useState(true);
+    const [is_repaid, setRepaid] = useState(false);
+    const can_wait = has_adjustments(shop) && refundable > 0 && (!order.payment_id || Boolean(order.payments?.some(({method}) => method !== 'stripe')));
+    const {submit} = useChecked(!problem, () => send({reason, ...!restock && {restock}, ...can_wait && !is_repaid && {refund: 'later'}}));
+    return (
+        <Confirm {...rest} dangerous title={texts.cancel} button={texts.cancel_button} submit={submit}>
+            {refundable > 0 && <p>{texts.gets_back(prices_in(order)(refundable))} {(order.payment_id || !can_wait) && way_back(order)} {can_wait && texts.back_later}</p>}
+            {field}
+            <Restock value={restock} change={setRestock} locked={rest.locked || !accounts} />
+            {can_wait && <Tick name="repaid" label={texts.repaid} value={is_repaid} change={setRepaid} locked={rest.locked} />}
+        </Confirm>
+    );
+}
+
+/** The money that the order still has by each method, beginning with the last payment. */
+function refundable_tenders(order: Order) {
+    const {payments = [], refunds = []} = order, methods = new Set(payments.map(({method = ''}) => method).reverse());
+    const by = (method: string, list: {method?: string; amount?: number}[]) => sum(list.map(one => one.method === method ? one.amount ?? 0 : 0));
+    return [...methods].map(method => ({method, amount: by(method, payments) - by(method, refunds)})).filter(({amount}) => amount > 0)
+        .map(({method, amount}) => `${method_label(method)} ${prices_in(order)(amount)}`).join(', ');
+}
+
+/** The way in which money goes back. For a sale with several tenders, the staff must choose. */
+function useRefundMethod({order, shop, accounts}: Pick<FormProps, 'order' | 'shop' | 'accounts'>) {
+    const offered = staff_methods(shop), paid = [...new Set(order.payments?.map(one => one.method ?? ''))], is_mixed = order.at_counter && paid.length > 1;
+    const [method, setMethod] = useState(is_mixed ? undefined : '');
+    return {
+        method: method || undefined, is_chosen: method !== undefined, hint: method ? texts.back_by_hand : way_back(order),
+        field: (checked: boolean, locked: boolean) => (accounts || order.at_counter) && !is_plain(order) && (
+            <>
+                <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered}} value={method ?? 'none'} change={setMethod} locked={locked} />
+                {is_mixed && method === '' && <p class="soft">{texts.last_first(refundable_tenders(order))}</p>}
+                {checked && method === undefined && <Notice kind="warn">{texts.choose_method}</Notice>}
+            </>
+        ),
+    };
+}
+
+/** The refund of a return of `copies`, a query such as lines=3:2. The shop suggests an amount, and the staff decides. Without `copies`, the suggestion is `usual`. */
+function useRefund(order: Order, way_hint: string, copies?: string, usual = 0) {
+    const {refundable: most = 0} = order, price = prices_in(order);
+    const path = copies && most > 0 ? `v1/orders/${order.order}/suggested-refund?${copies}` : null;
+    const suggested = useAnswer(path && `${path} ${most}`, (_, options) => staff_request<{refund: number}>(path!, options));
+    const {amount, is_typed, field, unreadable} = useAmount(order, suggested.current ? suggested.value!.refund : usual);
+    const refund = most > 0 ? amount : 0, problem = refund === undefined ? unreadable : refund > most ? texts.too_much(price(most)) : undefined;
+    const hint = [texts.refund_hint(price(most)), order.shipping && texts.with_shipping(price(order.shipping + (order.added_tax?.at(-1) ?? 0))), way_hint].filter(Boolean).join(' ');
+    return {
+        refund, problem, shown: refund && !problem ? price(refund) : '',
+        blocked: path !== null && !suggested.current && !is_typed,
+        field: (checked: boolean, locked: boolean, other_problem?: string) => most > 0 && (
+            <>
+                <Field name="refund" label={texts.refund} {...field} hint={hint} problem={checked ? problem ?? other_problem : undefined} locked={locked} />
+                {!is_typed && (suggested.trouble || suggested.refused) && <Notice kind="warn">{texts.no_suggestion}</Notice>}
+            </>
+        ),
+    };
+}
+
+/** Takes copies back, or out of an order that is still open. Their price is refunded now, owed, or kept. */
+function Return({order, send, ...rest}: FormProps) {
+    const [typed, setTyped] = useState<Record<number, string>>({});
+    const [restock, setRestock] = useState(true), [money, setMoney] = useState('now'), can_owe = useHasCounter() && !is_plain(order);
+    const offered = named_lines(order).map(line => ({...line, most: line.quantity - (line.returned ?? 0)})).filter(line => line.most > 0);
+    const counts = offered.map(line => copies_within(line.most, typed[line.id]));
+    const chosen = offered.map((line, index) => ({...line, quantity: counts[index] ?? 0})).filter(line => line.quantity > 0), lines = chosen.map(({name, quantity}) => ({...name, quantity}));
+    const count = sum(lines.map(line => line.quantity)), copies = t.copies(count, count_text(count));
+    const is_unpaid = order.payment === 'unpaid', words = order.status === 'open' ? texts.remove : texts.take_back, has_money = Boolean(order.refundable), is_now = money === 'now';
+    const way = useRefundMethod({order, ...rest}), query = `${chosen[0]?.name.line ? 'line' : 'lines'}=${chosen.map(({id, quantity}) => `${id}:${quantity}`).join()}`;
+    const {refund, problem, shown, blocked, field} = useRefund(order, way.hint, count > 0 ? query : undefined);
+    const body = {lines, restock, ...is_now ? {refund, method: refund ? way.method : undefined} : {refund: money === 'owed' ? 'later' : 0}};
+    const {checked, submit} = useChecked(!(is_now && (problem || (refund && !way.is_chosen))) && count > 0 && !counts.includes(undefined), () => send(body));
+    const {now, owed, kept} = texts.return_money;
+    return (
+        <Confirm {...rest} title={words.title} button={is_now && shown ? words.with_refund(copies, shown) : words.button(copies)} blocked={is_now && blocked} submit={submit}>
+            <ul class="returned">
+                {offered.map(line => <CopiesLine key={line.id} id={line.id} title={full_title(line)} most={line.most} typed={typed[line.id]} locked={rest.locked}
+                    hint={`${texts.at_most(t.copies(line.most, count_text(line.most)))} · ${prices_in(order)(line.cost)}`} change={text => setTyped({...typed, [line.id]: text})} />)}
+            </ul>
+            <Restock value={restock} change={setRestock} locked={rest.locked} />
+            {has_money && !is_unpaid && <Choice name="money" label={texts.refund} options={{now, ...can_owe && {owed}, kept}} value={money} change={setMoney} locked={rest.locked} />}
+            {is_now ? <>{field(checked, rest.locked)}{has_money && way.field(checked, rest.locked)}</> : <p class="soft">{money === 'owed' ? texts.owed_hint : texts.kept_hint}</p>}
+            {is_unpaid && rest.accounts && <p class="soft">{texts.lowers_debt}</p>}
+            {checked && count === 0 && <Notice kind="warn">{texts.empty_return}</Notice>}
+        </Confirm>
+    );
+}
+
+/** Money for a book or the shipping lowers that charge first, so that the tax and the papers follow. */
+function Refund({order, send, ...rest}: FormProps) {
+    const way = useRefundMethod({order, ...rest}), title = t.orders.actions.refund, price = prices_in(order), {balance = 0, refundable = 0} = order;
+    // In other orders, a lower price would not become a debt of the shop, or the refund repeats an earlier one.
+    const asks = Boolean(order.actions?.includes('adjust')) && balance <= 0 && !is_written_off(order) && !order.flags?.some(flag => flag === 'refund_unexplained' || flag === 'refund_failed');
+    // A debt comes first: a lower price for the book that is owed would pay for that book twice.
+    const owed = -balance, parts = asks && owed === 0 ? lowerable_parts(order) : [], [picked, pick] = useState<string>();
+    const debt = useRefund(order, way.hint, asks ? undefined : 'lines=', asks ? owed : 0);
+    const purpose = picked ?? (!asks || owed > 0 ? 'debt' : ''), part = purpose === '' ? undefined : parts[Number(purpose)];
+    const {amount, field, unreadable} = useAmount(order, 0), most = Math.min(part?.most ?? 0, refundable), is_net = order.added_tax !== undefined;
+    const wrong = amount === undefined ? unreadable : amount === 0 ? t.required : amount > most ? texts.refund_hint(price(most)) : undefined;
+    const beyond_debt = asks && (debt.refund ?? 0) > owed ? texts.beyond_debt(price(owed)) : undefined, path = `v1/orders/${order.order}`;
+    const {checked, submit} = useChecked(way.is_chosen && (part ? !wrong : purpose === 'debt' && !debt.problem && !beyond_debt && debt.refund !== 0), () => part
+        ? send({...part.name, amount: -amount!}, 'order', '', {path: `${path}/adjustments`, then_refund: {path: `${path}/returns`, method: way.method, amount: is_net ? undefined : amount, balance}})
+        : send({lines: [], refund: debt.refund, method: way.method}));
+    const button = part ? !wrong && (is_net ? texts.refund_net_button : texts.refund_button)(price(amount!)) : purpose === 'debt' && debt.shown && texts.refund_button(debt.shown);
+    return (
+        <Confirm {...rest} title={asks ? texts.refund_for : title} button={button || title} blocked={!part && debt.blocked} submit={submit}>
+            {asks && <Choice name="purpose" label={texts.refund_for} options={{...by_index(parts), ...owed > 0 && {debt: texts.for_debt(price(owed))}}} value={purpose} change={pick} locked={rest.locked} />}
+            {purpose === 'debt' && debt.field(checked, rest.locked, beyond_debt)}
+            {part && <Field name="refund" label={texts.refund} {...field} hint={`${is_net ? texts.lowers_net : texts.lowers_price} ${way.hint}`} problem={checked ? wrong : undefined} locked={rest.locked} />}
+            {purpose !== '' && way.field(checked, rest.locked)}
+            {checked && !part && (purpose === '' || debt.refund === 0) && <Notice kind="warn">{purpose === '' ? texts.choose_purpose : texts.empty_refund}</Notice>}
+        </Confirm>
+    );
+}
+
+function Adjust({order, send, ...rest}: FormProps) {
+    const price = prices_in(order), {amount, field, unreadable} = useAmount(order, 0), {reason, problem, field: why} = useReason(rest.locked);
+    const parts = lowerable_parts(order), [chosen, choose] = useState('0'), {name, most} = parts[Number(chosen)]!;
+    const wrong = amount === undefined ? unreadable : amount === 0 ? t.required : amount > most ? texts.refund_hint(price(most)) : undefined;
+    const {checked, submit} = useChecked(!problem && !wrong, () => send({...name, amount: -amount!, reason}));
+    return (
+        <Confirm {...rest} title={t.orders.actions.adjust} button={wrong ? t.orders.actions.adjust : texts.adjust_button(price(amount!))} submit={submit}>
+            <Choice name="part" label={t.orders.actions.adjust} options={by_index(parts)} value={chosen} change={choose} locked={rest.locked} />
+            <Field name="amount" label={texts.lower_by} {...field} hint={order.added_tax ? texts.adjust_net_hint : texts.adjust_hint} problem={checked ? wrong : undefined} locked={rest.locked} />
+            {why}
+        </Confirm>
+    );
+}
+
+/** Ends the customer's debt, or keeps a surplus. */
+function WriteOff({order, send, ...rest}: FormProps) {
+    const {reason, problem, field} = useReason(rest.locked), {submit} = useChecked(!problem, () => send({write_off: true, reason}));
+    const {balance = 0} = order, keeps = balance < 0;
+    return (
+        <Confirm {...rest} dangerous title={(keeps ? texts.keep : texts.write_off)(prices_in(order)(Math.abs(balance)))} button={keeps ? texts.keep_button : texts.write_off_button} submit={submit}>
+            <p>{keeps ? texts.keep_hint : texts.write_off_hint}</p>
+            {field}
+        </Confirm>
+    );
+}
+
+const SettleWithdrawal = ({send, ...rest}: FormProps) =>
+    <Confirm {...rest} title={t.orders.actions.settle_withdrawal} button={texts.settle_button} submit={() => send({})}><p>{texts.settle_hint}</p></Confirm>;
+
+function CorrectTaxClass({order, shop, send, ...rest}: FormProps) {
+    const lines = named_lines(order).map(line => ({...line, label: `${line.label} · ${rate_text(line.tax_rate ?? '0')}`})), title = t.orders.actions.correct_tax_class;
+    const [chosen, choose] = useState('0'), [tax_class, setClass] = useState(''), classes = shop.checkout?.tax_classes ?? [];
+    return (
+        <Confirm {...rest} title={title} button={title} blocked={tax_class === ''} submit={() => send({...lines[Number(chosen)]!.name, tax_class})}>
+            <Choice name="part" label={t.book} options={by_index(lines)} value={chosen} change={choose} locked={rest.locked} />
+            <p><strong>{t.fields.tax_class}</strong></p>
+            {classes.length > 0 ? <Choice name="tax_class" label={t.fields.tax_class} options={Object.fromEntries(classes.map(name => [name, name]))} value={tax_class} change={setClass} locked={rest.locked} />
+                : <Field name="tax_class" label={t.fields.tax_class} value={tax_class} change={setClass} locked={rest.locked} />}
+            <p class="soft">{order.added_tax ? texts.tax_class_net_hint : texts.tax_class_hint}</p>
+        </Confirm>
+    );
+}
+
+function UndoRefund({order, send, ...rest}: FormProps) {
+    const price = prices_in(order), own = (order.refunds ?? []).filter(({method}) => method && method !== 'stripe');
+    const [id, choose] = useState(own.at(-1)?.id ?? '');
+    const options = Object.fromEntries(own.map(refund => [refund.id, [price(refund.amount), refund.method && method_label(refund.method)].filter(Boolean).join(' · ')]));
+    return (
+        <Confirm {...rest} dangerous title={texts.undo_refund} button={texts.undo_button} blocked={!(id in options)} submit={() => send(undefined, 'order', encodeURIComponent(id))}>
+            <Choice name="refund" label={texts.refund} options={options} value={id} change={choose} locked={rest.locked} />
+            <p>{texts.undo_hint}</p>
+        </Confirm>
+    );
+}
+
+/** The texts for the undoing of a step, as the shop names it. */
+export const undoing_of = (step: string | undefined, collected: boolean, {at_counter}: Order) =>
+    (t.orders.undoing as Record<string, typeof t.orders.undoing.shipment | undefined>)[step !== 'shipment' ? step ?? '' : at_counter ? 'sale' : collected ? 'hand_over' : step];
+
+function Undo({order, collected, send, ...rest}: FormProps) {
+    return (
+        <Confirm {...rest} dangerous title={undoing_of(order.undoes, collected, order)?.button ?? t.orders.actions.undo} button={texts.undo_button} submit={() => send({})}>
+            <p>{order.at_counter && order.undoes === 'shipment' ? texts.void_hint : `${texts.undo_hint} ${texts.undo_step}`}</p>
+            {(order.undoes === 'return' || order.undoes === 'cancellation') && <p>{texts.undo_copies}</p>}
+        </Confirm>
+    );
+}
+
+/** A replacement keeps its recipient, unless the staff names another. */
+function Invoice({order: {customer, lines, tax = []}, shop: {checkout}, replace = false, send, ...rest}: FormProps & {replace?: boolean}) {
+    const [has_recipient, setRecipient] = useState(!replace), known = customer?.billing ?? customer;
+    const person = usePerson(['name', 'tax_number', ...address_parts], {name: known?.name, tax_number: customer?.billing?.tax_number, ...known?.address}, customer || replace ? 'name' : 'nothing');
+    const {checked, submit} = useChecked(!has_recipient || person.is_valid, () => send({billing: has_recipient ? person.body() : undefined, ...replace && {replace}}, 'number'));
+    const lacking = !checkout?.seller?.length ? 'details' : !checkout.tax_number && !checkout.prices ? 'tax' : undefined;
+    // Untaxed shipping alone needs no reason.
+    const lacks_reason = tax.some(({rate, note}) => Number(rate) === 0 && !note && lines.some(line => (line.tax_rate ?? rate) === rate));
+    return (
+        <Confirm {...rest} title={replace ? t.orders.actions.replace_invoice : texts.invoice} button={replace ? t.orders.actions.replace_invoice : texts.invoice_button}
+            blocked={Boolean(lacking)} submit={submit}>
+            {lacking ? <Notice kind="bad"><p>{texts.invoice_lacks[lacking]} <a href={`?settings=${lacking}`}>{t.settings_links.title}</a></p></Notice> : (
+                <>
+                    <p class="soft">{replace ? texts.replace_hint : texts.invoice_hint}</p>
+                    {lacks_reason && <Notice kind="warn">{texts.no_tax_note}</Notice>}
+                    {replace && <Tick name="recipient" label={texts.other_recipient} value={has_recipient} change={setRecipient} locked={rest.locked} />}
+                    {has_recipient && person.fields(checked, rest.locked)}
+                </>
+            )}
+        </Confirm>
+    );
+}
+
+const ReplaceInvoice = (props: FormProps) => <Invoice {...props} replace />;
+
+function Correct({order, accounts, send, ...rest}: FormProps) {
+    const [first] = useState(order.customer!), {address, ...contact} = order.customer ?? first; // a colleague may erase it meanwhile
+    const person = usePerson(['name', 'email', ...accounts ? ['phone' as const] : [], ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name', {needs_email: !accounts});
+    const {checked, submit} = useChecked(person.is_valid, () => send(person.patch()));
+    return (
+        <Confirm {...rest} title={texts.correct} button={t.save} submit={submit}>
+            {person.fields(checked, rest.locked)}
+            {address && (order.added_tax || person.country !== address.country) && <p class="soft small">{order.added_tax ? texts.address_hint : texts.country_hint}</p>}
+        </Confirm>
+    );
+}
+
+function Erase({order, shop, send, ...rest}: FormProps) {
+    const [is_whole, setWhole] = useState(false), has_invoices = Boolean(order.invoices?.length);
+    const can_keep = has_adjustments(shop) && order.customer !== undefined, keeps = can_keep && has_invoices && !is_whole;
+    return (
+        <Confirm {...rest} dangerous title={texts.erase} button={texts.erase_button} submit={() => send(undefined, null, keeps ? '?keep=invoices' : '')}>
+            <p>{texts.erase_hint} {texts.final}</p>
+            {order.status === 'open' && <Notice kind="warn">{texts.erase_open}</Notice>}
+            {Boolean(order.balance) && <Notice kind="warn">{texts.erase_owing}</Notice>}
+            {has_invoices && can_keep && <Tick name="invoices" label={texts.erase_recipients} hint={texts.recipients_hint} value={is_whole} change={setWhole} locked={rest.locked} />}
+            {has_invoices && !keeps && <Notice kind="warn">{texts.erase_invoice}</Notice>}
+        </Confirm>
+    );
+}
+
+/** A name in an order's `actions`. `scripts/build dev openapi` writes their routes from the table in order_actions.hpp. */
+type RouteName = keyof typeof order_routes;
+type WithMembers = {[Name in RouteName]: 'members' extends keyof typeof order_routes[Name] ? Name : never}[RouteName];
+type Form = FunctionComponent<FormProps>;
+
+/** In the order of their buttons. An action whose body has members needs a form. Others only ask for confirmation, and come last. */
+const forms: Record<WithMembers, Form> & Partial<Record<RouteName, Form>> = {
+    pay: Pay, ready: Ready, ship: Ship, return: Return, refund: Refund, cancel: Cancel, invoice: Invoice, correct_tracking: CorrectTracking,
+    pay_more: Pay, undo_payment: UndoPayment, adjust: Adjust, write_off: WriteOff, replace_invoice: ReplaceInvoice, undo: Undo,
+    settle_withdrawal: SettleWithdrawal, correct_tax_class: CorrectTaxClass,
+};
+
+const confirmation = (label: string): Form => ({send, ...rest}) => <Confirm {...rest} title={label} button={label} submit={() => send()}>{null}</Confirm>;
+
+/** `path` follows that of the order. */
+interface OfferedAction { method: Change['method']; path: string; Form: Form }
+
+const routed_actions = Object.fromEntries((Object.keys({...forms, ...order_routes}) as RouteName[])
+    .map(name => [name, {...order_routes[name], Form: forms[name] ?? confirmation(t.orders.actions[name])}])) as Record<RouteName, OfferedAction>;
+
+export const order_actions = {...routed_actions, undo_refund: {method: 'DELETE', path: 'refunds/', Form: UndoRefund} satisfies OfferedAction};
+
+export const customer_actions = {
+    correct: {method: 'PATCH', path: 'customer', Form: Correct},
+    erase: {method: 'DELETE', path: 'customer', Form: Erase},
+} satisfies Record<string, OfferedAction>;

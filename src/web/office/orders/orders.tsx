@@ -1,0 +1,259 @@
+/** Lists of orders: by the work that they need, or as a search finds them. */
+import {useEffect, useState} from 'preact/hooks';
+import {is_loading} from '../../common/answer';
+import type {Order, StrayPayment} from '../../common/api';
+import {full_title} from '../../common/order';
+import {Notice} from '../../common/parts';
+import {Options, Refusal} from '../../common/request';
+import {go, link} from '../../common/route';
+import {prices_in} from '../../common/settings';
+import {stored} from '../../common/signal';
+import {with_embargoes} from './embargo';
+import {parse_order_number} from '../shared/numbers';
+import {OrderLinks, Pills, Trouble, delivery_text, is_plain, sums_text, useFresh} from '../shared/order_parts';
+import {More, PageHead} from '../shared/parts';
+import {usePlace, useSteps} from '../shared/place';
+import {deselect, select, selected, selected_max} from './selection';
+import {staff_request} from '../shared/session';
+import {Shop, has_adjustments, time_text} from '../shared/shop';
+import {t} from '../shared/texts';
+
+const page_orders = 50;
+/** The shop's pages may be short in a search by name, and while it rebuilds an index. */
+const step_requests_max = 10;
+/** The shop answers with at most so many payments at a time. */
+const page_payments = 1000;
+const held_links_max = 10;
+const refresh_ms = 30_000;
+
+/** The shop has an index for each of these. */
+type Filter = Record<string, string>;
+
+const tabs = {
+    new: {status: 'open', sort: 'newest'},
+    unpaid: {needs: 'payment', sort: 'newest'},
+    pack: {needs: 'packing', sort: 'number'},
+    books: {needs: 'books', sort: 'number'},
+    overdue: {needs: 'overdue', sort: 'number'},
+    owed: {needs: 'refund', sort: 'number'},
+    all: {sort: 'newest'},
+} satisfies Record<string, Filter>;
+export type Tab = keyof typeof tabs;
+const tab_names = Object.keys(tabs) as Tab[];
+/** These show the balance of each order in place of its total. */
+const debt_tabs: Tab[] = ['overdue', 'owed'];
+export const debt_of = ({balance = 0}: Order) => Math.abs(balance);
+export const offered_tabs = (shop: Shop) => tab_names.filter(name => has_adjustments(shop) || ![...debt_tabs, 'books'].includes(name));
+
+const flagged: Filter = {flagged: 'true', sort: 'newest'};
+
+/** A mail server that is down flags every new order, so the others are looked for further back. */
+const flagged_steps = 10, mail_rows_max = 3;
+
+/** `held`: the orders that are left out of a list for packing, because one of their books is not out yet. */
+export interface Found { orders: Order[]; has_more: boolean; held?: Order[] }
+
+/** Reads `steps` times as much as a list shows at first. A page of the shop may be short or empty although more follow. */
+async function read_orders(query: Filter, steps: number, options: Options): Promise<Found> {
+    const orders: Order[] = [], held: Order[] = [];
+    const parameters = new URLSearchParams({...query, limit: String(page_orders)});
+    for (let requests = 1; ; ++requests) {
+        const page = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${parameters}`, options);
+        if (query !== tabs.pack) orders.push(...page.orders);
+        else for (const order of await with_embargoes(page.orders)) (order.out_on ? held : orders).push(order);
+        if (page.next === null || orders.length >= steps * page_orders || requests >= steps * step_requests_max) return {orders, held, has_more: page.next !== null};
+        parameters.set('after', String(page.next));
+    }
+}
+
+export const read_tab = (tab: Tab, steps: number, options: Options) => read_orders(tabs[tab], steps, options);
+
+function unless_missing(failure: unknown) {
+    if (failure instanceof Refusal && failure.status === 404) return undefined;
+    throw failure;
+}
+
+/** Four digits or more may also be a title, an ISBN or a telephone number. */
+async function search(words: string, steps: number, options: Options): Promise<Found> {
+    if (words.includes('@')) return read_orders({email: words, sort: 'newest'}, steps, options);
+    const number = Number(parse_order_number(words));
+    const [numbered, found] = await Promise.all([
+        number ? staff_request<Order>(`v1/orders/${number}`, options).catch(unless_missing) : undefined,
+        !number || /^\d{4}/.test(words) ? read_orders({q: words, sort: 'newest'}, steps, options).catch(unless_missing) : undefined,
+    ]);
+    return {orders: [...numbered ? [numbered] : [], ...found?.orders.filter(({order}) => order !== numbered?.order) ?? []], has_more: found?.has_more ?? false};
+}
+
+async function read_payments(options: Options) {
+    const payments: StrayPayment[] = [];
+    for (;;) {
+        const page = await staff_request<{payments: StrayPayment[]}>(`v1/payments?after=${payments.at(-1)?.id ?? 0}`, options);
+        payments.push(...page.payments);
+        if (page.payments.length < page_payments) return payments;
+    }
+}
+
+export const useStrayPayments = (ticks = 0) => useFresh(`payments ${ticks}`, read_payments);
+
+/** A number that changes from time to time while the page is visible. A tablet on the counter thus shows new orders. */
+export function useTicks() {
+    const [ticks, setTicks] = useState(0);
+    useEffect(() => {
+        const timer = setInterval(() => { if (!document.hidden) setTicks(count => count + 1); }, refresh_ms);
+        return () => clearInterval(timer);
+    }, []);
+    return ticks;
+}
+
+function Selector({order}: {order: Order}) {
+    const numbers = selected.use(), checked = numbers.includes(order.order);
+    return (
+        <label class="option selector">
+            <input type="checkbox" aria-label={t.orders.order(order.order)} checked={checked} disabled={!checked && numbers.length >= selected_max}
+                onChange={() => checked ? deselect([order.order]) : select([order])} />
+        </label>
+    );
+}
+
+function SelectionBar({found: {orders, has_more}}: {found: Found}) {
+    const numbers = selected.use(), is_full = numbers.length >= selected_max, words = t.packing;
+    const has_all = is_full || orders.every(({order}) => numbers.includes(order));
+    return (orders.length > 0 || numbers.length > 0) && (
+        <div class="buttons selection">
+            <label class="option">
+                <input type="checkbox" name="all" checked={has_all} onChange={() => has_all ? deselect(numbers) : select(orders)} />
+                {is_full || has_more || orders.length > selected_max ? words.select_most(selected_max) : words.select_all}
+            </label>
+            {numbers.length > 0 && <a class="button main" href="?packing">{words.pack(numbers.length)}</a>}
+        </div>
+    );
+}
+
+function Row({order, shop, amount, selects}: {order: Order; shop: Shop; amount: number; selects?: boolean}) {
+    const titles = order.lines.map((line, at) => <span key={at}>{at > 0 && ', '}{line.quantity > 1 && `${line.quantity} × `}<bdi>{full_title(line)}</bdi></span>);
+    const name = order.customer?.name ?? (is_plain(order) || order.at_counter ? '' : t.orders.erased);
+    return (
+        <li>
+            <div><a href={link({order: order.order})}>{t.orders.order(order.order)}</a><p class="soft small">{time_text(order.at)}</p></div>
+            <div class="contents">
+                {name && <p><bdi>{name}</bdi></p>}
+                <p class={name ? 'soft small' : ''}>{!is_plain(order) && `${delivery_text(order, shop)} · `}{titles}</p>
+            </div>
+            <Pills order={order} shop={shop} />
+            <p class="sum number">{prices_in(order)(amount)}</p>
+            {selects && <Selector order={order} />}
+        </li>
+    );
+}
+
+/** The numbers of the list from which an order was opened. */
+export const latest_list = stored<number[]>('office-list', [], Array.isArray, 'sessionStorage');
+
+export function Rows({orders, shop, debts, selects, rows_max}: {orders: Order[]; shop: Shop; debts?: boolean; selects?: boolean; rows_max?: number}) {
+    return (
+        <ul class="orders" onClick={() => { latest_list.value = orders.map(({order}) => order); }}>
+            {orders.slice(0, rows_max).map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.total} selects={selects} />)}
+        </ul>
+    );
+}
+
+function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
+    const selects = !words && (tab === 'pack' || tab === 'new') && Boolean(shop.checkout?.accounts);
+    const [steps, show_more] = useSteps(selects ? selected_max / page_orders : 1);
+    const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, options) : read_tab(tab, steps, options));
+    const found = answer.value, debts = !words && debt_tabs.includes(tab);
+    usePlace(found !== undefined);
+    return (
+        <>
+            <Trouble {...answer} />
+            {found?.held?.length ? <Notice kind="info"><p>{t.embargo.held(found.held.length)} <OrderLinks orders={found.held.slice(0, held_links_max).map(({order}) => order)} />{found.held.length > held_links_max && ', …'}</p></Notice> : null}
+            {found && selects && <SelectionBar found={found} />}
+            {found?.orders.length === 0 && <div class="empty"><p>{found.has_more ? t.orders.none_yet : words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
+            {found && <Rows orders={found.orders} shop={shop} debts={debts} selects={selects} />}
+            {debts && Boolean(found?.orders.length) && <p class="list-sum number">{t.orders.sum(sums_text(found!.orders, debt_of))}</p>}
+            <More shown={found?.has_more} more={show_more} />
+        </>
+    );
+}
+
+/** Trouble with payments, mails and withdrawals. It concerns old orders too, which no tab would show near its top, and it outlasts the
+ *  shop's offer to pay online. */
+export function Attention({shop}: {shop: Shop}) {
+    const ticks = useTicks(), [shows_all, setShowsAll] = useState(false);
+    const found = useFresh(`flagged ${ticks}`, options => read_orders(flagged, flagged_steps, options)), strays = useStrayPayments(ticks);
+    if (is_loading(found) || is_loading(strays)) return <div aria-busy="true" />;
+    const all = found.value?.orders ?? [], unmailed = all.filter(order => !order.flags?.length);
+    const orders = [...all.filter(order => !unmailed.includes(order)), ...shows_all ? unmailed : unmailed.slice(0, mail_rows_max)];
+    const unmatched = strays.value?.filter(payment => payment.status === 'unmatched').length ?? 0;
+    return (
+        <>
+            {unmatched > 0 && <Notice kind="bad"><p>{t.payments.waiting(unmatched)} <a href="?payments">{t.payments.decide}</a></p></Notice>}
+            {orders.length > 0 && <section class="card attention"><h2>{t.orders.attention}</h2><Rows orders={orders} shop={shop} /><More shown={orders.length < all.length} more={() => setShowsAll(true)} /></section>}
+        </>
+    );
+}
+
+interface Overdue { clocks_agree: boolean; pause_seconds: number; orders: number[] }
+
+/** The unpaid orders that the shop will cancel when it trusts the time again. */
+export function OverdueOrders() {
+    const answer = useFresh(`overdue ${useTicks()}`, options => staff_request<Overdue>('v1/overdue', options)), overdue = answer.value;
+    if (is_loading(answer)) return <div aria-busy="true" />;
+    if (!overdue || (overdue.pause_seconds === 0 && overdue.orders.length === 0)) return null;
+    return (
+        <Notice kind="warn">
+            <p>
+                {overdue.clocks_agree ? t.orders.pause(Math.ceil(overdue.pause_seconds / 3600)) : t.orders.clocks_disagree}
+                {overdue.orders.length > 0 && <> {t.orders.overdue} <OrderLinks orders={overdue.orders} /></>}
+            </p>
+        </Notice>
+    );
+}
+
+export function Search({page, words, label}: {page: string; words: string; label: string}) {
+    const [typed, setTyped] = useState(words);
+    useEffect(() => setTyped(words), [words]);
+    const submit = (event: SubmitEvent) => {
+        event.preventDefault();
+        go(typed.trim() ? link({[page]: '', q: typed.trim()}) : `?${page}`);
+    };
+    return (
+        <form role="search" class="find" onSubmit={submit}>
+            <input class="field" type="search" maxLength={254} autocapitalize="off" aria-label={label} placeholder={label} value={typed}
+                onInput={event => setTyped(event.currentTarget.value)} />
+            <button class="button">{t.enter}</button>
+        </form>
+    );
+}
+
+export const OrderSearch = ({words, shop}: {words: string; shop: Shop}) => <Search page="orders" words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />;
+
+export function OrdersPage({chosen, words, shop}: {chosen: string; words: string; shop: Shop}) {
+    const offered = offered_tabs(shop);
+    const tab = shop.checkout ? offered.find(name => name === chosen) ?? 'new' : 'all';
+    return (
+        <>
+            <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
+                {(shop.checkout?.payments.includes('stripe') || shop.checkout?.payments.length === 0) && <a class="button" href="?payments">{t.payments.title}</a>}
+                {tab === 'books' && <a class="button" href="?reorder">{t.reorder.title}</a>}
+                {tab === 'pack' && <a class="button" href={link({orders: tab, print: 'slips'})}>{t.papers.all_slips}</a>}
+                {shop.checkout?.accounts && <a class="button main" href={link({order: 'new'})}>{t.orders.entering.title}</a>}
+            </PageHead>
+            <div class="stack">
+                {shop.checkout && <OverdueOrders />}
+                {shop.checkout && !words && <Attention shop={shop} />}
+                <section class="card order-list">
+                    <div class="tools">
+                        <OrderSearch words={words} shop={shop} />
+                        {shop.checkout && (
+                            <div class="tabs">
+                                {offered.map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}
+                            </div>
+                        )}
+                    </div>
+                    <OrderList key={`${tab} ${words}`} tab={tab} words={words} shop={shop} />
+                </section>
+            </div>
+        </>
+    );
+}

@@ -1,0 +1,26 @@
+/** Finds books by what a scanner reads: an ISBN, or the shop's own code, the SKU. */
+import beginnings from '../../../shop/special_copies.json';
+import type {Book} from '../../common/api';
+import {Options} from '../../common/request';
+import {byte_count, sku_bytes_max} from '../shared/fields';
+import {staff_request, unless_upgrading} from '../shared/session';
+
+/** Scanners report a UPC with its 12 digits, or as an EAN with a leading zero. */
+export const spellings_of = (code: string) => /^\d{12}$/.test(code) ? [code, `0${code}`] : /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
+
+/** None or one. */
+export async function books_with_sku(sku: string, options?: Options) {
+    const [first, second] = await Promise.all(spellings_of(sku).map(spelling => books_with_spelling(spelling, options)));
+    return first!.length > 0 ? first! : second ?? [];
+}
+
+async function books_with_spelling(sku: string, options?: Options) {
+    if (byte_count(sku) > sku_bytes_max) return [];
+    const found = await unless_upgrading(staff_request<{books: Book[]}>(`v1/books?${new URLSearchParams({sku})}`, options));
+    return found ? [...found.books] : [];
+}
+
+const special_words = new RegExp(`(^| )(${beginnings})`.replaceAll(' ', '[ -/]'), 'i');
+
+/** A used or signed copy, as is_special_copy() in the shop. The ISBN on its cover may as well be that of a new copy. */
+export const is_special_copy = ({condition, variant = ''}: Book) => Boolean(condition) || special_words.test(variant);

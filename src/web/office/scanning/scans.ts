@@ -1,0 +1,219 @@
+/** A list of scanned books: of a sale, a telephone order, a delivery or a shelf count. A scan enters the list at once, and its book is
+ *  looked up afterwards. The browser stores the list, so it outlives its page and a reload. */
+import type {Book, Problem} from '../../common/api';
+import {Refusal, random_key} from '../../common/request';
+import {signal, stored} from '../../common/signal';
+import {after_success} from '../shared/actions';
+import {books_with_sku, is_special_copy} from './codes';
+import {parse_isbn} from '../shared/numbers';
+import {Change, Key, lacks_level, make, new_key, persist, staff_request} from '../shared/session';
+import {t} from '../shared/texts';
+import {Served, orders_could_help, remember_put_aside, stock_change} from '../shared/waiting';
+
+export interface Line {
+    id: string;
+    code: string;   ///< as scanned or typed, or the 13 digits of an ISBN; empty when the book was chosen by hand
+    scanned?: string; ///< an ISBN as it was scanned, because a SKU may look like one
+    copies: number;
+    mistyped?: string; ///< typed for `copies`, but no number; it holds up the booking
+    price?: string; ///< of one copy, as typed
+    discount?: string; ///< as typed
+    version?: number; ///< of the book, when its count began
+    books?: Book[]; ///< those with this code; undefined until the shop has answered
+}
+
+export interface Tender { method: string; amount: number }
+
+interface State {
+    lines: Line[]; ///< the latest first
+    note: string;
+    form?: Record<string, string>; ///< the other fields of a telephone order or a sale
+    tenders?: Tender[]; ///< that have paid a part of a sale
+    recount?: Book[]; ///< they changed between their count and its booking
+    key?: Key;
+    /** These lines were sent and have no answer yet. Further scans go to `lines`. */
+    sent?: {lines: Line[]; note: string; takes?: boolean; body?: object} & Pick<State, 'form' | 'tenders'>;
+    /** The unfinished sales of other customers. */
+    parked?: Pick<State, 'lines' | 'form' | 'tenders' | 'key'>[];
+}
+
+/** The shop's limits for one request. */
+const lookups_max = 100, changes_max = 500;
+
+/** An ISBN alone does not name a used or signed copy. */
+export const book_of = ({books = [], code}: Line) => books.length === 1 && !(books[0]!.isbn === code && is_special_copy(books[0]!)) ? books[0] : undefined;
+export const copies_in = (lines: Line[]) => lines.reduce((sum, line) => sum + line.copies, 0);
+export const is_mistyped = (line: Line) => line.mistyped !== undefined;
+/** The lines of the next booking. The others stay in the list. */
+export const ready_lines = (lines: Line[]) => lines.filter(line => book_of(line) && !book_of(line)!.untracked).slice(-changes_max);
+export const counts_of = (lines: Line[]) => ready_lines(lines).map(line => `${book_of(line)!.id}:${line.copies}`).join();
+
+/** Joins the lines of one book, and those of one code, at the place of the first.
+ *  `asks_each`: the scans of a code that may mean several books stay apart, because one copy may be new and the next one used.
+ *  So does a line with its own price, because the next copy may be undamaged. */
+function joined(lines: Line[], asks_each = false) {
+    const result = new Map<number | string, Line>();
+    for (const line of lines) {
+        const has_own_price = asks_each && (line.price ?? line.discount) !== undefined;
+        const name = has_own_price ? line.id : book_of(line)?.id ?? (asks_each && (!line.books || line.books.length > 1) ? line.id : line.code), first = result.get(name);
+        const mistyped = first?.mistyped ?? line.mistyped, price = first?.price ?? line.price;
+        const version = line.version ?? first?.version ?? book_of(line)?.version;
+        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price, version} : {...line, version});
+    }
+    return [...result.values()];
+}
+
+async function books_by_code(lines: Line[]) {
+    const isbns = lines.map(line => line.code).filter(parse_isbn);
+    const books = isbns.length === 0 ? [] : [...(await staff_request<{books: Book[]}>(`v1/books?isbn=${isbns.join()}`)).books];
+    const found = new Map<string, Book[]>();
+    for (const {code, scanned = code} of lines) {
+        const with_isbn = books.filter(book => book.isbn === code);
+        found.set(code, with_isbn.length > 0 ? with_isbn : await books_with_sku(scanned));
+    }
+    return found;
+}
+
+export async function books_by_id(ids: number[]) {
+    const books: Book[] = [], rest = [...new Set(ids)];
+    while (rest.length > 0) books.push(...(await staff_request<{books: Book[]}>(`v1/books?ids=${rest.splice(0, lookups_max).join()}`)).books);
+    return books;
+}
+
+const is_state = (value: unknown): value is State => value instanceof Object && Array.isArray((value as State).lines);
+
+export class ScanList {
+    readonly state;
+    /** The result of the latest booking. `short`: these books have fewer copies than open orders hold.
+     *  The question about them covers only the booking with the counts_of() in `counted`. */
+    readonly report = signal<{booked?: Line[]; problem?: Problem; short?: Book[]; counted?: string}>({});
+    private is_looking_up = false;
+
+    /** `page` is the query of the list's page. */
+    constructor(readonly kind: string, readonly page = kind, area: 'localStorage' | 'sessionStorage' = 'sessionStorage') {
+        this.state = stored<State>(`office-${kind}`, {lines: [], note: ''}, is_state, area);
+    }
+
+    get lines() { return this.state.value.lines; }
+    set lines(lines: Line[]) { this.change({lines: joined(lines, this.kind === 'counter')}); }
+
+    clear() { this.change({lines: [], note: '', form: undefined, tenders: undefined, recount: undefined}); }
+
+    change(change: Partial<State>) { this.state.value = {...this.state.value, ...change}; }
+
+    scan(text: string) {
+        const code = parse_isbn(text) ?? text;
+        this.lines = [{id: random_key(), code, scanned: text, copies: 1, books: this.lines.find(line => line.code === code)?.books}, ...this.lines];
+        if (this.report.value.booked) this.report.value = {};
+        void this.look_up();
+    }
+
+    edit(id: string, change: Partial<Line>) { this.lines = this.lines.map(line => line.id === id ? {...line, ...change} : line); }
+
+    /** The line loses its code, so that the next scan of this ISBN asks for the variant again. */
+    choose(id: string, book: Book) { this.edit(id, {code: '', books: [book]}); }
+
+    remove(id: string) {
+        this.lines = this.lines.filter(line => line.id !== id);
+        // The next customer gets neither the discount nor the tenders.
+        if (this.kind === 'counter' && this.lines.length === 0) this.change({form: undefined, tenders: undefined});
+    }
+
+    /** Continues after a reload, and asks again for the codes that name no book: their books may have been added. */
+    resume() {
+        this.lines = this.lines.map(line => book_of(line) ? line : {...line, books: undefined});
+        void this.look_up();
+        void this.renew();
+    }
+
+    /** Reads the known books again, for their stock and prices. */
+    async renew() {
+        const books = await persist(() => books_by_id(this.lines.flatMap(line => book_of(line)?.id ?? []))).catch(() => []);
+        if (books.length > 0) this.lines = this.lines.map(line => ({...line, books: line.books?.map(book => books.find(({id, version}) => id === book.id && version >= book.version) ?? book)}));
+        return books;
+    }
+
+    private async look_up() {
+        if (this.is_looking_up) return;
+        this.is_looking_up = true;
+        for (;;) {
+            const lines = this.lines.filter(line => !line.books).slice(-lookups_max);
+            if (lines.length === 0) break;
+            const found = await persist(() => books_by_code(lines))
+                .catch(({problem}: Refusal) => { this.report.value = {problem}; });
+            if (!found) break;
+            this.lines = this.lines.map(line => found.has(line.code) ? {...line, books: found.get(line.code)} : line);
+        }
+        this.is_looking_up = false;
+    }
+}
+
+/** Gives each change the version of its line in `counted`, if the shop has the feature level for that. */
+async function book_change(change: Change, counted: Line[], key: Key, sent_before: boolean) {
+    const send = (one: Change) => make<Served & {books: Book[]}>(one, key, 'books', sent_before);
+    if (counted.length === 0) return send(change);
+    const changes = counted.map(line => ({item: book_of(line)!.id, counted: line.copies, version: line.version}));
+    const outcome = await send({...change, body: {...change.body, changes}, may_lack_level: true});
+    return outcome.problem && lacks_level(outcome.problem) ? send(change) : outcome;
+}
+
+/** A list that changes the stock. All tabs share it, and it outlives them. */
+export class StockList extends ScanList {
+    private followed_key = '';
+
+    constructor(override readonly kind: 'delivery' | 'count') { super(kind, kind, 'localStorage'); }
+
+    /** Continues a booking that had no answer before a reload, or in another tab, which may be closed by now. */
+    resume_booking() { if (this.state.value.sent) void this.finish(true); }
+
+    /** Books the lines whose book is known. Does nothing while a booking or a look-up is under way, or a number is mistyped. */
+    book(takes = false) {
+        const {lines, note, sent, key} = this.state.value;
+        const ready = ready_lines(lines);
+        if (sent || ready.length === 0 || lines.some(line => !line.books || is_mistyped(line))) return;
+        const rest = lines.filter(line => !ready.includes(line));
+        this.change({lines: rest, note: rest.length > 0 ? note : '', sent: {lines: ready, note, takes}, key: key ?? new_key()});
+        this.report.value = {};
+        void this.finish(key !== undefined);
+    }
+
+    private async finish(sent_before: boolean) {
+        const sent = this.state.value.sent!, key = this.state.value.key!;
+        if (this.followed_key === key.key) return;
+        this.followed_key = key.key;
+        const member = this.kind === 'delivery' ? 'delta' : 'counted';
+        const change = stock_change({
+            reason: [t[this.kind].reason, sent.note.trim()].filter(Boolean).join(' '),
+            changes: sent.lines.map(line => ({item: book_of(line)!.id, [member]: line.copies})),
+            ...this.kind === 'delivery' && {delivery: true},
+        }, sent.takes);
+        const outcome = await book_change(change, this.kind === 'count' ? sent.lines : [], key, sent_before);
+        this.followed_key = '';
+        if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
+        if (this.state.value.sent && this.state.value.key?.key === key.key) { // else another tab has had the answer
+            const returned = outcome.problem && {lines: joined([...this.lines, ...sent.lines]), note: sent.note};
+            this.change({...returned, sent: undefined, key: outcome.problem && outcome.open_key});
+        }
+        if (this.kind === 'count' && this.ask_again(sent.lines, outcome.problem)) return;
+        const {problem} = outcome, short = sent.lines.map(line => book_of(line)!).filter(({id}) => problem?.short?.some(({item}) => item === id));
+        this.report.value = !problem ? {booked: sent.lines} : orders_could_help(change, problem) ? {short, counted: counts_of(sent.lines)} : {problem};
+    }
+
+    /** Takes the books that have changed since their count out of the list. The other counts stay. False: there are none. */
+    private ask_again(counted: Line[], problem?: Problem) {
+        const books = counted.map(line => book_of(line)!), outdated = problem?.type.endsWith(':count-outdated') ? books.filter(({id}) => problem.items?.includes(id)) : [];
+        const is_among = (some: Book[], book?: Book) => some.some(({id}) => id === book?.id);
+        const earlier = this.state.value.recount?.filter(book => !is_among(problem ? outdated : books, book)) ?? [];
+        this.change({lines: this.lines.filter(line => !is_among(outdated, book_of(line))), recount: [...outdated, ...earlier]});
+        return outdated.length > 0;
+    }
+}
+
+export const scan_lists = {
+    delivery: new StockList('delivery'), count: new StockList('count'),
+    counter: new ScanList('counter'), order: new ScanList('order', 'order=new'), picks: new ScanList('picks', 'settings=window'),
+};
+
+/** The subject of the action that places a telephone order. Its answer may come while another page is shown. */
+export const new_order = 'new order';
+after_success.set(new_order, () => scan_lists.order.clear());

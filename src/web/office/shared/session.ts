@@ -1,0 +1,142 @@
+/** The staff's token, and requests with it. A change keeps its Idempotency-Key until the shop itself has answered. */
+import {useAnswer} from '../../common/answer';
+import type {Problem, SignIn} from '../../common/api';
+import {Options, Refusal, Sending, random_key, repeat, request, send_once} from '../../common/request';
+import {retention_ms} from '../../common/settings';
+import {Signal, signal, stored} from '../../common/signal';
+
+/** A token from a link stays on the device, because an owner can revoke it. A token of the hosts' files ends with the tab. */
+const tab_token = stored<string | null>('office-token', null, value => typeof value === 'string', 'sessionStorage');
+const device_token = stored<string | null>('office-device', null, value => typeof value === 'string');
+export const is_personal = (secret: string | null) => secret?.startsWith('staff_') === true;
+
+/** null: not signed in. Empty: the shop needs no token. */
+export const token: Signal<string | null> = {
+    get value() { return device_token.value ?? tab_token.value; },
+    set value(next) {
+        device_token.value = is_personal(next) ? next : null;
+        tab_token.value = is_personal(next) ? null : next;
+    },
+    use() {
+        const of_tab = tab_token.use();
+        return device_token.use() ?? of_tab;
+    },
+};
+/** The number of requests that have failed and are being repeated. */
+export const repeating = signal(0);
+
+const after_sign_in: (() => void)[] = [];
+const resume_requests = () => after_sign_in.splice(0).forEach(resume => resume());
+// A link may be opened in another tab.
+addEventListener('storage', () => { if (token.value !== null) resume_requests(); });
+const credential = (secret: string | null): Record<string, string> => secret ? {Authorization: `Bearer ${secret}`} : {};
+
+/** Throws unless the shop accepts the token. */
+export async function sign_in(secret: string) {
+    await request('v1/books?listed=false&limit=1', {headers: credential(secret)});
+    token.value = secret;
+    resume_requests();
+}
+
+/** The person who has this token. A token of the hosts' files has none. */
+export const useSignedIn = (secret: string | null) => useAnswer<SignIn>(is_personal(secret) ? 'v1/sign-ins/current' : null, staff_request);
+
+function revoke(secret: string | null) {
+    if (is_personal(secret)) repeat(() => request('v1/sign-ins/current', {method: 'DELETE', headers: credential(secret)}), ({temporary}) => !temporary).catch(() => null);
+}
+
+interface Joining { code: string; key: string }
+const joining = stored<Joining | null>('office-join', null, (value): value is Joining => value instanceof Object, 'sessionStorage');
+export const is_joining = (code: string) => joining.value?.code === code;
+
+/** Exchanges the code of a link, and signs the former person out. The code works once, so the key outlives a reload. Throws Refusal. */
+export async function join(code: string) {
+    if (!is_joining(code)) joining.value = {code, key: random_key()};
+    const headers = {'Idempotency-Key': joining.value!.key};
+    const answer = await repeat(() => request<SignIn>('v1/sign-ins', {method: 'POST', headers, body: {code}}), ({temporary}) => !temporary)
+        .finally(() => { joining.value = null; });
+    if (token.value !== answer.token) revoke(token.value);
+    token.value = answer.token ?? null;
+    resume_requests();
+}
+
+/** The device forgets the token at once, also while the shop does not answer. */
+export function sign_out() {
+    stored('office-settings', null, value => value === null).value = null; // the owner's draft
+    revoke(token.value);
+    token.value = null;
+}
+
+/** For `read` of a request that the shop answers with 202 and no body. */
+export async function read_accepted({status}: Response) {
+    if (status !== 202) throw new Error('This answer is not from the shop.');
+}
+
+const is_signed_out = ({status, problem}: Refusal) => status === 401 || problem.type === 'urn:bookstored:signed-out';
+
+/** One attempt. Signs out when the shop no longer accepts the token. */
+export async function staff_request<T>(path: string, options: Options = {}): Promise<T> {
+    const secret = token.value;
+    try {
+        return await request<T>(path, {...options, headers: {...credential(secret), ...options.headers}});
+    } catch (failure) {
+        if (failure instanceof Refusal && is_signed_out(failure) && token.value === secret) token.value = null;
+        throw failure;
+    }
+}
+
+export const lacks_level = ({detail}: Problem) => detail.includes('needs feature level');
+
+/** Undefined if the shop lacks the feature level for the request, which repeating it would not mend. */
+export const unless_upgrading = <T>(answer: Promise<T>) => answer.catch((failure: unknown) => {
+    if (failure instanceof Refusal && lacks_level(failure.problem)) return undefined;
+    throw failure;
+});
+
+/** Waits while nobody is signed in, and counts in `repeating`. */
+function send_as_staff<T>(sending: Pick<Sending<T>, 'send' | 'until' | 'sent_before'>, may_lack_level = false) {
+    let failures = 0;
+    return send_once({
+        ...sending,
+        ready: async () => { if (token.value === null) await new Promise<void>(resume => after_sign_in.push(resume)); },
+        is_final: refusal => refusal.temporary ? may_lack_level && lacks_level(refusal.problem) : !is_signed_out(refusal),
+        failed: () => { if (++failures === 1) ++repeating.value; },
+    }).finally(() => { if (failures > 0) --repeating.value; });
+}
+
+/** Repeats `attempt` until it succeeds or the shop refuses it for good. */
+export async function persist<T>(attempt: (failures: number) => Promise<T>): Promise<T> {
+    const {answer, refusal} = await send_as_staff({send: attempt, until: Infinity});
+    if (refusal) throw refusal;
+    return answer as T;
+}
+
+export interface Change {
+    method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+    path: string;
+    body?: object;
+    version?: number; ///< for If-Match; a PUT without it only creates
+    may_lack_level?: boolean; ///< the change fails at once in a shop that is not upgraded, and does not wait for the upgrade
+}
+
+/** An Idempotency-Key and the time of its first use. */
+export interface Key { key: string; since: number }
+export const new_key = (): Key => ({key: random_key(), since: Date.now()});
+
+/** `open_key`: an earlier attempt may have made the change, so the next one must use this key again. */
+export type Outcome<T> = {answer: T; problem?: undefined} | {problem: Problem; open_key?: Key};
+
+export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, detail: ''};
+
+/** Makes the change once. The shop's answer has the member `expected`, or is empty if that is null; a page of a proxy is
+ *  neither. The caller stores change and key first, and calls this again with `sent_before` after a reload. */
+export async function make<T extends object>({method, path, body, version, may_lack_level}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
+    const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
+    const {answer, refusal, is_open} = await send_as_staff({until: key.since + retention_ms, sent_before, send: async () => {
+        const got = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000, read: expected === null ? read_accepted : undefined});
+        if (expected === null ? got !== undefined : !(expected in got)) throw new Error('This answer is not from the shop.');
+        return got;
+    }}, may_lack_level);
+    if (refusal) return {problem: refusal.problem, open_key: is_open ? key : undefined};
+    return is_open ? {problem: forgotten} : {answer: answer as T};
+}

@@ -1,0 +1,54 @@
+/** The shop's settings for orders: its checkout, and the time zone of its days. */
+import {useEffect} from 'preact/hooks';
+import {useAnswer} from '../../common/answer';
+import type {CheckoutChoices} from '../../common/api';
+import {request} from '../../common/request';
+import {locale} from '../../common/settings';
+import {signal} from '../../common/signal';
+import {persist, staff_request, unless_upgrading} from './session';
+
+export interface Shop { name?: string; paused?: boolean; time_zone?: string; cover_origins?: string[]; checkout?: CheckoutChoices }
+
+const shop = signal<Shop | undefined>(undefined);
+let is_asked = false;
+
+export function reload_shop() {
+    void persist(() => request<Shop>('v1/shop')).catch(() => ({})).then(answer => { shop.value = answer; });
+}
+
+/** Undefined until the shop has answered. The page asks once. */
+export function useShop() {
+    useEffect(() => {
+        if (is_asked) return;
+        is_asked = true;
+        reload_shop();
+    }, []);
+    return shop.use();
+}
+
+/** The shop has the feature level for adjustments, later refunds, the list of invoices and the like. It then names the staff's methods. */
+export const has_adjustments = (known?: Shop) => known?.checkout?.staff_payments !== undefined;
+
+/** The shop has the feature level for the counter, vouchers and owed refunds. False until that is known. */
+export const useHasCounter = () => useAnswer('v1/books?untracked=true&limit=1', (path, options) => unless_upgrading(staff_request(path, options))).value !== undefined;
+
+/** Uses the browser's time zone when the browser does not know the shop's. */
+function format_in_shop(language: string, options: Intl.DateTimeFormatOptions) {
+    try {
+        return new Intl.DateTimeFormat(language, {...options, timeZone: shop.value?.time_zone ?? 'UTC'});
+    } catch {
+        return new Intl.DateTimeFormat(language, options);
+    }
+}
+
+export const time_text = (iso: string) => format_in_shop(locale, {dateStyle: 'medium', timeStyle: 'short'}).format(new Date(iso));
+export const date_text = (iso: string) => format_in_shop(locale, {dateStyle: 'long'}).format(new Date(iso));
+
+/** `day` is written as 2026-12-31. */
+export const day_text = (day: string) => new Date(day).toLocaleDateString(locale, {dateStyle: 'medium', timeZone: 'UTC'});
+
+/** The shop's present day, as 2026-12-31. */
+export function today() {
+    const parts = format_in_shop('en', {year: 'numeric', month: '2-digit', day: '2-digit'}).formatToParts();
+    return ['year', 'month', 'day'].map(type => parts.find(part => part.type === type)!.value).join('-');
+}

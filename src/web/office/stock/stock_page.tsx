@@ -1,0 +1,78 @@
+/** The pages for a delivery and for a shelf count. */
+import {useEffect} from 'preact/hooks';
+import {Notice} from '../../common/parts';
+import {link} from '../../common/route';
+import {add_new_books, usePricedLines} from '../scanning/new_books';
+import {count_text} from '../shared/numbers';
+import {BookName, Field, PageHead, focus_scanner} from '../shared/parts';
+import {ClearButton, ScannedBooks} from '../scanning/scanning';
+import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines} from '../scanning/scans';
+import {t} from '../shared/texts';
+import {PutAside, ShortBooks, TakeQuestion} from '../shared/waiting';
+
+const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
+
+function Summary({list}: {list: StockList}) {
+    const {lines, note, sent} = list.state.use();
+    const priced = usePricedLines(list), adds_books = list.kind === 'delivery' && priced.length > 0;
+    const ready = [...ready_lines(lines), ...adds_books ? priced : []], texts = t[list.kind];
+    const is_looking_up = lines.some(line => !line.books), mistyped = lines.find(is_mistyped);
+    // Moving the focus commits a number of copies that is still being typed, and keeps a scanner's Enter off the button.
+    const book = () => {
+        focus_scanner();
+        if (adds_books) void add_new_books(list).then(is_added => { if (is_added) list.book(); });
+        else list.book();
+    };
+    return (
+        <section class="card padded summary">
+            <div><p class="figure number">{copies_text(ready)}</p><p class="soft">{t.of_books(ready.length)}</p></div>
+            <Field name="note" label={texts.note} hint={t.note_hint} value={note} change={text => list.change({note: text})}
+                onKeyDown={event => { if (event.key === 'Enter') focus_scanner(); }} />
+            {!is_looking_up && ready.length < lines.length && <p class="small invalid">{t.lines_stay(lines.length - ready.length)}</p>}
+            <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || Boolean(mistyped) || ready.length === 0} onClick={book}>
+                {sent ? t.saving : is_looking_up ? t.looking_up : texts.book}
+            </button>
+            {mistyped && <p class="small invalid" role="alert">{book_of(mistyped)?.title ?? mistyped.code}: {t.bad_copies(mistyped.mistyped ?? '')}</p>}
+            <ClearButton list={list} />
+        </section>
+    );
+}
+
+/** Names each book until it is in the list again. */
+function Recount({list}: {list: StockList}) {
+    const {lines, sent, recount = []} = list.state.use(), books = recount.filter(({id}) => ![...lines, ...sent?.lines ?? []].some(line => book_of(line)?.id === id));
+    return books.length > 0 && (
+        <Notice kind="warn">
+            <p>{t.count.again}</p>
+            {books.map(book => <BookName key={book.id} book={book} />)}
+            <button type="button" class="button" onClick={() => list.change({recount: undefined})}>{t.count.skip}</button>
+        </Notice>
+    );
+}
+
+export function StockPage({list}: {list: StockList}) {
+    const {lines, sent} = list.state.use();
+    const {booked, short, counted} = list.report.use();
+    const texts = t[list.kind];
+    useEffect(() => list.resume_booking(), [sent !== undefined]);
+    return (
+        <>
+            <PageHead title={texts.title} hint={texts.hint}><a class="button" href={link({upload: list.kind})}>{texts.upload}</a></PageHead>
+            <div class="columns">
+                <div class="stack">
+                    <ScannedBooks list={list} details={(_, book) => book.untracked && <p class="small invalid">{t.fields.untracked}</p>}>
+                        {sent && <Notice kind="info">{t.booking(copies_text(sent.lines))}</Notice>}
+                        {booked && <Notice kind="info">{texts.done} {copies_text(booked)} {t.of_books(booked.length)}.</Notice>}
+                        {short && lines.length > 0 && (counted === counts_of(lines)
+                            ? <TakeQuestion books={short} why={t.waiting.counted_few} take={() => list.book(true)} close={() => { list.report.value = {}; }} />
+                            : <ShortBooks books={short} why={t.waiting.counted_few} />)}
+                        <Recount list={list} />
+                        <PutAside />
+                    </ScannedBooks>
+                    {lines.length === 0 && <p class="card empty">{t.nothing_scanned}</p>}
+                </div>
+                <Summary list={list} />
+            </div>
+        </>
+    );
+}

@@ -1,0 +1,285 @@
+/** The import of a file. The shop reads it into rows and judges them in a dry run. The rows that change something are then
+ *  sent in batches, each with a key of its own, to the books that the dry run has found. */
+import type {Book, Import, Problem} from '../../common/api';
+import {Refusal} from '../../common/request';
+import {signal} from '../../common/signal';
+import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, remember_answers, sentence_of} from './book_file';
+import {Correction, differences, read_booked} from './booked';
+import {byte_count, shown_value} from '../shared/fields';
+import {make, new_key, persist, staff_request, unless_upgrading} from '../shared/session';
+import {t} from '../shared/texts';
+import {remember_put_aside} from '../shared/waiting';
+
+interface Result {
+    result: 'added' | 'same' | 'differs' | 'updated' | 'refused';
+    item?: number;
+    changed?: string[];
+    problem?: string;
+    reason?: string;
+    candidates?: number[];
+    surprises?: string[];
+    former?: Partial<Book>;
+    stock?: number;
+}
+export interface OrderCopies { order: number; item: number; quantity: number }
+interface Moved { put_aside: OrderCopies[]; taken_from_orders: OrderCopies[] }
+interface Imported extends Partial<Moved> { results: Result[]; planned?: boolean; import?: number; checksum?: number }
+/** `match`: the book that the row means; 0: a new one. `booked`: its copies in the delivery that is corrected. */
+export interface Row extends Partial<Result> { line: number; book: Contents['rows'][0]['book']; match?: number; booked?: number }
+export interface Refused { line: number; reason: string; title?: string }
+
+/** Row::match by line. */
+export type Matches = Record<number, number>;
+
+export interface Preview extends Moved {
+    planned: boolean; ///< false during an upgrade: the shop takes no matches yet
+    takes_fields: boolean; ///< false during an upgrade: known books take all details or none
+    matches: Matches;
+    open: Row[]; ///< they are left out until the staff chooses a book
+    added: Row[];
+    differing: Row[];
+    same: Row[];
+    unknown: Row[]; ///< they are left out unless Answers::add_new
+    lacking: string[]; ///< 'topic' and 'price', if new books need them
+    refused: Refused[];
+    refused_count: number; ///< the shop names only the first rows
+    remarks: Remark[];
+    lacks_held: boolean; ///< a count has fewer copies than open orders hold
+    contents: Contents;
+    same_delivery?: Import; ///< it has booked the same copies of the same books
+    deliveries?: Import[]; ///< with their corrections, the latest first
+    correction?: Correction;
+}
+
+export type Step =
+    | {name: 'reading' | 'too large' | 'upgrading'}
+    | {name: 'unreadable'; problem?: Unreadable}
+    | {name: 'comparing' | 'saving'; done: number; total: number}
+    | {name: 'preview'; preview: Preview; outdated?: boolean}
+    | {name: 'saved'; added: number; updated: number; id?: number; refused: Refused[]; stopped: boolean; problem?: Problem};
+
+export const upload = signal<{file: File; answers: Answers; step: Step} | null>(null);
+
+export const file_bytes_max = Number(document.documentElement.dataset['uploadBytes']);
+
+/** The shop takes 500 books and 512 KiB, but a large batch holds up checkouts on a narrow link between its hosts. */
+const batch_books_max = 500, batch_bytes_max = 64 << 10;
+
+/** The rows that have found one book are a group. */
+function by_book(rows: Row[]) {
+    const groups = new Map<number | Row, Row[]>();
+    for (const row of rows) groups.set(row.item ?? row, [...groups.get(row.item ?? row) ?? [], row]);
+    return [...groups.values()];
+}
+
+/** Keeps each group in one batch, because only the shop knows how its rows combine. */
+function* batches(rows: Row[]) {
+    let batch: Row[] = [], bytes = 0;
+    for (const group of by_book(rows)) {
+        const size = byte_count(JSON.stringify(group.map(row => row.book)));
+        if (batch.length > 0 && (batch.length + group.length > batch_books_max || bytes + size > batch_bytes_max)) {
+            yield batch;
+            [batch, bytes] = [[], 0];
+        }
+        batch.push(...group);
+        bytes += size;
+    }
+    if (batch.length > 0) yield batch;
+}
+
+export const by_line = (a: {line: number}, b: {line: number}) => a.line - b.line;
+
+/** Otherwise a new book without an id could get the id of a later row, which would then overwrite it. */
+const ids_first = (rows: Row[]) => [...rows].sort((a, b) => Number(!a.book.id) - Number(!b.book.id) || by_line(a, b));
+
+export const name_of = (book: Row['book']) => book.title ?? book.isbn ?? book.sku;
+
+const refusal_of = ({line, book, reason = '', problem = ''}: Row): Refused =>
+    ({line, title: name_of(book), reason: (t.row_reasons as Record<string, string>)[reason] ?? problem});
+
+/** The id in the file may be another system's, which would turn the book into another one. */
+export const has_doubtful_id = (row: Row) => row.reason === 'other_book' || row.surprises?.includes('other_title');
+
+type Level = Pick<Preview, 'planned' | 'takes_fields' | 'correction'>;
+
+/** The staff decides about a doubtful id and an outdated row. Of the rows about one book, only quantities all count. */
+function as_shown(row: Row, {purpose}: Answers): Row {
+    if (has_doubtful_id(row) || row.reason === 'outdated') return {...row, result: 'refused', candidates: row.candidates ?? [row.item!]};
+    if (purpose === 'prices' && row.book.keeps_cost && row.result === 'updated') return {...row, result: 'refused', reason: 'unclear_price'};
+    return row.reason === 'repeated' && !lists_quantities(purpose) ? {...row, result: 'refused'} : row;
+}
+
+/** The remarks under the shop's titles. A doubtful price is a question only if it would change a book. */
+function remarks_of({remarks = []}: Contents, rows: Row[]): Remark[] {
+    const found = new Map(remarks.map(remark => [remark.line, remark]));
+    for (const {line, book, former, reason} of rows) {
+        const remark = found.get(line), name = former?.title ?? name_of(book) ?? '';
+        if (reason === 'unclear_price') found.set(line, {line, book: name, number: shown_value(book, 'cost'), text: remark?.text ?? '', outcome: 'asked'});
+        else if (remark) found.set(line, {...remark, book: name || remark.book, outcome: remark.outcome === 'asked' ? 'read' : remark.outcome});
+    }
+    return [...found.values()].sort(by_line);
+}
+
+function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matches): Omit<Preview, keyof Moved> {
+    const having = (result: Result['result']) => rows.filter(row => row.result === result);
+    const lacks = (member: string) => rows.some(({reason, book}) => (reason === 'needs_topic' || reason === 'needs_price') && !(member in {...contents.defaults, ...book}));
+    const unread = (contents.problems ?? []).map(problem => ({line: problem.line, reason: sentence_of(problem), title: problem.field && field_label(problem.field)}));
+    return {
+        ...level,
+        matches,
+        open: rows.filter(row => row.candidates),
+        added: having('added'),
+        differing: having('updated'),
+        same: having('same'),
+        unknown: rows.filter(row => row.reason === 'unknown'),
+        lacking: [...lacks('topic') ? ['topic'] : [], ...lacks('cost') ? ['price'] : []],
+        refused: [...unread, ...having('refused').filter(row => !row.candidates).map(refusal_of)].sort(by_line),
+        refused_count: (contents.refused ?? 0) + having('refused').length,
+        remarks: remarks_of(contents, rows),
+        lacks_held: rows.some(row => row.reason === 'held'),
+        contents,
+    };
+}
+
+function body_of(batch: Row[], {defaults, counts_shelf}: Contents, {purpose, add_new, counted = counts_shelf, take_from_orders}: Answers, {planned, correction}: Level) {
+    const matches = batch.flatMap(({match, booked}, row) => match === undefined ? [] : [{row, item: match || undefined, booked}]);
+    const books = batch.map(({book}) => purpose === 'prices' ? {...book, keeps_cost: undefined} : book); // as_shown() asks instead
+    return {books, defaults, ...correction, ...take_from_orders && {take_from_orders}, ...planned && {counted, matches}, ...purpose !== 'catalogue' && {purpose, add_new}};
+}
+
+const dry_run = (body: object) => staff_request<Imported>('v1/book-batches?dry_run=true', {method: 'POST', body, timeout_ms: 20_000});
+
+/** Leaves out each line of `if_known` whose book the shop does not have. The preview of a price list adds no book. */
+async function without_unknown(contents: Contents): Promise<Contents> {
+    const {if_known = [], rows, problems, refused = 0, remarks} = contents, unknown = new Set<number>();
+    for (const batch of batches(if_known)) {
+        const {results} = await persist(() => dry_run({purpose: 'prices', books: batch.map(row => row.book)}));
+        for (const [index, {reason, item}] of results.entries())
+            if (reason === 'unknown' || (reason === 'repeated' && !item)) unknown.add(batch[index].line);
+    }
+    const counts = ({line}: {line: number}) => !unknown.has(line), kept = rows.filter(counts);
+    return {
+        ...contents,
+        rows: kept,
+        problems: problems?.filter(counts),
+        refused: refused - (unknown.size - (rows.length - kept.length)),
+        remarks: remarks?.map(remark => counts(remark) ? remark : {...remark, outcome: 'left-out'}),
+    };
+}
+
+async function ask_level(): Promise<Level> {
+    const books = [{id: 1}], with_fields = await unless_upgrading(dry_run({books, fields: ['cost']}));
+    return {planned: (with_fields ?? await dry_run({books})).planned ?? false, takes_fields: with_fields !== undefined};
+}
+
+/** Changes nothing in the shop. Stops when another file is chosen. A preview stays on the page until the next one is ready. */
+export async function examine(file: File, answers: Answers, matches: Matches = {}) {
+    const former = upload.value?.file === file ? upload.value.step : undefined;
+    const meanwhile = (step: Step): Step => former?.name === 'preview' ? {name: 'preview', preview: {...former.preview, matches}, outdated: true} : step;
+    const show = (step: Step) => { if (upload.value?.answers === answers) upload.value = {file, answers, step}; };
+    upload.value = {file, answers, step: meanwhile({name: 'reading'})};
+    // The shop would close the connection, and a browser that is still sending shows no reason.
+    if (file.size > file_bytes_max) return show({name: 'too large'});
+    try {
+        const level = await persist(ask_level), is_catalogue = answers.purpose === 'catalogue';
+        if (!level.takes_fields && !is_catalogue) return show({name: 'upgrading'});
+        const contents = await without_unknown(await read_as_remembered(file, answers));
+        // The staff's answer replaces what the row says about its book's id and version.
+        const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined, exported: undefined}, match: matches[row.line]} : row);
+        const {imports} = answers.purpose === 'delivery' ? await persist(() => staff_request<{imports: Import[]}>('v1/imports')) : {imports: []};
+        const replaced = answers.replaces ? await read_booked(answers.replaces, imports) : undefined;
+        level.correction = replaced?.correction;
+        const moved: Moved = {put_aside: [], taken_from_orders: []};
+        const judge = async (given: Row[]) => {
+            const judged: Row[] = [];
+            const checksums: number[] = []; // after each batch, where an earlier attempt may have ended
+            for (const batch of batches(given)) {
+                if (upload.value?.answers !== answers) break;
+                show(meanwhile({name: 'comparing', done: judged.length, total: given.length}));
+                const answer = await persist(() => dry_run({...body_of(batch, contents, answers, level), ...is_catalogue && {update: true, update_stock: true}}));
+                judged.push(...batch.map(({line, book, match, booked}, index) => ({line, book, match, booked, ...answer.results[index]})));
+                for (const list of ['put_aside', 'taken_from_orders'] as const)
+                    moved[list] = [...moved[list].filter(({item}) => !answer.results.some(one => one.item === item)), ...answer[list] ?? []];
+                if (answer.checksum) checksums.push(((checksums.at(-1) ?? 0) + answer.checksum) % 2 ** 32);
+            }
+            return {groups: by_book(judged), checksums};
+        };
+        // The shop sees one batch at a time, so it gets the rows that share a book again, together.
+        const {groups, checksums} = await judge(ids_first(rows)), shared = await judge(groups.filter(group => group.length > 1).flat());
+        let judged = by_book([...groups.filter(group => group.length === 1), ...shared.groups].flat()).flatMap(group => {
+            const holder = group.find(row => row.reason === undefined); // a row that has lost one book may have found a taken one
+            return group.map(row => as_shown(row === holder ? row : {reason: 'repeated', ...row}, answers));
+        });
+        if (replaced) {
+            const is_known = (row: Row) => row.item && row.result !== 'refused';
+            moved.put_aside = [];
+            const changes = await judge(differences(judged.filter(is_known), replaced.copies));
+            judged = [...judged.filter(row => !is_known(row)), ...changes.groups.flat()];
+        }
+        const corrected = ({id}: Import) => imports.reduce((sum, one) => (one.replaces ?? one.id) === id && !one.undone ? (sum + (one.checksum ?? 0)) % 2 ** 32 : sum, 0);
+        const same_delivery = replaced ? undefined : imports.find(one => !one.undone && !one.replaces && [one.checksum ?? -1, corrected(one)].some(sum => checksums.includes(sum)));
+        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), ...moved, same_delivery, deliveries: imports.filter(one => one.purpose === 'delivery')}});
+    } catch (failure) {
+        show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});
+    }
+}
+
+/** Examines the file again, with further answers. */
+export function revise(change: Partial<Answers>, matches?: Matches) {
+    const {file, answers, step} = upload.value!;
+    void examine(file, {...answers, ...change}, matches ?? (step.name === 'preview' ? step.preview.matches : {}));
+}
+
+/** The option with which known books take this member of a catalogue. */
+export const option_for = (member: string, {takes_fields}: Level) => takes_fields ? member : member === 'stock' ? 'update_stock' : 'update';
+
+/** `chosen`: the options of a catalogue. A count also records the books whose stock is right. */
+export function rows_to_save(preview: Preview, {purpose}: Answers, chosen: string[]) {
+    const is_taken = (row: Row) => purpose !== 'catalogue' || row.changed?.some(member => chosen.includes(option_for(member, preview)));
+    return ids_first([...preview.added, ...preview.differing.filter(is_taken), ...purpose === 'count' ? preview.same : []]);
+}
+
+/** With `fields`, the shop also takes what the dry run has kept from a known book, such as a title in capitals. */
+function as_previewed({item, book, changed = []}: Row): Row['book'] {
+    return {id: item, ...Object.fromEntries(Object.entries(book).filter(([member]) => changed.includes(member)))};
+}
+
+function terms_of({purpose}: Answers, {takes_fields}: Level, chosen: string[], file: File) {
+    // 45 characters of a name always fit into the 200 bytes of a reason.
+    if (lists_quantities(purpose)) return {reason: `${t[purpose].reason} ${[...file.name.replace(/\p{C}/gu, '')].slice(0, 45).join('')}`};
+    if (purpose === 'prices' || chosen.length === 0) return {};
+    return takes_fields ? {fields: chosen} : Object.fromEntries(chosen.map(option => [option, true]));
+}
+
+/** Does nothing unless a current preview is shown. */
+export async function save_upload(chosen: string[]) {
+    if (upload.value?.step.name !== 'preview' || upload.value.step.outdated) return;
+    const {file, answers, step: {preview}} = upload.value;
+    const has_fields = preview.takes_fields && answers.purpose === 'catalogue', saved: Row[] = [];
+    // With a match, the shop would not notice that a counted book has changed since the preview.
+    const match_of = (row: Row) => answers.purpose === 'count' && row.book.exported ? undefined : row.item ?? 0;
+    const rows = rows_to_save(preview, answers, chosen).map(row => ({...row, match: match_of(row), book: has_fields && row.item ? as_previewed(row) : row.book}));
+    let problem: Problem | undefined, id: number | undefined, stopped = false;
+    for (const batch of batches(rows)) {
+        upload.value = {file, answers, step: {name: 'saving', done: saved.length, total: rows.length}};
+        const body = {...body_of(batch, preview.contents, answers, preview), ...terms_of(answers, preview, chosen, file), import: id};
+        const key = new_key(), outcome = await make<Imported>({method: 'POST', path: 'v1/book-batches', body}, key, 'results');
+        if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
+        problem = outcome.problem;
+        const results = outcome.problem ? [] : batch.map((row, index) => ({...row, ...outcome.answer.results[index]}));
+        const refused = results.filter(row => row.result === 'refused' && row.reason !== 'other_row');
+        // The shop takes all rows of such a batch, or none.
+        stopped = problem !== undefined || (lists_quantities(answers.purpose) && refused.length > 0);
+        saved.push(...stopped ? refused : results);
+        if (outcome.problem || stopped) break;
+        id = outcome.answer.import ?? id;
+    }
+    if (!stopped) remember_answers(file, preview.contents, answers);
+    const having = (result: Result['result']) => saved.filter(row => row.result === result);
+    const open = preview.open.map(row => refusal_of({...row, reason: row.reason === 'outdated' ? row.reason : 'ambiguous'}));
+    const refused = [...preview.refused, ...open, ...having('refused').map(refusal_of)];
+    upload.value = {file, answers, step: {name: 'saved', added: having('added').length, updated: having('updated').length, id, refused, stopped, problem}};
+}
+
+// A reload would end the import halfway.
+addEventListener('beforeunload', event => { if (upload.value?.step.name === 'saving') event.preventDefault(); });

@@ -1,0 +1,175 @@
+/** The lists of the upload page: surprises, rows that need an answer, the copies of a delivery or a count, and earlier imports. */
+import {useState} from 'preact/hooks';
+import {useAnswer} from '../../common/answer';
+import type {Book, Import, Problem} from '../../common/api';
+import {edition_label, full_title} from '../../common/order';
+import {Notice} from '../../common/parts';
+import {link} from '../../common/route';
+import {locale} from '../../common/settings';
+import type {Answers, Purpose} from './book_file';
+import {shown_value} from '../shared/fields';
+import {count_text} from '../shared/numbers';
+import {Explained, Paged} from '../shared/parts';
+import {make, new_key, staff_request} from '../shared/session';
+import {t} from '../shared/texts';
+import {Matches, OrderCopies, Preview, Row, by_line, has_doubtful_id, name_of, revise} from './upload';
+import {LeaveOut} from './upload_remarks';
+
+export const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
+
+export function Surprises({preview: {differing, added, same}}: {preview: Preview}) {
+    const draw = ({line, book, former, surprises = []}: Row) => (
+        <tr key={line}>
+            <td>{former?.title ?? name_of(book)}{line > 0 && <LeaveOut line={line} />}</td>
+            <td>
+                {surprises.map(kind => <p key={kind}>{(t.surprises as Record<string, string>)[kind]}</p>)}
+                {former && surprises.some(kind => kind.startsWith('price')) && <strong>{shown_value(former, 'cost')} → {shown_value(book, 'cost')}</strong>}
+            </td>
+        </tr>
+    );
+    return <Paged title={t.look_first} kind="surprises" all={[...differing, ...added, ...same].filter(row => row.surprises)} heads={[t.book, t.why]} draw={page => page.map(draw)} />;
+}
+
+const edition_of = (book: Partial<Book>) =>
+    [book.authors?.join(', '), edition_label(book), book.publisher, book.published, book.isbn, book.sku, book.cost !== undefined && shown_value(book, 'cost')].filter(Boolean).join(' · ');
+
+function OpenRow({row: {line, book, reason, candidates = []}, match, choose}: {row: Row; match?: number; choose: (item: number) => void}) {
+    const {value} = useAnswer<{books: Book[]}>(`v1/books?ids=${candidates.join()}`);
+    const option = (item: number, title: string, details?: string) => (
+        <label key={item} class="option">
+            <input type="radio" name={`line-${line}`} checked={match === item} onChange={() => choose(item)} />
+            <span>{title}<br /><span class="soft small">{details}</span></span>
+        </label>
+    );
+    return (
+        <tr>
+            <td>{book.title}<p class="soft small">{t.row} {line} · {edition_of(book)}</p>{reason === 'outdated' && <p class="small">{t.row_reasons.outdated}</p>}</td>
+            <td>{value?.books.map(known => option(known.id, known.title, edition_of(known)))}{reason !== 'outdated' && option(0, t.which.new_book)}</td>
+        </tr>
+    );
+}
+
+export function OpenRows({preview: {open, matches: given}}: {preview: Preview}) {
+    const [matches, setMatches] = useState(given);
+    if (open.length === 0) return null;
+    const compare = (chosen: Matches) => {
+        setMatches(chosen);
+        revise({}, chosen);
+    };
+    const by_id = open.filter(has_doubtful_id), outdated = open.filter(row => row.reason === 'outdated');
+    const confirm_all = (rows: Row[]) => compare({...Object.fromEntries(rows.map(row => [row.line, row.candidates![0]!])), ...matches});
+    return (
+        <>
+            {by_id.length > 0 && <Notice kind="warn">{t.which.ids}</Notice>}
+            {outdated.length > 0 && <Notice kind="warn">{t.which.outdated}</Notice>}
+            <Paged title={outdated.length === open.length ? t.which.outdated_title : t.which.title} kind="open" all={open} heads={[t.which.in_file, t.which.in_shop]}
+                draw={page => page.map(row => <OpenRow key={row.line} row={row} match={matches[row.line]} choose={item => setMatches({...matches, [row.line]: item})} />)} />
+            <div class="buttons">
+                <button type="button" class="button main" disabled={matches === given} onClick={() => compare(matches)}>{t.which.take}</button>
+                {by_id.length > 1 && <button type="button" class="button" onClick={() => confirm_all(by_id)}>{t.which.trust_ids}</button>}
+                {outdated.length > 1 && <button type="button" class="button" onClick={() => confirm_all(outdated)}>{t.which.take_outdated}</button>}
+                <span class="soft">{t.which.hint}</span>
+            </div>
+        </>
+    );
+}
+
+/** `stock`: draws the copies, and the stock before and after. The copies for `orders` do not go on sale. */
+function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; orders?: OrderCopies[]}) {
+    const ids = rows.flatMap(row => row.item ?? []);
+    const {value} = useAnswer<{books: Book[]}>(ids.length > 0 ? `v1/books?ids=${[...new Set(ids)].join()}` : null);
+    return rows.map(({line, item, book, result, reason, former, booked, stock: after = book.stock ?? 0}) => {
+        const known = value?.books.find(({id}) => id === item);
+        const on_sale = (copies: number) => Math.max(0, orders.reduce((left, line) => left - (line.item === item ? line.quantity : 0), copies));
+        const before = reason === 'repeated' ? on_sale(after - (book.stock ?? 0)) : former?.stock ?? 0;
+        return (
+            <tr key={line}>
+                <td>
+                    {full_title(known ?? {...book, title: former?.title ?? name_of(book) ?? ''})} {result === 'added' && <span class="pill good">{t.counts.added}</span>}
+                    {stock ? line > 0 && <LeaveOut line={line} /> : <p class="soft small">{t.row} {line}</p>}
+                </td>
+                {stock && <td class="amount">{booked !== undefined && `${count_text(booked)} → `}{count_text(book.stock ?? 0)}</td>}
+                {stock && <td class="amount">{result === 'same' ? t.counts.same : <>{count_text(before)} → <strong>{count_text(on_sale(after))}</strong></>}</td>}
+            </tr>
+        );
+    });
+}
+
+export function Quantities({preview: {differing, added, same, put_aside, correction}, purpose}: {preview: Preview; purpose: 'delivery' | 'count'}) {
+    const rows = [...differing, ...added].sort(by_line), is_count = purpose === 'count';
+    return (
+        <>
+            <Paged title={t.purposes[purpose].rows} kind="quantities" all={is_count ? [...rows, ...same] : rows} heads={[t.book, t.how_many, t.fields.stock]}
+                draw={page => <QuantityRows rows={page} stock orders={put_aside} />} />
+            <Paged title={t.not_delivered} kind="missing" all={is_count || correction ? [] : same} heads={[t.book]} draw={page => <QuantityRows rows={page} stock={false} />} />
+        </>
+    );
+}
+
+/** Copies that the undoing of the last delivery could not take back would count twice, unless the note corrects it. */
+export const may_be_corrected_note = ({deliveries}: Preview, {replaces}: Answers) => replaces === undefined && deliveries?.[0]?.gone !== undefined;
+
+/** Asks whether the note corrects an earlier delivery. */
+export function Replaces({preview, answers}: {preview: Preview; answers: Answers}) {
+    const originals = preview.deliveries?.filter(one => !one.replaces) ?? [], is_open = may_be_corrected_note(preview, answers);
+    const label = ({at, by, undone}: Import) =>
+        [t.imports.corrects(times.format(new Date(at))), by, undone && t.imports.undo_entry].filter(Boolean).join(' · ');
+    return originals.length > 0 && (
+        <div class="labelled">
+            {is_open && <Notice kind="warn">{t.imports.ask_correction}</Notice>}
+            <label for="replaces">{t.imports.note_is}</label>
+            <select id="replaces" class="field" value={is_open ? '' : answers.replaces ?? 0} onChange={event => revise({replaces: Number(event.currentTarget.value)})}>
+                {is_open && <option value="" disabled />}
+                <option value={0}>{t.imports.new_delivery}</option>
+                {originals.map(one => <option key={one.id} value={one.id}>{label(one)}</option>)}
+            </select>
+            {preview.correction && <p class="small soft">{t.imports.correction_hint}</p>}
+        </div>
+    );
+}
+
+function Undone({kept, from_orders, gone}: Import) {
+    const {value} = useAnswer<{books: Book[]}>(gone ? `v1/books?ids=${gone.map(({item}) => item).join()}` : null);
+    return (
+        <div class="undone" role="status">
+            <p>{t.imports.undone} {kept > 0 && t.imports.kept(count_text(kept))}</p>
+            {!!from_orders && <p><a href="?orders=books">{t.imports.from_orders(count_text(from_orders))}</a></p>}
+            {gone && <p>{t.imports.gone}</p>}
+            {gone?.map(({item, quantity}) => <p key={item}>{count_text(quantity)} × <a href={link({book: item})}>{value?.books.find(({id}) => id === item)?.title ?? t.book_number(item)}</a></p>)}
+        </div>
+    );
+}
+
+/** The button that undoes an import, and then the outcome. */
+export function Undo({id, known}: {id: number; known?: Import}) {
+    const [{now = known, busy, problem}, setState] = useState<{now?: Import; busy?: boolean; problem?: Problem}>({});
+    const undo = async () => {
+        if (!confirm(t.imports.really)) return;
+        setState({busy: true});
+        for (let undone = false; !undone;) {
+            const outcome = await make<Import>({method: 'POST', path: `v1/imports/${id}/undo`, body: {}}, new_key(), 'undone');
+            if (outcome.problem) return setState({problem: outcome.problem});
+            undone = outcome.answer.undone;
+            setState({now: outcome.answer, busy: !undone});
+        }
+    };
+    if (now?.undone) return <Undone {...now} />;
+    if (busy) return <p role="status">{t.imports.undoing(count_text(now?.reverted ?? 0))}</p>;
+    return (
+        <>
+            <button type="button" class="button" onClick={() => void undo()}>{now && now.pending < now.last ? t.imports.finish : t.imports.undo}</button>
+            <Explained problem={problem} />
+        </>
+    );
+}
+
+export function EarlierImports() {
+    const {value} = useAnswer<{imports: Import[]}>('v1/imports', staff_request);
+    const draw = (one: Import) => (
+        <tr key={one.id}>
+            <td><strong>{one.replaces ? t.imports.correction : t.purposes[(one.purpose ?? 'catalogue') as Purpose].name}</strong> · {times.format(new Date(one.at))}{one.by && ` · ${one.by}`}<p class="soft small">{t.import_counts(count_text(one.added), count_text(one.updated))}</p></td>
+            <td><Undo id={one.id} known={one} /></td>
+        </tr>
+    );
+    return <Paged title={t.imports.title} kind="imports" all={value?.imports ?? []} heads={[t.imports.saved, t.change]} draw={page => page.map(draw)} />;
+}
