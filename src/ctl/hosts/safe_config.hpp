@@ -1,0 +1,31 @@
+#pragma once
+/// \file
+/// The defaults that every command gives to a shop that it makes, grows or restores.
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "ctl/command.hpp"
+
+namespace bookstore::ctl {
+
+inline constexpr CommandOption no_tls_option{"no-tls", "",
+                                             "The hosts send tokens and customers' data in plain text."};
+
+/// Whether a shop without TLS gets it on `hosts`: if it leaves loopback, or its only host. A shop that had
+/// several hosts keeps its choice. `former` is empty for a new shop.
+bool gets_tls(const std::vector<std::string>& former, const std::vector<std::string>& hosts);
+
+/// The text of a configuration in which empty replicas need a permit, and which has TLS if `tls` is set.
+/// Keeps the keys that `text` sets. `folder`: where the hosts have their files.
+std::string with_safe_keys(std::string text, const std::filesystem::path& folder, bool tls);
+
+/// The text of a configuration for a shop that the public reaches. It takes no orders until its owner chooses
+/// a payment. Returns `text` if that has a checkout, or sells without payment on purpose.
+std::string with_checkout(std::string text);
+
+/// Gives each host's folder in `top` the files that with_safe_keys() names, and the authority's key, so that
+/// any host can add or replace another. Throws like net::write_certificates().
+void write_host_certificates(const std::filesystem::path& top, const std::vector<std::string>& hosts);
+
+} // namespace bookstore::ctl
