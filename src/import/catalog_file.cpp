@@ -12,8 +12,8 @@
 #include <boost/icl/interval_set.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 
-#include "import/book_values.hpp"
 #include "import/cells.hpp"
+#include "import/values/book_values.hpp"
 
 namespace bookstore::shop {
 namespace {

@@ -6,8 +6,8 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
-#include "import/columns.hpp"
-#include "import/html_text.hpp"
+#include "import/columns/columns.hpp"
+#include "import/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 namespace {

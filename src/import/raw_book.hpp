@@ -12,7 +12,7 @@
 
 #include <bookstore/import/catalog_file.hpp>
 
-#include "import/text_records.hpp"
+#include "import/rows/text_records.hpp"
 
 namespace bookstore::shop::files {
 

@@ -1,4 +1,4 @@
-#include "import/columns.hpp"
+#include "import/columns/columns.hpp"
 
 #include <algorithm>
 #include <array>

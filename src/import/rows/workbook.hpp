@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "import/number_format.hpp"
-#include "import/text_records.hpp"
-#include "import/xml_reader.hpp"
+#include "import/rows/number_format.hpp"
+#include "import/rows/text_records.hpp"
+#include "import/rows/xml_reader.hpp"
 
 struct zip;
 

@@ -1,4 +1,4 @@
-#include "import/xml_reader.hpp"
+#include "import/rows/xml_reader.hpp"
 
 #include <expat.h>
 
@@ -8,8 +8,8 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
-#include "import/html_text.hpp"
-#include "import/text_records.hpp"
+#include "import/rows/text_records.hpp"
+#include "import/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 

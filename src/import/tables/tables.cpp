@@ -12,9 +12,9 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
-#include "import/exports.hpp"
-#include "import/plain_text.hpp"
-#include "import/workbook.hpp"
+#include "import/rows/plain_text.hpp"
+#include "import/rows/workbook.hpp"
+#include "import/values/exports.hpp"
 
 namespace bookstore::shop::files {
 namespace {

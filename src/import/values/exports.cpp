@@ -1,11 +1,11 @@
-#include "import/exports.hpp"
+#include "import/values/exports.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "import/book_csv.hpp"
 #include "import/cells.hpp"
-#include "import/html_text.hpp"
+#include "import/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "import/columns.hpp"
+#include "import/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 

@@ -8,8 +8,8 @@
 #include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
-#include "import/html_text.hpp"
-#include "import/onix_supply.hpp"
+#include "import/tables/onix_supply.hpp"
+#include "import/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -1,4 +1,4 @@
-#include "import/text_records.hpp"
+#include "import/rows/text_records.hpp"
 
 #include <algorithm>
 #include <array>

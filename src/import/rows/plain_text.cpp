@@ -1,11 +1,11 @@
-#include "import/plain_text.hpp"
+#include "import/rows/plain_text.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
 #include "import/cells.hpp"
-#include "import/columns.hpp"
+#include "import/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 namespace {

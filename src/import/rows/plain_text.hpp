@@ -4,7 +4,7 @@
 #include <functional>
 #include <optional>
 
-#include "import/text_records.hpp"
+#include "import/rows/text_records.hpp"
 
 namespace bookstore::shop::files {
 

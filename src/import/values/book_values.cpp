@@ -1,11 +1,11 @@
-#include "import/book_values.hpp"
+#include "import/values/book_values.hpp"
 
 #include <algorithm>
 
 #include <bookstore/base/money.hpp>
 
 #include "import/cells.hpp"
-#include "import/columns.hpp"
+#include "import/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 namespace {

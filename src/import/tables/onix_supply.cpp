@@ -1,5 +1,5 @@
 // Numbers in quotes are codes of EDItEUR's code lists.
-#include "import/onix_supply.hpp"
+#include "import/tables/onix_supply.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,4 +1,4 @@
-#include "import/workbook.hpp"
+#include "import/rows/workbook.hpp"
 
 #include <zip.h>
 
@@ -11,7 +11,7 @@
 #include <map>
 
 #include "import/cells.hpp"
-#include "import/html_text.hpp"
+#include "import/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 namespace {

@@ -1,4 +1,4 @@
-#include "import/html_text.hpp"
+#include "import/values/html_text.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "import/raw_book.hpp"
-#include "import/xml_reader.hpp"
+#include "import/rows/xml_reader.hpp"
 
 namespace bookstore::shop::files {
 

@@ -1,4 +1,4 @@
-#include "import/number_format.hpp"
+#include "import/rows/number_format.hpp"
 
 #include <algorithm>
 #include <cmath>
