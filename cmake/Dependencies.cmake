@@ -8,6 +8,7 @@ if(NOT TARGET SQLite3::SQLite3) # its name in older versions of CMake
 endif()
 find_package(ICU 72 REQUIRED COMPONENTS uc i18n)
 find_package(EXPAT 2.5 REQUIRED)
+find_package(LibXml2 2.9.14 REQUIRED)
 find_package(CURL 7.88 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(Threads REQUIRED)
