@@ -576,6 +576,10 @@ Refusal Refused::refusal() const {
             "The shop no longer has all the money for copies whose refund it owed. Repeat the payment with a "
             "new key, and say whether it brings that money again: for_returns, or --for-returns in "
             "bookstorectl. Nothing was changed."};
+    case Reason::on_order_changed:
+        return {409, "on-order-changed",
+                "A book's copies on order differ from the line's on_order, so nothing was ordered. Read "
+                "/v1/reorder again."};
     case Reason::cost_above_price:
         return {400, "cost-above-price",
                 "The cost of a line must not be above the book's price; nothing was ordered."};

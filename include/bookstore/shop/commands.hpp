@@ -182,12 +182,26 @@ struct ChangeStock {
     bool operator==(const ChangeStock&) const = default;
 };
 
+struct SupplierLine {
+    ItemId item{};
+    std::int64_t quantity = 1;
+    std::optional<std::int64_t> on_order = {}; ///< as the buyer saw it; another number refuses the order
+    static constexpr auto fields() {
+        using L = SupplierLine;
+        return list(
+            field("item", &L::item, item_rules),
+            field("quantity", &L::quantity, {.min = 1, .max = base::limits::quantity_max, .optional = true}),
+            field("on_order", &L::on_order, {.min = 0, .max = amount_max, .since = 14, .optional = true}));
+    }
+    bool operator==(const SupplierLine&) const = default;
+};
+
 /// Raises Book::on_order. Outcome: StockChanged.
 struct OrderFromSupplier {
     static constexpr std::uint64_t feature_level = 13;
 
     std::string supplier;
-    std::vector<Line> lines;
+    std::vector<SupplierLine> lines;
     ChangeTerms terms = {};
 
     static constexpr auto fields() {

@@ -401,11 +401,12 @@ struct Refused {
         surplus_kept,
         not_withdrawn,
         unclear_payment,
+        on_order_changed,
     };
     friend constexpr auto levels_of(Reason) {
         return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u, 10u,
                           10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u, 12u, 12u, 12u, 12u,
-                          12u, 12u, 12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u};
+                          12u, 12u, 12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 14u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }

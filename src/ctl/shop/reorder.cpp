@@ -44,7 +44,7 @@ awaitable<int> reorder_books(Context& context) {
     std::uint64_t copies = 0;
     for (const std::string& argument : context.options.arguments) {
         const Line line = co_await find_line(context.shop, argument);
-        order.lines.push_back(line);
+        order.lines.push_back({line.item, line.quantity});
         copies += static_cast<std::uint64_t>(line.quantity);
     }
     auto request = request_to(http::Verb::post, "/v1/supplier-orders", record::to_json(order));

@@ -14,10 +14,11 @@ std::int64_t on_order_after(std::int64_t copies, const SupplyHistory::Change& ne
 CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry entry) {
     if (record::check(command)) return InvalidCommand{};
     std::vector<StockDelta> ordered;
-    for (const auto& [item, quantity] : command.lines) {
+    for (const auto& [item, quantity, on_order] : command.lines) {
         const StoredBook* book = catalog.inventory.find(item);
         if (book == nullptr) return UnknownItem{item};
         if (book->untracked) return Refused{Refused::Reason::untracked};
+        if (on_order && *on_order != book->on_order) return Refused{Refused::Reason::on_order_changed};
         const auto same = std::ranges::find(ordered, item, &StockDelta::item);
         if (same == ordered.end()) entry.stock.push_back({item, 0}); // the book's history shows the entry
         (same != ordered.end() ? *same : ordered.emplace_back(StockDelta{item})).delta += quantity;

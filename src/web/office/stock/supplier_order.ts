@@ -4,7 +4,7 @@ import {act, after_success} from '../shared/actions';
 import {csv_name, save_csv} from '../uploads/csv';
 import {t} from '../shared/texts';
 
-export interface OrderedLine { item: number; quantity: number; title: string; isbn?: string; sku?: string; variant?: string }
+export interface OrderedLine { item: number; quantity: number; on_order: number; title: string; isbn?: string; sku?: string; variant?: string }
 interface SupplierOrder { supplier: string; lines: OrderedLine[] }
 
 const is_order = (value: unknown): value is SupplierOrder => value instanceof Object && 'lines' in value;
@@ -26,7 +26,7 @@ export function save_order_file({supplier, lines}: SupplierOrder): void {
 
 export function order_from(supplier: string, lines: OrderedLine[]): void {
     sent.value = {supplier, lines};
-    act(supplier_order, {name: 'order', method: 'POST', path: 'v1/supplier-orders', expected: 'lines', body: {supplier, lines: lines.map(({item, quantity}) => ({item, quantity}))}});
+    act(supplier_order, {name: 'order', method: 'POST', path: 'v1/supplier-orders', expected: 'lines', body: {supplier, lines: lines.map(({item, quantity, on_order}) => ({item, quantity, on_order}))}});
 }
 
 after_success.set(supplier_order, () => {
