@@ -188,11 +188,6 @@ class BehindProxy(unittest.TestCase):
         self.browser.find('h1', 'Moss')
         self.assertEqual([], self.browser.errors(EXPECTED_FAILURES))
 
-    def test_the_script_fills_the_empty_document_of_an_earlier_release(self) -> None:
-        head = self.shop.get('/?cart').text.partition('<body>')[0]
-        self.proxy.faults['GET'].append(page(200, head + '<div id="page"></div>'))
-        self.browser.put_in_cart('/books/?book=1')
-
 
 if __name__ == '__main__':
     unittest.main()

@@ -510,19 +510,5 @@ class Faults(AtTheCounter):
         office.find('.day-takings', '€42.80')
 
 
-class BeforeTheUpgrade(AtTheCounter):
-    settings = SETTINGS + '[consensus]\nfeature-level-max = 12\n'
-
-    def test_the_counter_says_so_and_a_stocktake_works(self) -> None:
-        office, item = self.office, self.add('Emma', isbn=isbn(1))
-        office.go('Counter')
-        office.find('.notice', 'upgrade is finished')
-        office.go('Stocktake')
-        office.scan(isbn(1))
-        office.click(SELL)
-        office.find('.notice', 'The count is saved')
-        self.assertEqual(1, self.stock(item))
-
-
 if __name__ == '__main__':
     unittest.main()

@@ -54,19 +54,6 @@ class Details(unittest.TestCase):
         browser.click('.choices input')
         self.wait_titles('Emma', 'Native')
 
-    def test_the_plain_list_while_the_shop_cannot_sort(self):
-        browser = self.browser
-        browser.open('/?sort=title')
-        self.wait_titles('Emma', 'Native', 'The Return of the Native')
-        books = [{'title': title, 'topic': 'Novels', 'cost': 900, 'stock': stock}
-                 for title, stock in (('The Return of the Native', 0), ('Native', 5), ('Emma', 5))]
-        with Shop(1, 1, 1, books=books, settings='[consensus]\nfeature-level-max = 6\n') as older:
-            older.start()
-            browser.driver.get(f'http://{older.frontend().address}/?sort=title')
-            browser.click('.choices input')
-            self.wait_titles('Native', 'Emma')
-            browser.find('[role=alert]', 'The shop cannot sort')
-
     def test_covers_come_only_from_allowed_origins_and_else_are_drawn(self):
         browser = self.browser
         pictures = 'return [...document.images].map(image => [image.src, image.naturalWidth])'

@@ -154,7 +154,7 @@ class NewBooks(unittest.TestCase):
         def on_order() -> list[int]:
             return [self.ask('GET', f'/v1/books/{item}/supply')['on_order'] for item in (awaited, other)]
 
-        office.open('/office?waiting')
+        office.open('/office?reorder')
         self.assertEqual(['2', '3'], [office.value(f'quantity-{item}') for item in (awaited, other)])
         office.enter(f'quantity-{other}', '5')
         self.look('reorder')
@@ -172,7 +172,7 @@ class NewBooks(unittest.TestCase):
         office.find('.notice', 'The delivery is booked')
         self.assertEqual([0, 4], on_order())
 
-        office.open('/office?low')
+        office.open('/office?reorder')
         office.run('window.prompt = () => "3"')
         office.find('.reorder button', 'Strike off')
         self.order(other)

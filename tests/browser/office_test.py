@@ -617,29 +617,5 @@ class BackOffice(unittest.TestCase):
         self.assertEqual([10] * 501 + [9] * 39, stocks)
 
 
-class BeforeTheUpgrade(unittest.TestCase):
-    def test_a_catalogue_is_imported_and_a_delivery_note_is_refused(self):
-        require_browser()
-        books = [{'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 10}]
-        shop = self.enterContext(Shop(1, 1, 1, books=books, settings='[consensus]\nfeature-level-max = 10\n'))
-        shop.start()
-        office = self.enterContext(Office(f'http://{shop.frontend().address}'))
-        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / 'list.csv'
-        file.write_text('title,topic,price,stock,sku\nSalt,Shore,14.00,3,S-1\nPepper,Sea,5.00,1,S-2\n')
-        office.open('/office')
-        office.upload(file, 'delivery')
-        office.find('.notice', 'the shop takes only catalogues')
-        office.click('button', 'Choose another file')
-        office.upload(file)
-        office.find('.option', 'Take prices and details from the file')
-        office.click('.confirm button', 'Save 2 books')
-        office.find('.notice', 'New books: 1. Changed books: 1.')
-        book = shop.get('/v1/books/1').json()
-        self.assertEqual(['Shore', 1400, 10], [book[name] for name in ('topic', 'cost', 'stock')])
-        office.go('Goods in')
-        office.scan('pepper')
-        office.find('.matches button', 'Pepper')
-
-
 if __name__ == '__main__':
     unittest.main()

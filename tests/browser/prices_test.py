@@ -72,15 +72,6 @@ class ChangedPrice(unittest.TestCase):
         self.browser.find('[role=alert]', 'The total is now $49.00 instead of $2.00.')
         self.assertEqual(0, self.sold())
 
-    def test_a_purchase_of_an_earlier_release_at_another_total_is_shown(self):
-        cart = self.browser.stored('cart')
-        self.set_cost(4900)
-        self.shop.bought((2, 1), key=cart['key'])
-        self.browser.store('purchase', {**cart, 'since': self.browser.now_ms()})
-        self.browser.refresh()
-        self.browser.find('[role=alert]', 'Before, the total was $2.00.')
-        self.assertEqual(1, self.sold())
-
     def test_the_button_shows_the_purchase_that_another_tab_has_left(self):
         browser = self.browser
         lines = [{'item': 2, 'title': 'Moss', 'cost': 200, 'quantity': 3}]

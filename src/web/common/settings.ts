@@ -16,9 +16,8 @@ export const locale = known(lang);
 export const retention_ms = Number(dataset['retentionHours']) * 3_600_000;
 
 export const currency = dataset['currency']!;
-/** By ISO 4217; browsers have other numbers for HUF, IQD and more. During an upgrade, the HTML may come from a frontend that
- *  does not write them. */
-export const decimals = Number(dataset['decimals'] ?? new Intl.NumberFormat(locale, {style: 'currency', currency}).resolvedOptions().maximumFractionDigits);
+/** By ISO 4217; browsers have other numbers for HUF, IQD and more. */
+export const decimals = Number(dataset['decimals']);
 
 /** An order keeps the currency that it was placed in. The default is the shop's. */
 export interface Currency { currency?: string; decimals?: number }

@@ -65,8 +65,6 @@ function show_new_book({query}: Visit) {
 
 const show_books = ({query}: Visit) => <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')} />;
 
-const show_reorder = () => rare(({ReorderPage}) => <ReorderPage />);
-
 /** In the order of the menu. */
 export const pages: Page[] = [
     {parameter: '', menu: {label: t.today.title, icon: 'M4 11l8-7 8 7v9h-5v-6H9v6H4z'}, show: show_today},
@@ -84,8 +82,7 @@ export const pages: Page[] = [
     {parameter: 'new', under: 'books', show: show_new_book},
     {parameter: 'delivery', menu: {label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
         show: () => <StockPage key="delivery" list={scan_lists.delivery} />},
-    {parameter: 'reorder', menu: {label: t.reorder.title, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'}, show: show_reorder},
-    ...['low', 'waiting'].map(parameter => ({parameter, under: 'reorder', show: show_reorder})), // the addresses of earlier releases
+    {parameter: 'reorder', menu: {label: t.reorder.title, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'}, show: () => rare(({ReorderPage}) => <ReorderPage />)},
     {parameter: 'count', menu: {label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
         show: () => <StockPage key="count" list={scan_lists.count} />},
     {parameter: 'upload', menu: {label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},

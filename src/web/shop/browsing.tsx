@@ -4,7 +4,7 @@ import {render} from 'preact';
 import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import {full_title} from '../common/order';
-import {Options, repeat} from '../common/request';
+import {Options} from '../common/request';
 import {go, keep, kept, link, route, useKept} from '../common/route';
 import {parse_html, read_page} from './documents';
 import {available} from './ordering';
@@ -24,16 +24,6 @@ const view_of = (page: Document): View => ({search: location.search, head: html_
 const frame_of = (page: Document): string =>
     JSON.stringify([page.documentElement.lang, page.documentElement.dataset['checkout'], html_of(page, 'link[href^="web/"] + style, .top .name, main > .notice, footer')]);
 
-// During an upgrade, this script may run in the empty document of an earlier release.
-if (!document.getElementById('view')) {
-    await repeat(async () => {
-        const page = await read_page(location.href);
-        if (!page.getElementById('view')) throw new Error('This frontend renders no pages.');
-        document.body.innerHTML = page.body.innerHTML;
-        Object.assign(document.documentElement.dataset, page.documentElement.dataset);
-    }, () => false);
-}
-
 const place = document.getElementById('view')!;
 const frame = frame_of(document), first_route = route.value;
 let shown: View | undefined = view_of(document);
@@ -48,7 +38,6 @@ async function with_more_books(view: View, pages: number, options: Options): Pro
         const next = body.querySelector('[rel=next]');
         if (!next) break;
         const page = await read_page(next.getAttribute('href')!, options);
-        if (!page.getElementById('view')) throw new Error('This frontend renders no pages.');
         body.querySelector('#list')!.append(...page.querySelectorAll('#list > li'));
         next.parentElement!.replaceWith(...page.querySelectorAll('.more'));
     }

@@ -36,18 +36,12 @@ export function resume() {
 }
 
 async function finish({key, lines, since, total: expected = total(lines)}: Purchase, sent_before: boolean) {
-    const asked = {lines: lines.map(({item, quantity}) => ({item, quantity}))};
-    let is_key_used = false;
-    const send = (attempts: number, body: object = {...asked, expected_total: expected}): Promise<Order> => {
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity})), expected_total: expected};
+    const send = (attempts: number) => {
         progress.value = {state: 'sent', attempts};
-        return request_keyed<Order>('v1/orders', key, {method: 'POST', body}).catch((failure: Partial<Refusal>) => {
-            // The page of an earlier release has sent this key without a total. The same request gets its outcome.
-            if (failure.problem?.type !== 'urn:bookstored:key-reused' || body === asked) throw failure;
-            is_key_used = true;
-            return send(attempts + 1, asked);
-        });
+        return request_keyed<Order>('v1/orders', key, {method: 'POST', body});
     };
-    const is_final = ({decided, temporary}: Refusal, is_open: boolean) => decided || (!temporary && (!(is_open || is_key_used) || lines.length > lines_max));
+    const is_final = ({decided, temporary}: Refusal, is_open: boolean) => decided || (!temporary && (!is_open || lines.length > lines_max));
     const {answer: order, refusal} = await send_once({send, until: since + retention_ms, sent_before, is_final});
     if (refusal?.problem.type === 'urn:bookstored:total-changed') return end(key, {state: 'repriced', before: expected, problem: refusal.problem});
     if (refusal) return end(key, {state: 'refused', problem: refusal.problem}, {keep_key: !refusal.decided});

@@ -200,8 +200,7 @@ function useQuote(filled: Form, offered: CheckoutChoices, is_wanted: boolean) {
     const {delivery, country} = filled;
     const place = Object.fromEntries(tax_fields(filled, offered).filter(field => !mistake_in(field, filled)).map(field => [field, tidy(filled[field] ?? '')]));
     const {key, lines} = cart.use();
-    const wait = offered.staff_payments && true; // shops that name these can take orders that wait
-    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait})), delivery, ...country && {country}, ...place};
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), delivery, ...country && {country}, ...place};
     return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify(place)}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
 }
 
@@ -239,13 +238,13 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                         <legend><h2>{t.contact}</h2></legend>
                         <TextField field="name" {...part} />
                         <TextField field="email" {...part} />
-                        {offered.accounts && <TextField field="phone" {...part} />}
+                        <TextField field="phone" {...part} />
                     </fieldset>
                     <fieldset><legend><h2>{t.delivery}</h2></legend><Deliveries {...part} quote={is_current ? quote : undefined} /></fieldset>
                     {filled.country !== '' && <Address {...part} />}
-                    {offered.staff_payments && <Billing {...part} />}
+                    <Billing {...part} />
                     <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} /></fieldset>
-                    {offered.accounts && <div class="entries"><TextField field="note" {...part} /></div>}
+                    <div class="entries"><TextField field="note" {...part} /></div>
                 </fieldset>
             </form>
             <section class="card summary" aria-labelledby="summary">

@@ -55,7 +55,7 @@ export function with_choices(form: Form, offered: CheckoutChoices): Form {
     const delivery = pick(offered.deliveries.map(({name}) => name), form.delivery);
     const home = new Intl.Locale(locale).maximize().region, country = pick(countries_of(offered, delivery), form.country, home);
     const state = states_of(offered, country).length > 0 ? state_code(offered, country, form.state) ?? '' : form.state;
-    const billing = offered.staff_payments && form.billing ? {billing_country: form.billing_country || country || home} : {billing: ''};
+    const billing = form.billing ? {billing_country: form.billing_country || country || home} : {billing: ''};
     return {...form, ...billing, delivery, country, state, payment: pick(payments_for(offered, country), form.payment)};
 }
 

@@ -153,7 +153,7 @@ function Details(shown: Shown) {
             {customer && <Fact title={t.contact}><Lines of={[customer.name, customer.email ?? '', customer.phone ?? ''].filter(Boolean)} /></Fact>}
             {customer?.billing && <Fact title={t.billing}><Lines of={billing_lines(customer.billing)} /></Fact>}
             {customer?.note && <Fact title={t.fields['note']!}><Lines of={[customer.note]} /></Fact>}
-            {shown.offered?.accounts && order.payment && <Withdrawal order={order} />}
+            {shown.offered && order.payment && <Withdrawal order={order} />}
         </div>
     );
 }

@@ -5,7 +5,7 @@ import type {Book} from '../../common/api';
 import {Cover, is_uploaded} from '../../common/cover';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
-import {DraftId, begin_with_isbn, change_draft,  change_stock, discard, edited_fields, give_up, save, set_listed, set_report, type_into, useDraft} from './drafts';
+import {DraftId, begin_with_isbn, change_draft, change_stock, discard, edited_fields, give_up, save, set_listed, set_report, type_into, useDraft} from './drafts';
 import {FieldName, Texts, is_day, shown_value, text_of} from '../shared/fields';
 import {ImageButtons} from './images';
 import {detail_names, look_up, useLookups} from '../scanning/lookups';
@@ -15,7 +15,7 @@ import {count_text, parse_copies, parse_isbn} from '../shared/numbers';
 import {Confirm} from '../shared/order_parts';
 import {Card, Explained, Field, HiddenCovers, PageHead, Switch, TopicList, focus_scanner} from '../shared/parts';
 import {SupplyCard} from '../stock/reorder';
-import {has_adjustments, useShop} from '../shared/shop';
+import {useShop} from '../shared/shop';
 import {t} from '../shared/texts';
 import {PutAside, TakeQuestion} from '../shared/waiting';
 
@@ -134,7 +134,7 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
                 </div>
                 <HiddenCovers covers={[text('cover')]} />
             </Card>
-            {has_adjustments(shop) && !is_untracked && (
+            {!is_untracked && (
                 <Card title={t.waiting.offer}>
                     {field('orderable')}
                     <Arrival text={text('arrives')} problem={report.invalid?.arrives} locked={Boolean(draft.sent)} change={typed => type_into(id, book, 'arrives', typed)} />

@@ -82,9 +82,8 @@ export function save(id: DraftId) {
         else if (value !== null || id !== 'new') body[name] = value;
     }
     if (Object.keys(invalid).length > 0) return set_report(id, {action: 'save', invalid});
-    const may_lack_level = ['supplier', 'minimum', 'counter_only', 'untracked'].some(name => name in body);
-    if (id === 'new') send(id, 'save', {method: 'POST', path: 'v1/books', body, may_lack_level});
-    else if (Object.keys(body).length > 0) send(id, 'save', {method: 'PATCH', path: `v1/books/${id}`, body, version: draft.base!.version, may_lack_level});
+    if (id === 'new') send(id, 'save', {method: 'POST', path: 'v1/books', body});
+    else if (Object.keys(body).length > 0) send(id, 'save', {method: 'PATCH', path: `v1/books/${id}`, body, version: draft.base!.version});
 }
 
 export function set_listed(id: number, listed: boolean) {

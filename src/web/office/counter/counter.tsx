@@ -136,8 +136,8 @@ export function CounterPage({shop}: {shop: Shop}) {
     const terms = shop.checkout ?? {staff_payments: settings?.staff_payments, tax_classes: [...new Set(settings?.taxes.map(tax => tax.class))]};
     return (
         <>
-            <PageHead title={words.title} hint={words.hint}>{shop.checkout?.accounts && <a class="button" href="?order=new">{t.orders.entering.title}</a>}</PageHead>
-            {buttons === null ? <Notice kind="warn">{words.needs_upgrade}</Notice> : <Counter shop={shop} terms={terms} buttons={buttons ?? []} />}
+            <PageHead title={words.title} hint={words.hint}>{shop.checkout && <a class="button" href="?order=new">{t.orders.entering.title}</a>}</PageHead>
+            <Counter shop={shop} terms={terms} buttons={buttons} />
         </>
     );
 }

@@ -13,15 +13,14 @@ import {parse_isbn} from '../shared/numbers';
 import {useFresh} from '../shared/order_parts';
 import {Explained, focus_scanner} from '../shared/parts';
 import {Line, book_of} from '../scanning/scans';
-import {staff_request, unless_upgrading} from '../shared/session';
+import {staff_request} from '../shared/session';
 import {t} from '../shared/texts';
 
 const words = t.counter;
 
-/** Undefined until the shop has answered. null: it lacks the feature level for the counter. */
 export function useButtons() {
-    const {value, refused} = useFresh('buttons', async options => await unless_upgrading(read_list<Book>('books', `v1/books?untracked=true&limit=${Infinity}`, options, staff_request)) ?? null);
-    return value === null || refused?.status === 400 ? null : value?.items.filter(book => !book.sku && !book.isbn); // an earlier release answers 400
+    const {value} = useFresh('buttons', options => read_list<Book>('books', `v1/books?untracked=true&limit=${Infinity}`, options, staff_request));
+    return value?.items.filter(book => !book.sku && !book.isbn) ?? [];
 }
 
 type Found = Partial<Pick<Book, 'title' | 'authors' | 'publisher' | 'published' | 'description' | 'cover'>>;

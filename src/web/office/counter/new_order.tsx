@@ -19,19 +19,18 @@ import {t} from '../shared/texts';
 const list = scan_lists.order;
 const texts = t.orders.entering;
 
-export function NewOrderPage({offered: {deliveries, tax_by_address, staff_payments}}: {offered: CheckoutChoices}) {
+export function NewOrderPage({offered: {deliveries, tax_by_address}}: {offered: CheckoutChoices}) {
     const {sent, result} = useAction(subject), locked = Boolean(sent);
-    const is_upgraded = staff_payments !== undefined;
     const {lines: scanned, form = {}} = list.state.use(), setForm = (next: Record<string, string>) => list.change({form: next});
-    const {lines, known, is_valid, has_question} = sale_of(scanned, is_upgraded);
+    const {lines, known, is_valid, has_question} = sale_of(scanned);
     const variant_of = (item: number) => edition_label(known.find(({book}) => book.id === item)?.book ?? {});
     const delivery = (deliveries.find(({name}) => name === form['delivery']) ?? deliveries.find(offer => offer.countries.length === 0) ?? deliveries[0])?.name ?? '';
     const countries = deliveries.filter(({name}) => name === delivery).flatMap(offer => offer.countries), is_sent = countries.length > 0;
     const home = new Intl.Locale(locale).maximize().region ?? '';
     const person = usePerson(['name', 'email', 'phone', ...is_sent ? address_parts : [], 'note'],
-        {country: countries.includes(home) ? home : countries.find(is_country)}, is_sent ? 'address' : 'nothing', {kept: [form, setForm]});
+        {country: countries.includes(home) ? home : countries.find(is_country)}, is_sent ? 'address' : 'nothing', [form, setForm]);
     const place = {country: person.country, ...tax_by_address && {state: person.value('state'), postal_code: person.value('postal_code')}};
-    const asked = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: is_upgraded || undefined})), special_order: is_upgraded || undefined, delivery, ...is_sent && place};
+    const asked = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), special_order: true, delivery, ...is_sent && place};
     const can_ask = lines.length > 0 && (!is_sent || (is_country(person.country) && !person.lacks_state));
     const is_lowered = lines.some(line => 'cost' in line); // a quote knows only the shop's prices
     const answer = useQuote(list, can_ask ? asked : null);
@@ -48,7 +47,7 @@ export function NewOrderPage({offered: {deliveries, tax_by_address, staff_paymen
     useEffect(() => { if (result?.answer) go(link({order: Number(result.answer['order'])}), {replace: true}); }, [result]);
     useEffect(() => () => forget_result(subject), []);
     const labels = Object.fromEntries(deliveries.map(({name, label, countries: served}) => [name, label ?? delivery_label(name, served.length === 0)]));
-    const details = (line: Line, book: Book) => <><LinePrice list={list} line={line} book={book} can_lower={is_upgraded} />{book.listed === false && <Unlisted list={list} book={book} />}</>;
+    const details = (line: Line, book: Book) => <><LinePrice list={list} line={line} book={book} />{book.listed === false && <Unlisted list={list} book={book} />}</>;
     return (
         <div class="narrow">
             <PageHead title={texts.title} hint={texts.hint} />

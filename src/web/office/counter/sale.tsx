@@ -18,10 +18,10 @@ function cost_of(line: Line, book: Book) {
 }
 
 /** `lines` are those of a checkout, the first scan first. `has_question`: a scan names no book yet. */
-export function sale_of(scanned: Line[], can_lower: boolean) {
+export function sale_of(scanned: Line[]) {
     const known = scanned.filter(book_of).reverse().map(line => {
         const book = book_of(line)!;
-        return {book, quantity: line.copies, cost: can_lower ? cost_of(line, book) : book.cost};
+        return {book, quantity: line.copies, cost: cost_of(line, book)};
     });
     return {
         known,
@@ -42,12 +42,12 @@ export function useQuote(list: ScanList, asked: object | null) {
     return answer;
 }
 
-export function LinePrice({list, line, book, can_lower}: {list: ScanList; line: Line; book: Book; can_lower: boolean}) {
+export function LinePrice({list, line, book}: {list: ScanList; line: Line; book: Book}) {
     return (
         <div class="line-price">
             <p><strong>{price(book.cost)}</strong> <span class="soft small">· {t.fields.stock}: {count_text(book.stock)}{book.arrives === 'never' && ` · ${t.waiting.never}`}</span></p>
-            {can_lower && <Field name={`cost-${book.id}`} label={texts.lower_price} value={line.price ?? ''} inputMode="decimal"
-                problem={cost_of(line, book) === undefined ? texts.bad_price(price_text(book.cost)) : undefined} change={text => list.edit(line.id, {price: text})} />}
+            <Field name={`cost-${book.id}`} label={texts.lower_price} value={line.price ?? ''} inputMode="decimal"
+                problem={cost_of(line, book) === undefined ? texts.bad_price(price_text(book.cost)) : undefined} change={text => list.edit(line.id, {price: text})} />
         </div>
     );
 }

@@ -13,7 +13,7 @@ import {count_text} from '../shared/numbers';
 import {Trouble} from '../shared/order_parts';
 import {More, PageHead, save_file} from '../shared/parts';
 import {staff_request} from '../shared/session';
-import {has_adjustments, today, useShop} from '../shared/shop';
+import {today} from '../shared/shop';
 import {t} from '../shared/texts';
 
 interface Report<Row> extends Currency { rows: (Row & SalesFigures)[]; total: SalesFigures; test?: SalesFigures; other_currencies?: string[] }
@@ -50,12 +50,12 @@ export function usual_periods(): Record<keyof typeof texts.periods, Period> {
 type Asked = Period & {currency?: string; basis?: 'supply'};
 const report_path = (period: Asked, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
 
-/** Only a shop with `accounts` knows countries and methods. A supply has no method. */
-async function read_reports(period: Asked, accounts: boolean, options: Options) {
+/** A supply has no method. */
+async function read_reports(period: Asked, options: Options) {
     const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: report_ms});
     const [days, books, rates, countries, methods] = await Promise.all([
         read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax'),
-        accounts && read<{country: string; rate: string}>('country'), accounts && !period.basis && read<{method: keyof typeof t.money_methods}>('method'),
+        read<{country: string; rate: string}>('country'), !period.basis && read<{method: keyof typeof t.money_methods}>('method'),
     ]);
     return {period, days, books, rates, countries, methods};
 }
@@ -154,7 +154,7 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
                         <BestSellers {...books} />
                         <div class="stack">
                             {has_rates && <Sums name="rates" report={rates} label={rate_label} />}
-                            {countries && countries.rows.some(row => row.country !== no_country) && <Sums name="countries" report={countries}
+                            {countries.rows.some(row => row.country !== no_country) && <Sums name="countries" report={countries}
                                 label={row => `${country_label(row.country)} · ${rate_label(row)}`} />}
                             {methods && <Sums name="methods" report={methods} label={row => t.money_methods[row.method]} />}
                         </div>
@@ -166,10 +166,10 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
 }
 
 export function TakingsPage({from, to}: {from: string | null; to: string | null}) {
-    const currency = route.use().get('currency'), shop = useShop(), accounts = Boolean(shop?.checkout?.accounts);
-    const basis = route.use().get('basis') === 'supply' && has_adjustments(shop) ? {basis: 'supply' as const} : undefined;
+    const currency = route.use().get('currency');
+    const basis = route.use().get('basis') === 'supply' ? {basis: 'supply' as const} : undefined;
     const days = from === null || to === null ? usual_periods().days : {from, to, ...currency && {currency}}, period = {...days, ...basis}, valid = is_valid(period);
-    const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, accounts, options));
+    const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, options));
     const [has_failed, setFailed] = useState(false);
     const save = () => {
         setFailed(false);
@@ -178,19 +178,17 @@ export function TakingsPage({from, to}: {from: string | null; to: string | null}
     return (
         <>
             <PageHead title={texts.title} hint={basis ? texts.supply_hint : texts.hint}>
-                {has_adjustments(shop) && <a class="button" href="?invoices">{t.invoices.title}</a>}
+                <a class="button" href="?invoices">{t.invoices.title}</a>
                 <button type="button" class="button" disabled={!valid} onClick={save}>{texts.download}</button>
             </PageHead>
             <div class="stack takings">
                 <PeriodChoice period={days} page={{takings: '', ...basis}}>
-                    {has_adjustments(shop) && (
-                        <div class="labelled basis">
-                            <label for="basis">{texts.basis}</label>
-                            <select id="basis" class="field" value={basis?.basis ?? 'money'} onChange={event => go(link({takings: '', ...days, basis: event.currentTarget.value}), {replace: true})}>
-                                {Object.entries(texts.bases).map(([name, label]) => <option key={name} value={name}>{label}</option>)}
-                            </select>
-                        </div>
-                    )}
+                    <div class="labelled basis">
+                        <label for="basis">{texts.basis}</label>
+                        <select id="basis" class="field" value={basis?.basis ?? 'money'} onChange={event => go(link({takings: '', ...days, basis: event.currentTarget.value}), {replace: true})}>
+                            {Object.entries(texts.bases).map(([name, label]) => <option key={name} value={name}>{label}</option>)}
+                        </select>
+                    </div>
                 </PeriodChoice>
                 {has_failed && <Notice kind="bad">{texts.download_failed}</Notice>}
                 {valid ? <Trouble {...answer} /> : <Notice kind="warn">{texts.bad_period}</Notice>}

@@ -15,7 +15,7 @@ import {latest_list} from './orders';
 import {Card, PageHead} from '../shared/parts';
 import {deselect, has_changed, selected} from './selection';
 import {staff_request} from '../shared/session';
-import {Shop, day_text, has_adjustments, time_text} from '../shared/shop';
+import {Shop, day_text, time_text} from '../shared/shop';
 import {t} from '../shared/texts';
 import {MovedCopies} from '../shared/waiting';
 
@@ -23,9 +23,9 @@ const all_actions = {...order_actions, ...customer_actions};
 type OrderAction = keyof typeof all_actions;
 
 /** An erasure may have kept the recipients of invoices. A later one can remove them. */
-function allows(order: Order, name: OrderAction, shop: Shop) {
+function allows(order: Order, name: OrderAction) {
     if (!(name in customer_actions)) return order.actions?.includes(name);
-    return order.customer !== undefined || (name === 'erase' && has_adjustments(shop) && Boolean(order.invoices?.length));
+    return order.customer !== undefined || (name === 'erase' && Boolean(order.invoices?.length));
 }
 
 /** Their buttons stand above the books. */
@@ -153,7 +153,7 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     useEffect(() => { if (asked) go(link({order: order.order}), {replace: true}); }, []);
     // In an order that has changed, the same button would undo another step.
     const is_settled = result && (!result.problem || result.lacks_refund || (result.name === 'undo' && order.version !== opened?.version));
-    const is_over = opened && current && !sent && (is_settled || !allows(order, opened.name, shop));
+    const is_over = opened && current && !sent && (is_settled || !allows(order, opened.name));
     useEffect(() => { if (is_over) setOpened(undefined); }, [is_over]);
     useEffect(() => () => forget_result(subject), []);
     useEffect(() => { if (result?.answer && ['ship', 'ready', 'cancel'].includes(result.name)) deselect([order.order]); }, [result]);
@@ -178,10 +178,10 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     const is_among = (names: OrderAction[], name?: string) => names.some(other => other === name);
     return {
         done: result?.answer && result.name,
-        button: (name: OrderAction, label: string, is_main = false) => allows(order, name, shop) &&
+        button: (name: OrderAction, label: string, is_main = false) => allows(order, name) &&
             <button key={name} type="button" class={is_main ? 'button main' : 'button'} aria-disabled={locked} onClick={() => open(name)}>{label}</button>,
         form: (names: OrderAction[]) => Form && is_among(names, opened.name) &&
-            <Form order={order} shop={shop} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked}
+            <Form order={order} shop={shop} collected={is_collected(order, shop)} locked={locked}
                 refusal={result?.problem?.type} send={send} close={() => open()} />,
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
             : current && result && is_among(names, result.name) && result.problem?.type !== unclear_payment &&
@@ -217,8 +217,8 @@ function StepsAndBooks({order, shop, forms: {button, form, report, done}}: CardP
     const labels = {...actions, undo: undoing_of(order.undoes, collected, order)?.button ?? actions.undo, ...balance < 0 && {write_off: actions.keep},
         ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
     const main = balance < 0 ? 'refund' : order.flags?.length || order.test || is_waiting(order) ? undefined
-        : collected && !order.ready_at && allows(order, 'ready', shop) ? 'ready' : balance > 0 ? 'pay' : 'ship';
-    const allowed = names.filter(name => allows(order, name, shop)), further = allowed.filter(name => name !== main && !first_actions.includes(name));
+        : collected && !order.ready_at && allows(order, 'ready') ? 'ready' : balance > 0 ? 'pay' : 'ship';
+    const allowed = names.filter(name => allows(order, name)), further = allowed.filter(name => name !== main && !first_actions.includes(name));
     const buttons = (some: OrderAction[]) => some.map(name => button(name, labels[name], name === main)), opened = form(names);
     return (
         <>
@@ -329,7 +329,7 @@ function CustomerLink({order: {order, key, customer}, shop}: {order: Order; shop
     return (key || customer) && (
         <Card title={texts.title}>
             {key ? <LinkToCopy order={order} order_key={key} shop={shop} /> : <p class="soft small">{customer?.email ? texts.in_mail : t.orders.problems['no-email']}</p>}
-            {customer?.email && has_adjustments(shop) && <button type="button" class="button" aria-disabled={Boolean(sent)} onClick={mail}>{texts.mail}</button>}
+            {customer?.email && <button type="button" class="button" aria-disabled={Boolean(sent)} onClick={mail}>{texts.mail}</button>}
             {result && (result.problem ? <OrderProblem problem={result.problem} /> : <Notice kind="info">{texts.mailed}</Notice>)}
         </Card>
     );

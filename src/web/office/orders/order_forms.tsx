@@ -16,14 +16,13 @@ import {Field} from '../shared/parts';
 import {address_parts, usePerson} from '../shared/person';
 import {books_by_id} from '../scanning/scans';
 import {Change, staff_request} from '../shared/session';
-import {Shop, day_text, has_adjustments, today, useHasCounter} from '../shared/shop';
+import {Shop, day_text, today} from '../shared/shop';
 import {t} from '../shared/texts';
 
 export interface FormProps {
     order: Order;
     shop: Shop;
     collected: boolean;
-    accounts: boolean; ///< the shop has the feature level for part payments and the like
     locked: boolean;
     refusal?: string; ///< the type of the problem with which the shop has refused the form
     /** Makes the request of the form's action. `expected` is as in an Action, `ending` follows the action's path, and `other` replaces members. */
@@ -41,7 +40,7 @@ const way_back = (order: Order) => order.payment_id ? texts.back_to_card : texts
 /** The labels of the ways in which the staff may take and send money. */
 const staff_methods = ({checkout}: Shop) => Object.fromEntries((checkout?.staff_payments ?? ['bank', 'cash', 'card']).map(method => [method, method_label(method)]));
 
-/** The lines of an order. Requests name them by `line` only if an item has several, because a shop that is not upgraded knows only `item`. */
+/** The lines of an order. Requests name them by `line` only if an item has several. */
 function named_lines(order: Order) {
     const by_line = new Set(order.lines.map(({item}) => item)).size < order.lines.length;
     return order.lines.map((line, at) => ({
@@ -91,7 +90,7 @@ function useReason(locked: boolean) {
     };
 }
 
-function Pay({order, shop, collected, accounts, refusal, send, ...rest}: FormProps) {
+function Pay({order, shop, collected, refusal, send, ...rest}: FormProps) {
     const {balance = 0} = order, price = prices_in(order), methods = staff_methods(shop);
     const [method, setMethod] = useState([...collected ? ['cash', 'card'] : [], 'bank', 'card'].find(usual => usual in methods) ?? 'cash');
     const [day, setDay] = useState(today), date = day && day !== today() ? day : undefined;
@@ -103,20 +102,18 @@ function Pay({order, shop, collected, accounts, refusal, send, ...rest}: FormPro
         document.querySelector<HTMLElement>('[name=purpose]')?.focus({preventScroll: true});
         document.querySelector('.action .notice')?.scrollIntoView({block: 'center'}); // the button is right below
     }, [asks, rest.locked]);
-    const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send(accounts ? {amount, method, date, ...purpose && {for_returns: purpose === 'returns'}} : {}));
+    const {checked, submit} = useChecked(Boolean(amount), () => send({amount, method, date, ...purpose && {for_returns: purpose === 'returns'}}));
     const hint = order.status === 'cancelled' ? (order.actions?.includes('pay') ? texts.reopens : texts.stays_cancelled)
         : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
     return (
         <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} blocked={asks && !purpose} submit={submit}>
-            {accounts && <Choice name="method" label={t.orders.facts.payment} options={methods} value={method} change={setMethod} locked={rest.locked} />}
-            {accounts && <Field name="amount" label={t.orders.bill.amount} {...field} hint={hint} locked={rest.locked}
-                problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />}
-            {has_adjustments(shop) && (
-                <div class="labelled">
-                    <label for="date">{texts.paid_on}</label>
-                    <input id="date" name="date" class="field" type="date" required min="2000-01-01" max={today()} value={day} readOnly={rest.locked} onInput={event => setDay(event.currentTarget.value)} />
-                </div>
-            )}
+            <Choice name="method" label={t.orders.facts.payment} options={methods} value={method} change={setMethod} locked={rest.locked} />
+            <Field name="amount" label={t.orders.bill.amount} {...field} hint={hint} locked={rest.locked}
+                problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />
+            <div class="labelled">
+                <label for="date">{texts.paid_on}</label>
+                <input id="date" name="date" class="field" type="date" required min="2000-01-01" max={today()} value={day} readOnly={rest.locked} onInput={event => setDay(event.currentTarget.value)} />
+            </div>
             {asks && (
                 <Notice kind="warn">
                     <p>{texts.payment_purpose}</p>
@@ -182,17 +179,17 @@ function CorrectTracking({order, send, ...rest}: FormProps) {
     return <Confirm {...rest} title={t.orders.actions.correct_tracking} button={t.save} submit={submit}>{field}</Confirm>;
 }
 
-function Cancel({order, shop, accounts, send, ...rest}: FormProps) {
+function Cancel({order, send, ...rest}: FormProps) {
     const {reason, problem, field} = useReason(rest.locked), {refundable = 0} = order;
     const [restock, setRestock] = useState(true);
     const [is_repaid, setRepaid] = useState(false);
-    const can_wait = has_adjustments(shop) && refundable > 0 && (!order.payment_id || Boolean(order.payments?.some(({method}) => method !== 'stripe')));
+    const can_wait = refundable > 0 && (!order.payment_id || Boolean(order.payments?.some(({method}) => method !== 'stripe')));
     const {submit} = useChecked(!problem, () => send({reason, ...!restock && {restock}, ...can_wait && !is_repaid && {refund: 'later'}}));
     return (
         <Confirm {...rest} dangerous title={texts.cancel} button={texts.cancel_button} submit={submit}>
             {refundable > 0 && <p>{texts.gets_back(prices_in(order)(refundable))} {(order.payment_id || !can_wait) && way_back(order)} {can_wait && texts.back_later}</p>}
             {field}
-            <Restock value={restock} change={setRestock} locked={rest.locked || !accounts} />
+            <Restock value={restock} change={setRestock} locked={rest.locked} />
             {can_wait && <Tick name="repaid" label={texts.repaid} value={is_repaid} change={setRepaid} locked={rest.locked} />}
         </Confirm>
     );
@@ -207,12 +204,12 @@ function refundable_tenders(order: Order) {
 }
 
 /** The way in which money goes back. For a sale with several tenders, the staff must choose. */
-function useRefundMethod({order, shop, accounts}: Pick<FormProps, 'order' | 'shop' | 'accounts'>) {
+function useRefundMethod({order, shop}: Pick<FormProps, 'order' | 'shop'>) {
     const offered = staff_methods(shop), paid = [...new Set(order.payments?.map(one => one.method ?? ''))], is_mixed = order.at_counter && paid.length > 1;
     const [method, setMethod] = useState(is_mixed ? undefined : '');
     return {
         method: method || undefined, is_chosen: method !== undefined, hint: method ? texts.back_by_hand : way_back(order),
-        field: (checked: boolean, locked: boolean) => (accounts || order.at_counter) && !is_plain(order) && (
+        field: (checked: boolean, locked: boolean) => !is_plain(order) && (
             <>
                 <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered}} value={method ?? 'none'} change={setMethod} locked={locked} />
                 {is_mixed && method === '' && <p class="soft">{texts.last_first(refundable_tenders(order))}</p>}
@@ -245,7 +242,7 @@ function useRefund(order: Order, way_hint: string, copies?: string, usual = 0) {
 /** Takes copies back, or out of an order that is still open. Their price is refunded now, owed, or kept. */
 function Return({order, send, ...rest}: FormProps) {
     const [typed, setTyped] = useState<Record<number, string>>({});
-    const [restock, setRestock] = useState(true), [money, setMoney] = useState('now'), can_owe = useHasCounter() && !is_plain(order);
+    const [restock, setRestock] = useState(true), [money, setMoney] = useState('now'), can_owe = !is_plain(order);
     const offered = named_lines(order).map(line => ({...line, most: line.quantity - (line.returned ?? 0)})).filter(line => line.most > 0);
     const counts = offered.map(line => copies_within(line.most, typed[line.id]));
     const chosen = offered.map((line, index) => ({...line, quantity: counts[index] ?? 0})).filter(line => line.quantity > 0), lines = chosen.map(({name, quantity}) => ({...name, quantity}));
@@ -265,7 +262,7 @@ function Return({order, send, ...rest}: FormProps) {
             <Restock value={restock} change={setRestock} locked={rest.locked} />
             {has_money && !is_unpaid && <Choice name="money" label={texts.refund} options={{now, ...can_owe && {owed}, kept}} value={money} change={setMoney} locked={rest.locked} />}
             {is_now ? <>{field(checked, rest.locked)}{has_money && way.field(checked, rest.locked)}</> : <p class="soft">{money === 'owed' ? texts.owed_hint : texts.kept_hint}</p>}
-            {is_unpaid && rest.accounts && <p class="soft">{texts.lowers_debt}</p>}
+            {is_unpaid && <p class="soft">{texts.lowers_debt}</p>}
             {checked && count === 0 && <Notice kind="warn">{texts.empty_return}</Notice>}
         </Confirm>
     );
@@ -391,9 +388,9 @@ function Invoice({order: {customer, lines, tax = []}, shop: {checkout}, replace 
 
 const ReplaceInvoice = (props: FormProps) => <Invoice {...props} replace />;
 
-function Correct({order, accounts, send, ...rest}: FormProps) {
+function Correct({order, send, ...rest}: FormProps) {
     const [first] = useState(order.customer!), {address, ...contact} = order.customer ?? first; // a colleague may erase it meanwhile
-    const person = usePerson(['name', 'email', ...accounts ? ['phone' as const] : [], ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name', {needs_email: !accounts});
+    const person = usePerson(['name', 'email', 'phone', ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name');
     const {checked, submit} = useChecked(person.is_valid, () => send(person.patch()));
     return (
         <Confirm {...rest} title={texts.correct} button={t.save} submit={submit}>
@@ -403,9 +400,9 @@ function Correct({order, accounts, send, ...rest}: FormProps) {
     );
 }
 
-function Erase({order, shop, send, ...rest}: FormProps) {
+function Erase({order, send, ...rest}: FormProps) {
     const [is_whole, setWhole] = useState(false), has_invoices = Boolean(order.invoices?.length);
-    const can_keep = has_adjustments(shop) && order.customer !== undefined, keeps = can_keep && has_invoices && !is_whole;
+    const can_keep = order.customer !== undefined, keeps = can_keep && has_invoices && !is_whole;
     return (
         <Confirm {...rest} dangerous title={texts.erase} button={texts.erase_button} submit={() => send(undefined, null, keeps ? '?keep=invoices' : '')}>
             <p>{texts.erase_hint} {texts.final}</p>

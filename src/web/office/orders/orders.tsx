@@ -15,7 +15,7 @@ import {More, PageHead} from '../shared/parts';
 import {usePlace, useSteps} from '../shared/place';
 import {deselect, select, selected, selected_max} from './selection';
 import {staff_request} from '../shared/session';
-import {Shop, has_adjustments, time_text} from '../shared/shop';
+import {Shop, time_text} from '../shared/shop';
 import {t} from '../shared/texts';
 
 const page_orders = 50;
@@ -39,11 +39,10 @@ const tabs = {
     all: {sort: 'newest'},
 } satisfies Record<string, Filter>;
 export type Tab = keyof typeof tabs;
-const tab_names = Object.keys(tabs) as Tab[];
+export const tab_names = Object.keys(tabs) as Tab[];
 /** These show the balance of each order in place of its total. */
 const debt_tabs: Tab[] = ['overdue', 'owed'];
 export const debt_of = ({balance = 0}: Order) => Math.abs(balance);
-export const offered_tabs = (shop: Shop) => tab_names.filter(name => has_adjustments(shop) || ![...debt_tabs, 'books'].includes(name));
 
 const flagged: Filter = {flagged: 'true', sort: 'newest'};
 
@@ -158,7 +157,7 @@ export function Rows({orders, shop, debts, selects, rows_max}: {orders: Order[];
 }
 
 function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
-    const selects = !words && (tab === 'pack' || tab === 'new') && Boolean(shop.checkout?.accounts);
+    const selects = !words && (tab === 'pack' || tab === 'new');
     const [steps, show_more] = useSteps(selects ? selected_max / page_orders : 1);
     const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, options) : read_tab(tab, steps, options));
     const found = answer.value, debts = !words && debt_tabs.includes(tab);
@@ -229,15 +228,14 @@ export function Search({page, words, label}: {page: string; words: string; label
 export const OrderSearch = ({words, shop}: {words: string; shop: Shop}) => <Search page="orders" words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />;
 
 export function OrdersPage({chosen, words, shop}: {chosen: string; words: string; shop: Shop}) {
-    const offered = offered_tabs(shop);
-    const tab = shop.checkout ? offered.find(name => name === chosen) ?? 'new' : 'all';
+    const tab = shop.checkout ? tab_names.find(name => name === chosen) ?? 'new' : 'all';
     return (
         <>
             <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
                 {(shop.checkout?.payments.includes('stripe') || shop.checkout?.payments.length === 0) && <a class="button" href="?payments">{t.payments.title}</a>}
                 {tab === 'books' && <a class="button" href="?reorder">{t.reorder.title}</a>}
                 {tab === 'pack' && <a class="button" href={link({orders: tab, print: 'slips'})}>{t.papers.all_slips}</a>}
-                {shop.checkout?.accounts && <a class="button main" href={link({order: 'new'})}>{t.orders.entering.title}</a>}
+                {shop.checkout && <a class="button main" href={link({order: 'new'})}>{t.orders.entering.title}</a>}
             </PageHead>
             <div class="stack">
                 {shop.checkout && <OverdueOrders />}
@@ -247,7 +245,7 @@ export function OrdersPage({chosen, words, shop}: {chosen: string; words: string
                         <OrderSearch words={words} shop={shop} />
                         {shop.checkout && (
                             <div class="tabs">
-                                {offered.map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}
+                                {tab_names.map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}
                             </div>
                         )}
                     </div>

@@ -53,7 +53,7 @@ export async function read_selected(options: Options) {
 interface Failure { order: number; problem?: Problem }
 export const marking = signal<{step: Step; all: number; done: number; failures: Failure[]; is_over?: boolean} | null>(null);
 
-/** Reads the order again, because below feature level 12 a corrected address leaves its version unchanged.
+/** Reads the order again, because a colleague may have changed it since the page was drawn.
  *  If-Match and the order's new state make a repetition harmless, so the key need not outlive a reload. */
 async function mark_one(step: Step, number: number): Promise<Failure | undefined> {
     const order = await persist(() => read_order(number));

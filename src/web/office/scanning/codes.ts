@@ -3,7 +3,7 @@ import beginnings from '../../../shop/special_copies.json';
 import type {Book} from '../../common/api';
 import {Options} from '../../common/request';
 import {byte_count, sku_bytes_max} from '../shared/fields';
-import {staff_request, unless_upgrading} from '../shared/session';
+import {staff_request} from '../shared/session';
 
 /** Scanners report a UPC with its 12 digits, or as an EAN with a leading zero. */
 export const spellings_of = (code: string) => /^\d{12}$/.test(code) ? [code, `0${code}`] : /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
@@ -16,8 +16,7 @@ export async function books_with_sku(sku: string, options?: Options) {
 
 async function books_with_spelling(sku: string, options?: Options) {
     if (byte_count(sku) > sku_bytes_max) return [];
-    const found = await unless_upgrading(staff_request<{books: Book[]}>(`v1/books?${new URLSearchParams({sku})}`, options));
-    return found ? [...found.books] : [];
+    return (await staff_request<{books: Book[]}>(`v1/books?${new URLSearchParams({sku})}`, options)).books;
 }
 
 const special_words = new RegExp(`(^| )(${beginnings})`.replaceAll(' ', '[ -/]'), 'i');

@@ -2,7 +2,7 @@
 import type {Book} from '../../common/api';
 import {Refusal} from '../../common/request';
 import {signal, stored} from '../../common/signal';
-import {lacks_level, staff_request} from '../shared/session';
+import {staff_request} from '../shared/session';
 
 export const detail_names = ['title', 'authors', 'publisher', 'published', 'description', 'cover'] as const;
 export type Details = Partial<Pick<Book, typeof detail_names[number]>> & {incomplete?: boolean};
@@ -28,7 +28,7 @@ export function useLookups(): (isbn: string) => Lookup {
 
 function failure_of(failure: unknown): Failure {
     if (!(failure instanceof Refusal)) return 'failed';
-    return failure.problem.type.endsWith(':unknown-isbn') ? 'unknown' : failure.status === 501 || lacks_level(failure.problem) ? 'no_source' : 'failed';
+    return failure.problem.type.endsWith(':unknown-isbn') ? 'unknown' : failure.status === 501 ? 'no_source' : 'failed';
 }
 
 async function ask(isbn: string): Promise<Failure | undefined> {

@@ -6,7 +6,7 @@ import {signal, stored} from '../../common/signal';
 import {after_success} from '../shared/actions';
 import {books_with_sku, is_special_copy} from './codes';
 import {parse_isbn} from '../shared/numbers';
-import {Change, Key, lacks_level, make, new_key, persist, staff_request} from '../shared/session';
+import {Key, make, new_key, persist, staff_request} from '../shared/session';
 import {t} from '../shared/texts';
 import {Served, orders_could_help, remember_put_aside, stock_change} from '../shared/waiting';
 
@@ -148,15 +148,6 @@ export class ScanList {
     }
 }
 
-/** Gives each change the version of its line in `counted`, if the shop has the feature level for that. */
-async function book_change(change: Change, counted: Line[], key: Key, sent_before: boolean) {
-    const send = (one: Change) => make<Served & {books: Book[]}>(one, key, 'books', sent_before);
-    if (counted.length === 0) return send(change);
-    const changes = counted.map(line => ({item: book_of(line)!.id, counted: line.copies, version: line.version}));
-    const outcome = await send({...change, body: {...change.body, changes}, may_lack_level: true});
-    return outcome.problem && lacks_level(outcome.problem) ? send(change) : outcome;
-}
-
 /** A list that changes the stock. All tabs share it, and it outlives them. */
 export class StockList extends ScanList {
     private followed_key = '';
@@ -181,13 +172,12 @@ export class StockList extends ScanList {
         const sent = this.state.value.sent!, key = this.state.value.key!;
         if (this.followed_key === key.key) return;
         this.followed_key = key.key;
-        const member = this.kind === 'delivery' ? 'delta' : 'counted';
         const change = stock_change({
             reason: [t[this.kind].reason, sent.note.trim()].filter(Boolean).join(' '),
-            changes: sent.lines.map(line => ({item: book_of(line)!.id, [member]: line.copies})),
+            changes: sent.lines.map(line => ({item: book_of(line)!.id, ...this.kind === 'count' ? {counted: line.copies, version: line.version} : {delta: line.copies}})),
             ...this.kind === 'delivery' && {delivery: true},
         }, sent.takes);
-        const outcome = await book_change(change, this.kind === 'count' ? sent.lines : [], key, sent_before);
+        const outcome = await make<Served & {books: Book[]}>(change, key, 'books', sent_before);
         this.followed_key = '';
         if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         if (this.state.value.sent && this.state.value.key?.key === key.key) { // else another tab has had the answer

@@ -185,7 +185,7 @@ export function patch_of({base, edits}: Draft, members: Member[]) {
 async function send({base, edits}: Draft): Promise<Saving> {
     const members = Object.keys(edits) as Member[], {body, mistakes} = patch_of({base, edits}, members);
     if (Object.keys(mistakes).length > 0) return {mistakes};
-    const outcome = await make<Settings>({method: 'PATCH', path: 'v1/settings', body, version: base.version, may_lack_level: true}, new_key(), 'version');
+    const outcome = await make<Settings>({method: 'PATCH', path: 'v1/settings', body, version: base.version}, new_key(), 'version');
     if (!outcome.problem) {
         draft.value = {base: outcome.answer, edits: {}};
         reload_shop();

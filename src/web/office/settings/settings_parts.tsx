@@ -9,7 +9,6 @@ import {staff_request} from '../shared/session';
 import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, draft, edit} from './settings_draft';
 import {Samples} from './settings_samples';
 import {TaxRow, first_rows, with_open_questions} from './settings_tax';
-import {has_adjustments, useHasCounter, useShop} from '../shared/shop';
 import {t} from '../shared/texts';
 
 export interface Section { form: Form; mistakes: Record<string, string>; services: Settings['services'] }
@@ -162,15 +161,9 @@ export function Deliveries(section: Section) {
 }
 Deliveries.members = ['deliveries', 'pickup'];
 
-/** A shop without a checkout does not tell its feature level. If that is too low, the shop refuses the save. */
-function useUpgraded() {
-    const shop = useShop();
-    return !shop?.checkout || has_adjustments(shop);
-}
-
 /** `taxes` also has the rows of open questions. They join the form when one of them is answered. */
 function TaxCard({index, taxes, form, mistakes}: Section & {index: number; taxes: TaxRow[]}) {
-    const tax = taxes[index]!, {place} = tax, path = `taxes.${index}`, is_upgraded = useUpgraded();
+    const tax = taxes[index]!, {place} = tax, path = `taxes.${index}`;
     const is_for_all = place === 'shop' && !taxes.some(other => other.class === tax.class && other.countries.includes('*'));
     const named = place && words.tax_places[is_for_all ? 'all' : place], place_mistake = mistakes[`${path}.countries`] ?? mistakes[path];
     const [is_open, setOpen] = useState(false), has_details = Boolean(tax.postal_codes || tax.note || (place !== 'state' && (tax.regions || tax.untaxed_shipping)));
@@ -193,22 +186,20 @@ function TaxCard({index, taxes, form, mistakes}: Section & {index: number; taxes
             </div>
             {place === 'state' ? shipping : place ? <Mistake text={place_mistake} />
                 : <Countries name={`${path}.countries`} chosen={tax.countries} hint={tax.regions ? undefined : words.tax_countries} mistake={place_mistake} change={countries => change({countries})} />}
-            {is_upgraded && (
-                <details class="further" open={is_open || has_details} onToggle={event => setOpen(event.currentTarget.open)}>
-                    <summary>{place ? words.more_options : words.tax_details}</summary>
-                    <div class="stack">
-                        {(!place || place === 'state') && <div class="row">{!place && text('regions')}{text('postal_codes')}</div>}
-                        {text('note')}
-                        {place !== 'state' && shipping}
-                    </div>
-                </details>
-            )}
+            <details class="further" open={is_open || has_details} onToggle={event => setOpen(event.currentTarget.open)}>
+                <summary>{place ? words.more_options : words.tax_details}</summary>
+                <div class="stack">
+                    {(!place || place === 'state') && <div class="row">{!place && text('regions')}{text('postal_codes')}</div>}
+                    {text('note')}
+                    {place !== 'state' && shipping}
+                </div>
+            </details>
         </Card>
     );
 }
 
 export function Taxes(section: Section) {
-    const {form: {taxes, prices}, mistakes} = section, is_upgraded = useUpgraded();
+    const {form: {taxes, prices}, mistakes} = section;
     const adds_tax = prices === 'without-tax', rows = adds_tax && taxes.length === 0 ? first_rows() : with_open_questions(taxes, adds_tax);
     return (
         <>
@@ -216,7 +207,7 @@ export function Taxes(section: Section) {
                 <div class="row">
                     <Text member="tax_number" {...section} />
                     <Choice member="invoices" values={['on-request', 'always']} label={value => value === 'always' ? words.invoice_always : words.invoice_on_request} {...section} />
-                    {is_upgraded && <Choice member="prices" values={Object.keys(words.prices)} label={value => words.prices[value as 'with-tax']} {...section} />}
+                    <Choice member="prices" values={Object.keys(words.prices)} label={value => words.prices[value as 'with-tax']} {...section} />
                 </div>
                 <p class="soft">{adds_tax ? words.about_added_tax : words.about_tax}</p>
             </Card>
@@ -230,7 +221,7 @@ export function Taxes(section: Section) {
 Taxes.members = ['taxes', 'prices', 'tax_number', 'invoices'];
 
 export function Payments(section: Section) {
-    const {form: {payments, staff_payments, bank_details, deliveries}, mistakes, services} = section, is_upgraded = useUpgraded(), has_counter = useHasCounter();
+    const {form: {payments, staff_payments, bank_details, deliveries}, mistakes, services} = section;
     const method = (name: 'later' | 'stripe', hint: string) => (
         <Switch name={name} label={words.methods[name]} hint={hint} checked={payments.includes(name)}
             change={on => edit('payments', on ? [...payments, name] : payments.filter(other => other !== name))} />
@@ -249,16 +240,14 @@ export function Payments(section: Section) {
                 <Mistake text={mistakes['payments']} />
                 <Check path="stripe-check" body={{}} label={words.check_stripe} results={words.stripe_results} />
             </Card>
-            {is_upgraded && (
-                <Card title={words.fields.staff_payments}>
-                    <p class="soft">{words.about_staff_payments}</p>
-                    {(['bank', 'cash', 'card', 'voucher'] as const).filter(name => name !== 'voucher' || has_counter).map(name => (
-                        <Switch key={name} name={name} label={t.money_methods[name]} hint={name === 'voucher' ? t.counter.about_vouchers : ''} checked={staff_payments.includes(name)}
-                            change={on => edit('staff_payments', on ? [...staff_payments, name] : staff_payments.filter(other => other !== name))} />
-                    ))}
-                    <Mistake text={mistakes['staff_payments'] && words.no_staff_payment} />
-                </Card>
-            )}
+            <Card title={words.fields.staff_payments}>
+                <p class="soft">{words.about_staff_payments}</p>
+                {(['bank', 'cash', 'card', 'voucher'] as const).map(name => (
+                    <Switch key={name} name={name} label={t.money_methods[name]} hint={name === 'voucher' ? t.counter.about_vouchers : ''} checked={staff_payments.includes(name)}
+                        change={on => edit('staff_payments', on ? [...staff_payments, name] : staff_payments.filter(other => other !== name))} />
+                ))}
+                <Mistake text={mistakes['staff_payments'] && words.no_staff_payment} />
+            </Card>
         </>
     );
 }

@@ -25,7 +25,7 @@ export function tax_row({countries: places = [], postal_codes = [], shipping, no
     return {...tax, countries, place, regions: regions.join(', '), postal_codes: postal_codes.join(', '), note, untaxed_shipping: shipping === false};
 }
 
-/** Leaves out the members that have their default, because a shop in an upgrade refuses them. */
+/** Leaves out the members that have their default. */
 export function tax_of({regions = '', postal_codes = '', note = '', untaxed_shipping, ...row}: TaxRow): Tax {
     const listed = (text: string) => text.toUpperCase().split(/[,;]/).map(tidy).filter(Boolean), codes = listed(postal_codes);
     // Alone, MA would be Morocco.

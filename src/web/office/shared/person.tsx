@@ -15,8 +15,7 @@ const usual_country = currency === 'USD' ? 'US' : '';
 
 /** `needs`: what cannot be left out. Any text needs a name, and a part of an address needs the rest.
  *  `initial` shows in the fields that the staff has not changed. `kept` stores the typed texts outside the form. */
-export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address',
-    {needs_email, kept}: {needs_email?: boolean; kept?: [Typed, (next: Typed) => void]} = {}) {
+export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address', kept?: [Typed, (next: Typed) => void]) {
     const own = useState<Typed>({}), [typed, setTyped] = kept ?? own, offered = useShop()?.checkout;
     const text = (part: Part) => typed[part] ?? initial[part] ?? '';
     const value = (part: Part) => part === 'country' ? tidy(text(part)).toUpperCase() : tidy(text(part));
@@ -28,7 +27,7 @@ export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'nam
     const lacks_state = states.length > 0 && !state_code(offered, value('country'), value('state'));
     const problem = (part: Part) => {
         if (part === 'state' && lacks_state) return texts.bad_state(states[0]!.code, states[0]!.names[0]!);
-        if (value(part) === '') return required.includes(part) || (needs_email && part === 'email') ? t.required : undefined;
+        if (value(part) === '') return required.includes(part) ? t.required : undefined;
         if (part === 'email' && !is_email(value(part))) return texts.bad_email;
         if (part === 'country' && !is_country(value(part))) return texts.bad_country;
         return is_too_long(part, value(part)) ? t.too_long : undefined;

@@ -85,21 +85,19 @@ export async function staff_request<T>(path: string, options: Options = {}): Pro
     }
 }
 
-export const lacks_level = ({detail}: Problem) => detail.includes('needs feature level');
-
-/** Undefined if the shop lacks the feature level for the request, which repeating it would not mend. */
+/** Undefined if the shop lacks the feature level for the request. */
 export const unless_upgrading = <T>(answer: Promise<T>) => answer.catch((failure: unknown) => {
-    if (failure instanceof Refusal && lacks_level(failure.problem)) return undefined;
+    if (failure instanceof Refusal && failure.problem.detail.includes('needs feature level')) return undefined;
     throw failure;
 });
 
 /** Waits while nobody is signed in, and counts in `repeating`. */
-function send_as_staff<T>(sending: Pick<Sending<T>, 'send' | 'until' | 'sent_before'>, may_lack_level = false) {
+function send_as_staff<T>(sending: Pick<Sending<T>, 'send' | 'until' | 'sent_before'>) {
     let failures = 0;
     return send_once({
         ...sending,
         ready: async () => { if (token.value === null) await new Promise<void>(resume => after_sign_in.push(resume)); },
-        is_final: refusal => refusal.temporary ? may_lack_level && lacks_level(refusal.problem) : !is_signed_out(refusal),
+        is_final: refusal => !refusal.temporary && !is_signed_out(refusal),
         failed: () => { if (++failures === 1) ++repeating.value; },
     }).finally(() => { if (failures > 0) --repeating.value; });
 }
@@ -116,7 +114,6 @@ export interface Change {
     path: string;
     body?: object;
     version?: number; ///< for If-Match; a PUT without it only creates
-    may_lack_level?: boolean; ///< the change fails at once in a shop that is not upgraded, and does not wait for the upgrade
 }
 
 /** An Idempotency-Key and the time of its first use. */
@@ -130,13 +127,13 @@ export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, deta
 
 /** Makes the change once. The shop's answer has the member `expected`, or is empty if that is null; a page of a proxy is
  *  neither. The caller stores change and key first, and calls this again with `sent_before` after a reload. */
-export async function make<T extends object>({method, path, body, version, may_lack_level}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
+export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
     const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
     const {answer, refusal, is_open} = await send_as_staff({until: key.since + retention_ms, sent_before, send: async () => {
         const got = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000, read: expected === null ? read_accepted : undefined});
         if (expected === null ? got !== undefined : !(expected in got)) throw new Error('This answer is not from the shop.');
         return got;
-    }}, may_lack_level);
+    }});
     if (refusal) return {problem: refusal.problem, open_key: is_open ? key : undefined};
     return is_open ? {problem: forgotten} : {answer: answer as T};
 }

@@ -1,11 +1,10 @@
 /** The shop's settings for orders: its checkout, and the time zone of its days. */
 import {useEffect} from 'preact/hooks';
-import {useAnswer} from '../../common/answer';
 import type {CheckoutChoices} from '../../common/api';
 import {request} from '../../common/request';
 import {locale} from '../../common/settings';
 import {signal} from '../../common/signal';
-import {persist, staff_request, unless_upgrading} from './session';
+import {persist} from './session';
 
 export interface Shop { name?: string; paused?: boolean; time_zone?: string; cover_origins?: string[]; checkout?: CheckoutChoices }
 
@@ -25,12 +24,6 @@ export function useShop() {
     }, []);
     return shop.use();
 }
-
-/** The shop has the feature level for adjustments, later refunds, the list of invoices and the like. It then names the staff's methods. */
-export const has_adjustments = (known?: Shop) => known?.checkout?.staff_payments !== undefined;
-
-/** The shop has the feature level for the counter, vouchers and owed refunds. False until that is known. */
-export const useHasCounter = () => useAnswer('v1/books?untracked=true&limit=1', (path, options) => unless_upgrading(staff_request(path, options))).value !== undefined;
 
 /** Uses the browser's time zone when the browser does not know the shop's. */
 function format_in_shop(language: string, options: Intl.DateTimeFormatOptions) {

@@ -21,7 +21,7 @@ export interface Served { put_aside?: Copies[]; taken_from_orders?: Copies[] }
 
 /** `takes`: open orders give up the copies that the stock lacks. */
 export const stock_change = (body: object, takes = false): Change =>
-    ({method: 'POST', path: 'v1/stock-changes', body: {...body, ...takes && {take_from_orders: true}}, may_lack_level: takes});
+    ({method: 'POST', path: 'v1/stock-changes', body: {...body, ...takes && {take_from_orders: true}}});
 
 export const orders_could_help = ({body = {}}: Change, {type}: Problem) => type.endsWith(':out-of-stock') && !('take_from_orders' in body);
 

@@ -85,7 +85,7 @@ function SupplierGroup({supplier, books, locked}: {supplier: string; books: Need
 
 export function ReorderPage(): JSX.Element {
     const [steps, show_more] = useSteps(), ordering = useAction(supplier_order), striking = useAction(supply_subject), latest = placed.use();
-    const answer = useFresh(`reorder ${steps}`, options => unless_upgrading(read_list<Needed>('books', `v1/reorder?limit=${steps * lines_max}`, options, staff_request)));
+    const answer = useFresh(`reorder ${steps}`, options => read_list<Needed>('books', `v1/reorder?limit=${steps * lines_max}`, options, staff_request));
     const books = answer.value?.items ?? [], locked = !answer.current || Boolean(ordering.sent ?? striking.sent);
     const key_of = ({supplier}: Needed): string => supplier.toLowerCase();
     const groups = [...new Set(books.map(key_of))].sort((a, b) => Number(!a) - Number(!b) || a.localeCompare(b)).map(key => books.filter(book => key_of(book) === key));
@@ -104,7 +104,6 @@ export function ReorderPage(): JSX.Element {
                 <Explained problem={ordering.result?.problem} />
                 <SupplyProblem problem={striking.result?.problem} />
                 {ordering.result?.answer && <Notice kind="info">{words.done}</Notice>}
-                {answer.current && !answer.value && <Notice kind="warn">{t.not_ready}</Notice>}
                 {answer.value && books.length === 0 && <p class="card empty">{words.empty}</p>}
                 {groups.map(group => <SupplierGroup key={key_of(group[0]!)} supplier={group[0]!.supplier} books={group} locked={locked} />)}
                 {answer.value?.has_more && <Notice kind="warn">{words.has_more}</Notice>}

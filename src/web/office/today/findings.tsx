@@ -12,7 +12,7 @@ const refresh_ms = 30_000;
 /** By code. A newer frontend may know more codes. */
 const texts: Record<string, {problem: string; remedy?: string} | undefined> = t.findings.codes;
 
-/** The latest answer. A failed request changes nothing, and a frontend of an earlier release has no such route. */
+/** The latest answer. A failed request changes nothing. */
 function useFindings(): Findings | undefined {
     const [answer, setAnswer] = useState<Findings>();
     useEffect(() => {

@@ -9,9 +9,9 @@ import {price} from '../../common/settings';
 import {is_late} from '../shared/fields';
 import {count_text} from '../shared/numbers';
 import {Trouble, late_lines, method_label, sums_text, useFresh} from '../shared/order_parts';
-import {Attention, Found, OrderSearch, OverdueOrders, Rows, Tab, debt_of, offered_tabs, read_tab, useTicks} from '../orders/orders';
+import {Attention, Found, OrderSearch, OverdueOrders, Rows, Tab, debt_of, read_tab, tab_names, useTicks} from '../orders/orders';
 import {PageHead} from '../shared/parts';
-import {staff_request, unless_upgrading} from '../shared/session';
+import {staff_request} from '../shared/session';
 import {Shop, date_text, today} from '../shared/shop';
 import {t} from '../shared/texts';
 
@@ -68,7 +68,7 @@ function LateBooks({orders}: {orders: Order[]}) {
 /** For counting the drawer. All employees may read this one report. */
 function Tenders() {
     const path = `v1/reports/sales?${new URLSearchParams({from: today(), to: today(), by: 'method'})}`;
-    const answer = useFresh(`${path} ${useTicks()}`, async options => await unless_upgrading(staff_request<{rows: ({method: string} & SalesFigures)[]}>(path, options)) ?? {rows: []});
+    const answer = useFresh(`${path} ${useTicks()}`, options => staff_request<{rows: ({method: string} & SalesFigures)[]}>(path, options));
     const rows = answer.value?.rows ?? [];
     if (is_loading(answer)) return <div aria-busy="true" />;
     return rows.length > 0 && (
@@ -87,7 +87,7 @@ function Tenders() {
 }
 
 function Work({shop}: {shop: Shop}) {
-    const tabs: Tab[] = shop.checkout ? [...new Set([...daily_tabs, ...offered_tabs(shop)])].filter(tab => tab !== 'all') : ['all'];
+    const tabs: Tab[] = shop.checkout ? [...new Set([...daily_tabs, ...tab_names])].filter(tab => tab !== 'all') : ['all'];
     const answer = useFresh(`${tabs} ${useTicks()}`, async options => new Map(await Promise.all(tabs.map(async tab => [tab, await read_tab(tab, 1, options)] as const))));
     const lists = answer.value, waiting = lists?.get('books')?.orders ?? [];
     if (is_loading(answer)) return <div aria-busy="true" />;
