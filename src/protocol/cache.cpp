@@ -469,6 +469,7 @@ void AffectedTags::add(const shop::CatalogCommand& command) {
         changes_settings_ = true;
         others_.push_back(all_tag());
     }
+    if (std::holds_alternative<shop::ResumeJournal>(command)) changes_settings_ = true; // the staff returns
     if (const auto* reserve = std::get_if<shop::Reserve>(&command))
         if (const auto& checkout = reserve->checkout;
             checkout && checkout->customer == 0 && !checkout->anonymous)

@@ -439,7 +439,13 @@ struct LimitMemory {
 struct RenumberChanges {
     std::uint64_t last_known = 0;
     std::uint64_t next = 1;
-    static constexpr auto fields() { return list(&RenumberChanges::last_known, &RenumberChanges::next); }
+    /// Only from `restore`, whose backup may have people who were removed since. Ends all sign-ins, links and
+    /// e-mail addresses of the staff. Unless it is empty, it is the hash of a new link for an owner.
+    std::optional<std::string> owner_code = {};
+    static constexpr auto fields() {
+        using R = RenumberChanges;
+        return list(&R::last_known, &R::next, field(&R::owner_code, optional_since(14)));
+    }
 
     /// The time in microseconds is above any number in use, because changes are rarer than that.
     static RenumberChanges after(std::uint64_t last, base::WallTime now) {

@@ -404,6 +404,10 @@ void enact_settings(Catalog& catalog, const Entry& entry);
 void undo_settings(Catalog& catalog, const Entry& entry);
 /// Copies settings and staff into `entry`, for an order group that has missed their entries.
 void restate_settings(const Catalog& catalog, Entry& entry);
+/// See RenumberChanges::owner_code. Nobody is signed in from now on, whatever a takeover brings.
+void suspend_staff(Catalog& catalog, const std::string& owner_code);
+/// After suspend_staff(), gives `restored` the staff without its secrets, and with the owner's link.
+void resume_staff(Catalog& catalog, Entry& restored);
 std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const NewCheckout& checkout);
 
 // ---- page_rules.cpp ----

@@ -333,6 +333,7 @@ CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
     if (renumber.next == 0 || renumber.next > change_number_max / 2) return InvalidCommand{}; // leaves room
     catalog.inventory.renumber_changes(renumber.last_known, renumber.next);
     if (catalog.is_open()) catalog.shop.open = ShopRow::Open::waiting;
+    if (renumber.owner_code && catalog.shop.journal) suspend_staff(catalog, *renumber.owner_code);
     return Done{};
 }
 

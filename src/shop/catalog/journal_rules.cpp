@@ -367,6 +367,7 @@ CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume) {
     entry.at = resume.at;
     entry.type = entry_type::shop_restored;
     entry.kept = resume.after.number;
+    resume_staff(catalog, entry);
     if (!explained) restate_settings(catalog, entry);
     catalog.journal.append(entry);
     if (!explained) {

@@ -100,6 +100,9 @@ void exchange_code(Employee& employee, const ChangeStaff& command, base::WallTim
     add_staff_secret(employee.tokens, std::move(token), Employee::tokens_max);
 }
 
+/// The version of the staff between suspend_staff() and resume_staff(). It hides all others.
+constexpr EntryNumber suspended_staff{entry_number_max};
+
 } // namespace
 
 const Employee* find_by_token(const Staff& staff, std::string_view hash) {
@@ -231,6 +234,31 @@ void undo_settings(Catalog& catalog, const Entry& entry) {
 void restate_settings(const Catalog& catalog, Entry& entry) {
     if (const Settings* saved = catalog.settings()) entry.settings = *saved;
     if (!catalog.staff_versions.empty()) entry.staff = StaffEntry{"", "", catalog.staff()};
+}
+
+void suspend_staff(Catalog& catalog, const std::string& owner_code) {
+    Staff invited;
+    if (!owner_code.empty()) invited.push_back({"owner", std::string(staff_role::owner), {{owner_code}}});
+    catalog.staff_versions.put({suspended_staff, invited});
+}
+
+void resume_staff(Catalog& catalog, Entry& restored) {
+    if (catalog.staff_versions.find(suspended_staff) == nullptr) return;
+    const Staff invited = catalog.staff();
+    catalog.staff_versions.erase(suspended_staff);
+    Staff staff = catalog.staff();
+    for (Employee& one : staff)
+        one = {one.name, one.role};
+    for (const Employee& link : invited) {
+        auto owner = std::ranges::find(staff, link.role, &Employee::role);
+        if (owner == staff.end()) owner = employee_for(staff, {.name = link.name, .role = link.role}, {});
+        if (owner == staff.end()) break; // the staff is full
+        owner->role = link.role;
+        owner->codes = {{link.codes.front().hash, restored.at, std::string(no_sponsor)}};
+    }
+    if (staff.empty()) return;
+    restored.staff = StaffEntry{"", "", std::move(staff)};
+    enact_settings(catalog, restored);
 }
 
 std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const NewCheckout& checkout) {

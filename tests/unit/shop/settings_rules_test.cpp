@@ -50,6 +50,42 @@ TEST_CASE("a takeover brings settings and removals, and undoes what was not comm
     CHECK((recovered.state.apply(second) == saved) == was_committed);
 }
 
+TEST_CASE("a restore ends all ways to sign in, also those of a takeover", "[shop][settings]") {
+    const bool has_gap = GENERATE(false, true), has_owner = GENERATE(false, true);
+    const std::string link = GENERATE("", "new-link");
+    CheckoutShop ahead, restored;
+    for (CheckoutShop* shop : {&ahead, &restored}) {
+        shop->state.apply(
+            ChangeStaff{.name = "packer", .role = "staff", .code = "code-hash", .email = "mail"});
+        if (has_owner) shop->state.apply(ChangeStaff{.name = "ann", .role = "owner", .code = "unused"});
+        act(*shop, Action::invite, "packer");
+        act(*shop, Action::sign_in, "");
+        shop->entries();
+        shop->state.apply(ConfirmJournal{shop->read});
+    }
+    const Cursor common = ahead.read;
+    const auto known = std::ssize(ahead.journal);
+    act(ahead, Action::invite, "later", "2");
+    act(ahead, Action::sign_in, "", "2");
+    ahead.entries();
+    REQUIRE(find_by_token(restored.state.staff(), "token-hash") != nullptr);
+
+    restored.state.apply(RenumberChanges{0, 1'000, link});
+    restored.state.apply(TakeOver{common, {ahead.journal.begin() + known, ahead.journal.end()}});
+    CHECK(find_by_token(restored.state.staff(), "token-hash2") == nullptr);
+    const base::WallTime next_week = later_by(noon, 7 * Employee::code_seconds);
+    restored.state.apply(
+        ResumeJournal{has_gap ? common : ahead.read, {}, EntryNumber{1'000}, OrderNumber{100}, next_week});
+
+    Staff expected{{"later", "staff"}, {"packer", "staff"}};
+    if (has_owner) expected.insert(expected.begin(), {"ann", "owner"});
+    if (!has_owner && !link.empty()) expected.insert(expected.begin() + 1, {"owner", "owner"});
+    if (!link.empty()) expected.at(has_owner ? 0 : 1).codes = {{link, next_week, "/none"}};
+    CHECK(restored.state.staff() == expected);
+    act(restored, Action::remove, "packer");
+    CHECK(restored.state.staff().size() == expected.size() - 1);
+}
+
 std::string pages_in(const CheckoutShop& shop) {
     std::string all;
     for (const OwnerPage* page : shop.state.owner_pages())

@@ -12,6 +12,7 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/papers/papers.hpp>
 #include <bookstore/protocol/staff_json.hpp>
+#include <bookstore/protocol/staff_links.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles::frontend {
@@ -19,13 +20,6 @@ namespace {
 
 using boost::asio::awaitable;
 using StaffAction = shop::ChangeStaff::Action;
-
-constexpr std::size_t secret_digits = 40;
-
-/// Has no secret key, so that tokens outlive a change of the cluster's secret. They are too long to guess.
-std::string stored_hash_of(std::string_view secret) {
-    return http::hmac_hex("bookstored staff", secret);
-}
 
 /// 160 bits that every frontend derives alike when a request is repeated with its Idempotency-Key. `inputs`
 /// include a secret of the client, because the key is stored.
@@ -46,14 +40,6 @@ base::result<http::Person> holder_of_token(const ShopView& view, std::string_vie
     const shop::Employee* employee = shop::find_by_token(view.staff, stored_hash_of(token));
     if (employee == nullptr) return base::Errc::not_found;
     return http::Person{employee->name, employee->role == shop::staff_role::owner};
-}
-
-std::string invitation_link(const cluster::Config& config, const std::string& code) {
-    const bool url_has_office =
-        !config.checkout.url.empty() && (config.public_office || config.public_addresses.empty());
-    const std::string own =
-        (config.tls.certificate.empty() ? "http://" : "https://") + to_string(config.self());
-    return (url_has_office ? config.checkout.url : own) + "/office#/join/" + code;
 }
 
 Checking<void> change_staff(const RouteContext& context, const http::Request& request,
@@ -114,7 +100,7 @@ Handling invite_employee(const RouteContext& context, http::Request& request, js
         change.email = email.empty() ? "" : stored_hash_of(email);
     }
     CO_CHECK(co_await change_staff(context, request, change));
-    invitation.link = invitation_link(context.config, code);
+    invitation.link = invitation_link(context.config, context.config.self(), code);
     co_return Reply(invitation, 201).with("Cache-Control", "no-store");
 }
 
@@ -207,7 +193,7 @@ private:
             papers::write_letter(sender, "mail_to_staff.txt",
                                  {{"name", sender.name},
                                   {"person", person->name},
-                                  {"link", invitation_link(node.config, code)}}));
+                                  {"link", invitation_link(node.config, node.config.self(), code)}}));
         co_await deliver(std::move(mail), person->name, stored_hash_of(code));
     }
 
