@@ -32,7 +32,9 @@ bookstore_layer(base        LIBRARIES Boost::json OpenSSL::Crypto ICU::i18n ICU:
 bookstore_layer(record      NEEDS base LIBRARIES Boost::json)
 bookstore_layer(shop        NEEDS record base LIBRARIES absl::btree PRECOMPILES shop
                             UNITS catalog/ catalog/order_ catalog/import_ "catalog/(tables/|catalog_state)" money/)
-bookstore_layer(import      NEEDS shop record base LIBRARIES Boost::json ICU::i18n EXPAT::EXPAT PkgConfig::zip)
+bookstore_layer(import      NEEDS shop record base LIBRARIES Boost::json ICU::i18n EXPAT::EXPAT LibXml2::LibXml2 PkgConfig::zip)
+bookstore_embed(import src/import/columns/names.txt shop::files::names_text)
+bookstore_embed(import src/import/words.txt shop::files::words_text)
 bookstore_layer(verify      NEEDS base LIBRARIES Boost::json)
 bookstore_layer(consensus   NEEDS base)
 bookstore_layer(storage     NEEDS base LIBRARIES SQLite3::SQLite3 absl::btree ICU::i18n)
