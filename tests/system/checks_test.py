@@ -204,6 +204,125 @@ class Reuse(unittest.TestCase):
         self.assertEqual([], reused_in(self.environment))
 
 
+class ChangedTests(unittest.TestCase):
+    """A checkout with one test of each kind. A test notes its name, and then runs the shell script `then`."""
+    ALL = {'unit', 'plain', 'guide', 'long', 'links'}
+    NEVER_REUSED = {'long', 'links'}
+    PAGE = 'docs/use/api' + os.extsep + 'md'    # in one piece, it would make these tests run after each edit of a page
+    PROGRAM = '#!/bin/sh\necho "$1" >>../../ran\n. ../../then\n'
+
+    def setUp(self):
+        self.top = odd_folder(self) / 'checkout'
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith('GIT_')}
+        self.environment.update(empty_caches(self), PATH=f'{self.top.parent}/bin:{os.environ["PATH"]}')
+        compiled, script = f'[[{self.top}/build/tests/unit]]', 'sh server'
+        tests = (('unit', 'unit', compiled), ('plain', 'system', script), ('guide', 'system', script),
+                 ('long', 'sim;long', compiled), ('links', 'style', script))
+        self.write({
+            'build/CTestTestfile.cmake': ''.join(
+                f'add_test({name} {command} {name} {name}_test)\n'
+                f'set_tests_properties({name} PROPERTIES LABELS "{labels}" WORKING_DIRECTORY [[{self.top}/build]])\n'
+                for name, labels, command in tests),
+            'build/server': self.PROGRAM, 'build/tests/unit': self.PROGRAM, '../then': '', '.gitignore': '/build/\n',
+            'tests/system/plain_test.py': 'import helped_test\n', 'tests/system/helped_test.py': '',
+            'tests/system/guide_test.py': 'from support import pages\n', self.PAGE: '',
+            'tests/system/support/pages.py': f'open({self.PAGE!r})\n',
+            **{f'tests/checks/{name}': (TOP / 'tests/checks' / name).read_text()
+               for name in ('changed-tests', 'check-skipped')}})
+        subprocess.run(['git', 'init'], cwd=self.top, env=self.environment, check=True, capture_output=True)
+
+    def write(self, files):
+        for name, content in files.items():
+            (self.top / name).parent.mkdir(parents=True, exist_ok=True)
+            with open(self.top / name, 'a') as file:
+                file.write(content)
+            (self.top / name).chmod(0o644 if name.endswith('.cmake') else 0o755)
+
+    def ran(self, *options, then='', status=0):
+        """The tests that have run."""
+        (self.top / '../ran').write_text('')
+        (self.top / '../then').write_text(then)
+        done = subprocess.run([sys.executable, 'tests/checks/changed-tests', 'build', '--no-tests=error', *options],
+                              cwd=self.top, env=self.environment, capture_output=True, text=True, timeout=TIMEOUT_S)
+        self.assertEqual(status, done.returncode, done.stdout + done.stderr)
+        return set((self.top / '../ran').read_text().split())
+
+    def test_an_edit_runs_the_tests_that_may_read_the_file(self):
+        self.assertEqual(self.ALL, self.ran())
+        self.assertEqual(self.NEVER_REUSED, self.ran())
+        self.assertEqual(['build:unit', 'build:plain', 'build:guide'], reused_in(self.environment))
+        scripts = {'plain', 'guide'}
+        for name, expected in {self.PAGE: {'guide'}, 'src/web/shop/main.tsx': scripts, 'src/shop/book.cpp': scripts,
+                               'scripts/new': self.ALL, 'tests/releases/log': self.ALL, 'docs/openapi.json': self.ALL,
+                               'tests/system/helped_test.py': {'plain'}, 'tests/system/support/pages.py': scripts,
+                               'build/tests/unit': {'unit'}, 'build/server': scripts, 'build/helper.so': scripts,
+                               '../bin/node': self.ALL}.items():
+            with self.subTest(name):
+                self.write({name: '# edited\n'})
+                self.assertEqual(expected | self.NEVER_REUSED, self.ran())
+        (self.top / self.PAGE).unlink()
+        self.assertEqual({'guide'} | self.NEVER_REUSED, self.ran())
+
+    def test_other_variables_and_properties_run_a_test_again(self):
+        self.ran()
+        self.write({'build/CTestTestfile.cmake': 'set_tests_properties(unit PROPERTIES ENVIRONMENT SEED=2)\n'})
+        self.assertEqual({'unit'} | self.NEVER_REUSED, self.ran())
+        self.environment['WORLD_SEED'] = 'other'
+        self.assertEqual(self.ALL, self.ran())
+
+    def test_only_a_pass_is_kept(self):
+        self.write({'build/CTestTestfile.cmake': 'set_tests_properties(guide PROPERTIES SKIP_RETURN_CODE 77)\n'})
+        self.assertEqual(self.ALL, self.ran(then='echo "SKIPPED: no tool"'))
+        self.assertEqual(self.ALL, self.ran(then='case $1 in unit) kill -9 $$ ;; guide) exit 77 ;; esac', status=8))
+        self.assertEqual(self.ALL - {'plain'}, self.ran(then='exit 1', status=8))
+        self.assertEqual(self.ALL - {'plain'}, self.ran())
+        (self.top / 'build/tests/unit').unlink()
+        self.ran('-L', 'unit', status=8)
+
+    def test_a_pass_does_not_count_for_a_file_that_was_edited_and_restored_meanwhile(self):
+        self.ran(then=f'echo edited >../{self.PAGE}; : >../{self.PAGE}')
+        self.assertEqual({'guide'} | self.NEVER_REUSED, self.ran())
+
+    def test_a_selection_stays_and_may_be_reused_whole(self):
+        self.assertEqual({'plain'}, self.ran('-R', 'plain|unit', '-LE', 'unit'))
+        self.assertEqual({'unit'}, self.ran('-R', 'plain|unit', then='echo "SKIPPED: no tool"'))
+        self.assertEqual(set(), self.ran('-R', 'plain'))
+        subprocess.run([TOP / 'tests/checks/check-skipped', self.top / 'build'], check=True, capture_output=True)
+        self.ran('-R', 'misspelt', status=8)
+        del self.environment['BOOKSTORE_REUSED']
+        self.assertEqual(self.ALL, self.ran())
+
+    def test_no_compiled_test_names_a_file_that_is_not_among_its_inputs(self):
+        """A compiled test finds the checkout only through a macro whose name ends in _FOLDER."""
+        sources = {file: file.read_text() for file in (TOP / 'tests').rglob('*.[ch]pp')}
+        readers = {file: re.sub(r'(?m)^#include.*', '', text) for file, text in sources.items() if '_FOLDER' in text}
+        self.assertTrue(readers)
+        for file, text in readers.items():
+            self.assertNotRegex(text, r'"/?(docs|src)[/"]|\.(md|webp|py|[ch]pp)\b"', file)
+
+
+class HollowPages(unittest.TestCase):
+    def embedded(self, hash, script, html, hollow='ON'):
+        """The C++ source that cmake/Layers.cmake makes of a page."""
+        top = odd_folder(self)
+        (top / 'src/web/a').mkdir(parents=True)
+        for name, content in {f'shop-{hash}.js': script, 'shop-MMMMMMMM.css': 'p {}',
+                              'shop.html': f'<script src="shop-{hash}.js"></script>{html}'}.items():
+            (top / 'src/web/a' / name).write_text(content)
+        (top / 'CMakeLists.txt').write_text(
+            f'cmake_minimum_required(VERSION 3.25)\nproject(probe NONE)\ninclude([[{TOP}/cmake/Layers.cmake]])\n'
+            'function(embedded_source)\nendfunction()\nbookstore_embed_folder(layer src/web/a scope::files)\n')
+        subprocess.run(['cmake', '-B', 'build', '-G', 'Ninja', f'-DBOOKSTORE_HOLLOW_PAGES={hollow}'], cwd=top,
+                       check=True, capture_output=True, timeout=TIMEOUT_S)
+        return (top / 'build/embedded/files.cpp').read_text()
+
+    def test_only_the_html_reaches_the_sanitizer(self):
+        before = self.embedded('AAAAAAAA', 'a()', '<p>')
+        self.assertEqual(before, self.embedded('ZZZZZZZ2', 'b()', '<p>'))
+        self.assertNotEqual(before, self.embedded('AAAAAAAA', 'a()', '<b>'))
+        self.assertRegex(self.embedded('AAAAAAAA', 'a()', '<p>', 'OFF'), r'shop-AAAAAAAA.js",\s+{"\\x61\\x28\\x29"')
+
+
 class Stages(unittest.TestCase):
     """.ci/run with stand-ins for its commands. A stand-in fails if its call matches $FAILING."""
     STAND_IN = """#!/bin/sh
@@ -262,6 +381,13 @@ class Stages(unittest.TestCase):
         (self.top / 'mend.cpp').write_text('')
         self.run_ci('--failed', status=0)
         self.assertEqual(['setup', 'build', 'quick', 'full', 'asan-build', 'asan', 'tidy'], self.outdated)
+
+    def test_the_sanitizer_runs_beside_the_other_tests(self):
+        os.mkfifo(self.top / 'meeting')     # opening it waits for the other side
+        (self.top / 'scripts/test').write_text(
+            '#!/bin/sh\ncase $1 in --full) cat meeting ;; -L) echo >meeting; exit 1 ;; esac\n')
+        results, _ = self.run_ci(status=1)
+        self.assertEqual(('passed', 'FAILED'), (results['full'], results['asan']))
 
     def test_a_signal_ends_the_running_stage(self):
         (self.top / 'scripts/build').write_text(f'#!/bin/sh\ngrep SigIgn /proc/$$/status\nsleep {2 * TIMEOUT_S}\n')

@@ -24,3 +24,5 @@ class Versions(unittest.TestCase):
             version = '0.2.0' + run(str(TOP / 'scripts' / 'commit-version'))
             run('dpkg', '--compare-versions', f'{before}~debian12', 'lt', f'{version}~debian12')
             before = version
+        environment['BOOKSTORE_COMMIT'] = '+same'
+        self.assertEqual('+same', run(str(TOP / 'scripts' / 'commit-version')))
