@@ -225,7 +225,7 @@ std::string markdown_html(std::string_view markdown) {
     return boost::replace_all_copy(unmasked(html.get()), "<table>", R"(<table tabindex="0">)");
 }
 
-std::string plain_text_of(std::string_view markdown, const std::string& shop_url) {
+std::string plain_text_of(std::string_view markdown, const std::optional<std::string>& shop_url) {
     constexpr std::size_t indents_max = 4;
     const MarkdownTree document = tree_as_typed(markdown);
     if (!document) return std::string(markdown) + "\n\n";
@@ -250,7 +250,7 @@ std::string plain_text_of(std::string_view markdown, const std::string& shop_url
                         : std::to_string(next_numbers.back()++) + ". ";
             break;
         case CMARK_NODE_LINK:
-            if (const auto link = absolute_link(cmark_node_get_url(node), shop_url);
+            if (const auto link = shop_url ? absolute_link(cmark_node_get_url(node), *shop_url) : "";
                 !enters && !text.ends_with(link.substr(link.starts_with("http://www.") ? 7 : 0)))
                 text.append(" <").append(link).append(">");
             break;

@@ -4,6 +4,7 @@
 /// The owner's texts: CommonMark with tables and bare links. Owners paste plain text, too, so line breaks,
 /// raw HTML, the numbers of lines, and the asterisks in "(*)" and within a word stay as they are typed.
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,8 +18,8 @@ inline constexpr const char* too_complex_advice =
 /// Links to scripts lose their address. Headings begin at h2 and skip no level.
 std::string markdown_html(std::string_view markdown);
 
-/// For a plain mail. It keeps the address of each link, which may be relative to `shop_url`. An empty line
-/// separates paragraphs.
-std::string plain_text_of(std::string_view markdown, const std::string& shop_url);
+/// For a plain mail. It keeps the address of each link, which may be relative to `shop_url`; without that, a
+/// link keeps only its text. An empty line separates paragraphs.
+std::string plain_text_of(std::string_view markdown, const std::optional<std::string>& shop_url);
 
 } // namespace bookstore::papers

@@ -16,7 +16,7 @@ BOOKS = [{'id': item, 'title': 'Book', 'topic': 'ds', 'cost': 500, 'stock': 10, 
 
 
 def image(seed: int, size: int = BYTES_MAX) -> bytes:
-    return b'\xff\xd8\xff' + random.Random(seed).randbytes(size - 3)
+    return b'\xff\xd8\xff\0' + random.Random(seed).randbytes(size - 4)
 
 
 def url_of(file: bytes) -> str:
@@ -29,6 +29,15 @@ class Images(unittest.TestCase):
 
     def expect_image(self, shop: Shop, file: bytes) -> None:
         self.assertEqual(url_of(file), url_of(shop.get('/' + url_of(file)).body))
+
+    def test_a_photo_loses_the_data_of_its_camera(self) -> None:
+        shop = self.enterContext(Shop(1, 1, 1, QUICK_ELECTIONS))
+        shop.start()
+        pixels, exif = b'\xff\xda\0\2pixels\xff\xd9', b'\xff\xe1\0\x0dExif\0\0place'
+        (shop.folder / 'photo.jpg').write_bytes(b'\xff\xd8' + exif + pixels)
+        self.assertIn(url_of(b'\xff\xd8' + pixels), ctl(shop, 'images', 'add', shop.folder / 'photo.jpg'))
+        self.expect_image(shop, b'\xff\xd8' + pixels)
+        self.assertEqual(415, self.upload(shop, b'\xff\xd8\xff\0' + exif + pixels))
 
     def test_covers_from_a_folder_outlast_the_shop(self) -> None:
         shop = self.enterContext(Shop(1, 1, 1, QUICK_ELECTIONS, books=BOOKS))

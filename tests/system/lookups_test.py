@@ -51,6 +51,13 @@ class Lookups(unittest.TestCase):
         times = [at for at, path, _ in source.asked if re.match('/(isbn|works|authors)/', path)]
         self.assertGreater(times[3] - began, 2.99, 'four records need three pauses')
 
+    def test_a_merged_work_is_followed(self) -> None:
+        self.source.add(ISBN, 'Tides', covers=[], works=[{'key': '/works/OL1W'}])
+        self.source.answers |= {'/works/OL1W.json': record(type={'key': '/type/redirect'}, location='/works/OL2W'),
+                                '/works/OL2W.json': record(description='*Ebb.*', authors=[{'key': '/authors/OL2A'}]),
+                                '/authors/OL2A.json': record(name='A. Writer')}
+        self.assertEqual({'title': 'Tides', 'authors': ['A. Writer'], 'description': 'Ebb.'}, self.look_up().json())
+
     def test_unknown_and_wrong_isbns(self) -> None:
         self.assertEqual([404, 400], [self.look_up(isbn).status for isbn in (ISBN, '9786000000012')])
         self.assertEqual([EDITION], [one[1] for one in self.source.asked])

@@ -8,6 +8,7 @@
 #include <bookstore/shop/images.hpp>
 
 #include "import/cells.hpp"
+#include "papers/markdown.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -59,6 +60,16 @@ std::string source_key(const boost::json::value& given, std::string_view prefix)
     return is_key ? key : "";
 }
 
+/// A publisher or an author, which have the same rules. Empty for the marks of an unknown one.
+std::string source_name(const std::string& text) {
+    std::string name = fitted_to_book<&shop::Book::publisher>(text), letters = base::lower_ascii(name);
+    std::erase_if(letters,
+                  [](char c) { return std::string_view("?[].- ").find(c) != std::string_view::npos; });
+    const bool is_unknown =
+        letters.empty() || letters == "unknown" || letters == "sn" || letters == "publishernotidentified";
+    return is_unknown ? "" : name;
+}
+
 } // namespace
 
 std::optional<SourceRecord> read_source_record(std::string_view json) {
@@ -73,11 +84,15 @@ std::optional<SourceRecord> read_source_record(std::string_view json) {
     SourceRecord found;
     found.book.title =
         fitted_to_book<&shop::Book::title>(shop::files::join({text("title"), text("subtitle")}, ": "));
-    found.book.publisher = fitted_to_book<&shop::Book::publisher>(text("publishers"));
+    found.book.publisher = source_name(text("publishers"));
     found.book.published = shop::files::parse_date_cell(shop::files::trimmed(text("publish_date"))).date;
-    found.book.description = fitted_to_book<&shop::Book::description>(text("description"));
-    found.name = fitted_to_book<&shop::Book::publisher>(text("name")); // an author has the same rules
-    found.merged_into = source_key(source_member(given, "location"), "/authors/");
+    if (found.book.published.starts_with("1900")) found.book.published.clear(); // stands for an unknown date
+    const std::string markdown = fitted_to_book<&shop::Book::description>(text("description"));
+    found.book.description =
+        fitted_to_book<&shop::Book::description>(papers::plain_text_of(markdown, std::nullopt));
+    found.name = source_name(text("name"));
+    for (const char* kind : {"/authors/", "/works/", "/books/"})
+        if (found.merged_into.empty()) found.merged_into = source_key(source_member(given, "location"), kind);
     for (const boost::json::value& author : each("authors"))
         if (std::string key = source_key(author, "/authors/"); !key.empty())
             found.author_keys.push_back(std::move(key));

@@ -39,7 +39,7 @@ struct SourceRecord {
     std::vector<std::string> author_keys = {};
     std::vector<std::string> isbns = {}; ///< the valid ones of an edition, with 13 digits
     std::string work_key = {};
-    std::string merged_into = {}; ///< the key of the author that has replaced this one
+    std::string merged_into = {}; ///< the key of the record that has replaced this one
     std::int64_t cover_id = 0;    ///< 0: none
 };
 

@@ -3,9 +3,11 @@
 #include <deque>
 #include <set>
 
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/hash.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
+#include "roles/frontend/books/image_metadata.hpp"
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
@@ -112,7 +114,8 @@ Call<std::string> ImageRoutes::read_anywhere(std::string hash, base::TimePoint d
 }
 
 Handling ImageRoutes::read(http::Request& request, ImagePath path) {
-    if (has_order_replica()) CO_CHECK(co_await context_.levels.require(10, request.deadline));
+    if (has_order_replica())
+        CO_CHECK(co_await context_.levels.require(base::feature_floor, request.deadline));
     const std::string& hash = path.hash;
     base::result<std::string> file = std::string();
     if (shop::is_image_url(std::string(shop::image_url_prefix) + hash))
@@ -140,13 +143,17 @@ Handling ImageRoutes::upload(http::Request& request, Checked<shop::ChangeTerms> 
     if (shop::image_type(request.body).empty())
         co_return http::problem(
             415, "The body must be a JPEG, PNG or WebP file. Send the file itself, not a form.");
+    std::optional<std::string> file = without_metadata(request.body);
+    if (!file)
+        co_return http::problem(
+            415, "The file is damaged, so the shop cannot remove the camera's data from it. Save it anew.");
     const base::WallTime now = node_.scheduler.wall_now();
     CO_TRY(terms, std::move(given_terms));
     if (terms.expected) co_return http::problem(412, "Images have no versions; send no condition.");
 
-    const json::StoredImage stored{std::string(shop::image_url_prefix) + shop::image_hash(request.body)};
+    const json::StoredImage stored{std::string(shop::image_url_prefix) + shop::image_hash(*file)};
     const shop::OrderCommand command =
-        shop::StoreImage{std::move(request.body), node_.config.images_bytes_max, now,
+        shop::StoreImage{std::move(*file), node_.config.images_bytes_max, now,
                          terms.key.empty() ? 0 : base::hash64(shop::unquoted_key(terms.key))};
     const auto outcome = co_await propose(command, request.deadline);
     if (!outcome) co_return not_changed(outcome.error());
@@ -214,7 +221,7 @@ Handling ImageRoutes::remove_unused(http::Request& request, ImageAge age) {
 void image_routes(Routes& routes, const RouteContext& context) {
     using enum http::Verb;
     using enum http::Access;
-    constexpr std::uint64_t level = 10;
+    constexpr std::uint64_t level = base::feature_floor;
     const auto route = routes.of(std::make_shared<ImageRoutes>(context));
     route(get, "/images/{hash}", {.access = open, .any_query = true}, &ImageRoutes::read);
     route(post, "/v1/images", {administrator, level, BodyType::any, shop::image_bytes_max},

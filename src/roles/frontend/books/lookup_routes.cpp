@@ -1,10 +1,12 @@
 // Asks Open Library, or a server like it, for the details of an ISBN.
 
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/outside/network.hpp>
 
 #include "roles/frontend/books/book_data.hpp"
+#include "roles/frontend/books/image_metadata.hpp"
 #include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
@@ -35,6 +37,8 @@ private:
     boost::asio::awaitable<outside::Reply> download(std::string url, std::size_t bytes_max,
                                                     base::TimePoint deadline);
     /// Waits for its turn.
+    Checking<SourceRecord> request_record(std::string key, base::TimePoint deadline);
+    /// Follows a record that was merged into another one.
     Checking<SourceRecord> read_record(std::string key, base::TimePoint deadline);
     boost::asio::awaitable<void> add_cover(LookedUpBook& book, std::string path, base::TimePoint deadline);
     boost::asio::awaitable<void> add_work_and_authors(SourceRecord& edition, base::TimePoint deadline);
@@ -75,7 +79,7 @@ boost::asio::awaitable<outside::Reply> BookLookups::download(std::string url, st
     co_return refused;
 }
 
-Checking<SourceRecord> BookLookups::read_record(std::string key, base::TimePoint deadline) {
+Checking<SourceRecord> BookLookups::request_record(std::string key, base::TimePoint deadline) {
     const base::TimePoint turn = std::max(next_turn_, clock_.now());
     std::string why = "no time is left";
     if (turn < deadline) {
@@ -99,6 +103,16 @@ Checking<SourceRecord> BookLookups::read_record(std::string key, base::TimePoint
         "source-failed"));
 }
 
+Checking<SourceRecord> BookLookups::read_record(std::string key, base::TimePoint deadline) {
+    for (std::size_t merges = 0; merges <= redirects_max; ++merges) {
+        auto record = co_await request_record(key, deadline);
+        if (!record || record->merged_into.empty()) co_return record;
+        key = record->merged_into;
+    }
+    co_return Rejection(http::problem(502, "The source of book data redirects too often. Type the details.",
+                                      "source-failed"));
+}
+
 /// The large size comes from an archive, which may fail, and may be more than the shop takes.
 boost::asio::awaitable<void> BookLookups::add_cover(LookedUpBook& book, std::string path,
                                                     base::TimePoint deadline) {
@@ -111,10 +125,10 @@ boost::asio::awaitable<void> BookLookups::add_cover(LookedUpBook& book, std::str
         if (reply.status == 200 || reply.status == 404 || reply.status == 429) break;
     }
     if (reply.status == 404 || (reply.status == 200 && !is_real_cover(reply.body))) co_return;
-    if (reply.status == 200) {
-        const std::string url = std::string(shop::image_url_prefix) + shop::image_hash(reply.body);
+    if (auto file = without_metadata(reply.body); reply.status == 200 && file) {
+        const std::string url = std::string(shop::image_url_prefix) + shop::image_hash(*file);
         const shop::OrderCommand command =
-            shop::StoreImage{std::move(reply.body), context_.config.images_bytes_max, clock_.wall_now()};
+            shop::StoreImage{std::move(*file), context_.config.images_bytes_max, clock_.wall_now()};
         const auto outcome = co_await context_.link.ask(method::change_images, command, deadline);
         if (outcome && std::holds_alternative<shop::Done>(*outcome)) {
             book.cover = url;
@@ -138,11 +152,7 @@ boost::asio::awaitable<void> BookLookups::add_work_and_authors(SourceRecord& edi
     }
     if (edition.author_keys.size() > authors_max) book.incomplete = true;
     for (std::size_t i = 0; i < std::min(edition.author_keys.size(), authors_max); ++i) {
-        auto author = co_await read_record(edition.author_keys[i], deadline);
-        if (author && !author->merged_into.empty()) {
-            std::string key = author->merged_into;
-            author = co_await read_record(std::move(key), deadline);
-        }
+        const auto author = co_await read_record(edition.author_keys[i], deadline);
         if (!author && author.error().status != 404) {
             book.incomplete = true;
             break;
@@ -178,7 +188,7 @@ Handling BookLookups::look_up(http::Request& request, WantedIsbn wanted) {
 
 void lookup_routes(Routes& routes, const RouteContext& context) {
     constexpr RouteRules rules{.access = http::Access::administrator,
-                               .level = shop::StoreImage::feature_level,
+                               .level = base::feature_floor,
                                .time = BookLookups::lookup_time};
     routes.of(std::make_shared<BookLookups>(context))(http::Verb::post, "/v1/book-lookups", rules,
                                                       &BookLookups::look_up);

@@ -30,6 +30,14 @@ TEST_CASE("an edition gives its details and its keys", "[book data]") {
     CHECK(record_of(R"({"location": "/authors/OL9A"})").merged_into == "/authors/OL9A");
 }
 
+TEST_CASE("Markdown becomes text, and marks of unknown values are left out", "[book data]") {
+    const SourceRecord found = record_of(R"({"publishers": ["????"], "publish_date": "January 1, 1900",
+        "name": "[s.n.]", "description": "A **bold** _tale_ ([source][1]).\r\n\r\n[1]: https://other.example/"})");
+    CHECK(found.book.description == "A bold tale (source).");
+    CHECK((found.book.publisher + found.book.published + found.name).empty());
+    CHECK(record_of(R"({"location": "/works/OL9W"})").merged_into == "/works/OL9W");
+}
+
 TEST_CASE("a date is as exact as its text, or left out", "[book data]") {
     const auto date = [](const std::string& text) {
         return record_of(R"({"publish_date": ")" + text + "\"}").book.published;
