@@ -146,10 +146,8 @@ awaitable<void> Watcher::ask(std::string name, net::Endpoint endpoint) {
     const base::WallTime asked = context_.scheduler.wall_now();
     const auto report = co_await call_process(context_.transport, endpoint, method::report, no_request,
                                               context_.scheduler.now() + call_time);
-    // The heartbeats speak for an earlier release.
     const auto known = std::ranges::find(facts_.processes, name, &findings::Process::name);
-    if (known != facts_.processes.end() && lacks_method(report)) known->failure.clear();
-    if (known != facts_.processes.end() && !lacks_method(report)) {
+    if (known != facts_.processes.end()) {
         *known = {std::move(name), std::move(endpoint), report ? "" : report.error().message()};
         if (report) {
             known->unready = report->unready;
@@ -299,10 +297,13 @@ awaitable<void> Watcher::ping(bool sells) {
     outside::HttpCall call{http::Verb::get, context_.config.ping_url};
     const outside::Reply reply =
         co_await context_.outside->call(std::move(call), context_.scheduler.now() + ping_time);
-    const bool has_failed = reply.status < 200 || reply.status > 299;
+    const bool is_unknown = reply.body.starts_with("OK (not found)"); // healthchecks.io says so with 200
+    const bool has_failed = reply.status < 200 || reply.status > 299 || is_unknown;
     if (has_failed && failing.Value() == 0)
-        base::log::warning("cannot fetch monitor.ping-url, will keep trying",
-                           {{"status", reply.status}, {"reason", reply.problem}});
+        base::log::warning(
+            "cannot fetch monitor.ping-url, will keep trying",
+            {{"status", reply.status},
+             {"reason", is_unknown ? std::string("the monitor does not know this check") : reply.problem}});
     succeeding.Set(has_failed ? 0 : 1);
     failing.Set(has_failed ? 1 : 0);
 }

@@ -102,6 +102,12 @@ TEST_CASE("the shop pings once a minute while it can sell", "[api][findings][hea
     shop.outside.webhook_status = 404;
     shop.run_for(minutes(2));
     CHECK(codes_at(shop) == Texts{"ping-fails"});
+    shop.outside.webhook_status = 200;
+    for (const std::string answer : {"OK", "OK (not found)"}) {
+        shop.outside.webhook_answer = answer;
+        shop.run_for(minutes(2));
+        CHECK(codes_at(shop) == (answer == "OK" ? Texts{} : Texts{"ping-fails"}));
+    }
 }
 
 TEST_CASE("a replica that crashes between all rounds causes a mail", "[api][findings][heavy]") {

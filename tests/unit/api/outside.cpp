@@ -56,7 +56,9 @@ outside::Reply Outside::answer(const outside::HttpCall& call, base::WallTime now
     if (call.url.starts_with(stripe_url) && stripe_failure) return *stripe_failure;
     if (call.url.starts_with(stripe_url)) return stripe.answer(stripe_calls.emplace_back(call), now);
     webhooks.push_back(call);
-    return {webhook_status};
+    outside::Reply reply{webhook_status};
+    reply.body = webhook_answer;
+    return reply;
 }
 
 std::optional<outside::Reply> Outside::answer(const outside::Mail& mail) {

@@ -40,6 +40,7 @@ struct Outside {
     base::Duration answer_time{};       ///< after the server has handled such a call
 
     int webhook_status = 204;
+    std::string webhook_answer;
     std::vector<outside::HttpCall> webhooks; ///< every attempt
 
     outside::Reply answer(const outside::HttpCall& call, base::WallTime now);
