@@ -43,7 +43,7 @@ std::optional<int> process_to_reload(int argc, const char* const* argv) {
 }
 
 void check(const bookstore::cluster::Config& config, std::ostream& out) {
-    bookstore::server::check_catalog_file(config);
+    bookstore::server::check_data(config);
     const bookstore::base::WallTime now{std::int64_t{std::time(nullptr)} * 1'000};
     std::vector<std::string> warnings = bookstore::server::check_certificates(config, now);
     warnings.insert(warnings.begin(), config.warnings.begin(), config.warnings.end());

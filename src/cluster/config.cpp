@@ -74,9 +74,6 @@ std::string_view currency_meant(std::string_view code) {
 
 std::vector<std::string> warnings_about(const Config& config, const InForce& in_force) {
     std::vector<std::string> warnings;
-    for (const Key& key : retired_keys())
-        if (const auto found = in_force.find(&key); found != in_force.end())
-            warnings.push_back(found->second.as_written + ": ignored; " + std::string(key.help));
     if (const auto name = in_force.find(&key_named("shop.name"));
         name != in_force.end() && base::normalise(name->second.values.front()) == "")
         warnings.push_back(name->second.as_written + ": the name is empty, so pages show " +

@@ -343,9 +343,9 @@ const std::array keys{
     Key{"http", "write-ms", "MS", "30000", "ms", {10, hour_ms}, "",
         "How long a client may take to read an answer before its connection is closed.",
         [](Config& c, uint64_t v) { c.http.write_time = ms(v); }},
-    Key{"http", "refuse-other-sites", "yes|no", "no", "", {}, "yes or no",
-        "For a shop without secrets, such as the lab's. yes: requests must name the host by its IP address or as "
-        "localhost, and pages of other origins than frontend.allowed-origins can change nothing.",
+    Key{"http", "refuse-other-sites", "yes|no", "", "", {}, "yes or no",
+        "yes: pages of other origins than checkout.url and frontend.allowed-origins can change nothing, and requests must "
+        "name the host as those do, by its IP address, or without a dot. Without it: yes, unless the shop has administrators.",
         [](Config&, const std::string& text) { static_cast<void>(is_yes(text)); }}, // read from Config::keys
 
     Key{"storage", "log-keep-mb", "MB", "64", "MiB", {1, 1'048'576}, "",
@@ -376,7 +376,7 @@ const std::array keys{
     Key{"shop", "name", "NAME", "Bookshop", "", {}, "a name of at most 200 bytes",
         "The name of the shop on its web page.", &set_shop_name},
     Key{"shop", "currency", "CODE", "USD", "", {}, "a code of ISO 4217, three letters, e.g. EUR",
-        "The currency of all prices on the web page. Costs are in its smallest unit.", &set_currency},
+        "The currency of all prices. Costs are in its smallest unit. It cannot change after the first sale.", &set_currency},
     Key{"shop", "locale", "TAG", "en-US", "", {}, "a language tag of BCP 47, e.g. en-GB, de-DE or fr",
         "The language of the shop's web page, and how it writes prices and dates.", &set_locale},
     Key{"shop", "time-zone", "ZONE", "UTC", "", {}, "UTC or a name of the tz database, e.g. Europe/Berlin or America/New_York",
@@ -390,12 +390,6 @@ const std::array keys{
     Key{"unsafe", "no-invalidation", "WORDS", "", "", {}, unsafe_allowed,
         "Unsafe. Given as \"for-measurement-only\", writes invalidate nothing: reads are stale.",
         &set_unsafe<&Unsafe::no_invalidation>},
-};
-
-const std::array retired{
-    Key{"frontend", "threads", "N", "", "", {}, "",
-        "a frontend has one thread; to use more cores, run several frontends on a host and give them one "
-        "frontend.public address", SetText{}},
 };
 // clang-format on
 
@@ -430,7 +424,7 @@ std::string variable_of(const std::string& option) {
 
 /// http.request-ms is part of the rules by which the catalog forgets refused purchases.
 bool Key::is_reloadable() const {
-    if (section == "http") return name != "request-ms" && name != "refuse-other-sites";
+    if (section == "http") return name != "request-ms";
     return section == "cluster" || section == "tls" || name == "replica" || name == "log-level" ||
            name == "drain-ms" || name == "public-cert-file" || name == "public-key-file";
 }
@@ -451,10 +445,6 @@ std::span<const Key> all_keys() {
         return joined;
     }();
     return all;
-}
-
-std::span<const Key> retired_keys() {
-    return retired;
 }
 
 void store(const Key& key, const std::vector<std::string>& values, Config& config) {

@@ -59,9 +59,6 @@ std::string variable_of(const std::string& option);
 /// In the order of etc/bookstored.conf; the keys of a section stand together.
 std::span<const Key> all_keys();
 
-/// Keys of earlier releases. They are accepted and have no effect; Key::help says what replaces them.
-std::span<const Key> retired_keys();
-
 /// Parses `values` (one, unless it is a list) and stores it. Throws std::invalid_argument when it is not
 /// allowed.
 void store(const Key& key, const std::vector<std::string>& values, Config& config);

@@ -26,9 +26,8 @@ namespace po = boost::program_options;
 constexpr std::string_view environment_prefix = "BOOKSTORED_";
 
 const Key* find_key(std::string_view wanted, std::string (Key::*name)() const = &Key::option) {
-    for (const auto keys : {all_keys(), retired_keys()})
-        for (const Key& key : keys)
-            if ((key.*name)() == wanted) return &key;
+    for (const Key& key : all_keys())
+        if ((key.*name)() == wanted) return &key;
     return nullptr;
 }
 
@@ -165,9 +164,8 @@ constexpr Flag flags[] = {{"help", &CommandLine::help},
 
 std::vector<po::option> parse_arguments(int argc, const char* const* argv) {
     po::options_description described;
-    for (const auto keys : {all_keys(), retired_keys()})
-        for (const Key& key : keys)
-            described.add_options()(key.option().c_str(), po::value<std::vector<std::string>>());
+    for (const Key& key : all_keys())
+        described.add_options()(key.option().c_str(), po::value<std::vector<std::string>>());
     described.add_options()("config", po::value<std::vector<std::string>>());
     described.add_options()("instance", po::value<std::vector<std::string>>());
     for (const Flag& flag : flags)

@@ -165,8 +165,9 @@ public:
     RequestScheduler request_scheduler;
     CommonHeaders common_headers;
     std::vector<Upgrade> upgrades;
-    CachedResponder cached_responder; ///< may be empty
-    const net::Tls* tls = nullptr;    ///< null: plain TCP
+    CachedResponder cached_responder;                    ///< may be empty
+    std::function<bool(const Request&)> admits_to_cache; ///< may be empty
+    const net::Tls* tls = nullptr;                       ///< null: plain TCP
     net::ClientCertificate client_certificate = net::ClientCertificate::none;
     std::function<void()> on_empty; ///< called when the last session has ended
 

@@ -1,21 +1,13 @@
 #include <bookstore/http/other_sites.hpp>
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/http/problem.hpp>
-#include <bookstore/net/endpoint.hpp>
 
 namespace bookstore::http {
 namespace {
-
-bool is_sent_to_a_name(const Request& request) {
-    const auto given = request.header("Host");
-    if (!given) return false; // every browser sends one
-    const auto host = net::parse_endpoint(*given, 80);
-    return !host || !(net::is_numeric(*host) || net::is_loopback(*host));
-}
 
 /// Browsers send Sec-Fetch-Site only to loopback and over TLS, and Origin with every verb but GET and HEAD.
 bool is_sent_by_another_site(const Request& request, const std::vector<std::string>& allowed) {
@@ -28,17 +20,26 @@ bool is_sent_by_another_site(const Request& request, const std::vector<std::stri
 
 } // namespace
 
+bool OwnSites::admits_host(const Request& request) const {
+    if (!refuses_others) return true;
+    const std::string_view host = request.header("Host").value_or(""); // every browser sends one
+    const std::string_view name = host.substr(0, host.find(':'));      // of an IPv6 address, the bracket
+    return name.find('.') == std::string_view::npos ||
+           name.find_first_not_of("0123456789.") == std::string_view::npos ||
+           std::ranges::count(names, base::lower_ascii(name)) > 0;
+}
+
 std::vector<Route> closed_to_other_sites(std::vector<Route> routes,
-                                         const std::vector<std::string>& allowed_origins) {
-    const auto allowed = std::make_shared<const std::vector<std::string>>(allowed_origins);
+                                         const std::shared_ptr<const OwnSites>& own) {
     for (Route& route : routes) {
         const bool only_reads = route.verb == Verb::get && route.safe;
-        route.handler = [serve = std::move(route.handler), only_reads, allowed](Request& request,
-                                                                                Responder responder) {
-            if (is_sent_to_a_name(request))
+        route.handler = [serve = std::move(route.handler), only_reads, own](Request& request,
+                                                                            Responder responder) {
+            if (!own->admits_host(request))
                 return std::move(responder).send(
-                    problem(403, "Open this server by its IP address or as localhost, not by another name."));
-            if (!only_reads && is_sent_by_another_site(request, *allowed))
+                    problem(403, "This server does not know the name in your request. Open it by its IP "
+                                 "address or as localhost, or put its address into [checkout] url."));
+            if (!only_reads && own->refuses_others && is_sent_by_another_site(request, own->origins))
                 return std::move(responder).send(
                     problem(403, "This server takes no changes from the pages of other web sites."));
             serve(request, std::move(responder));

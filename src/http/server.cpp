@@ -261,7 +261,8 @@ void Server::on_upgrade(std::string protocol, std::string credential, UpgradeHan
     impl_->manager->upgrades.push_back({std::move(protocol), std::move(credential), std::move(handler)});
 }
 
-void Server::set_cached_responder(CachedResponder responder) {
+void Server::set_cached_responder(CachedResponder responder, std::function<bool(const Request&)> admits) {
+    impl_->manager->admits_to_cache = std::move(admits);
     impl_->manager->cached_responder = std::move(responder);
 }
 

@@ -140,6 +140,7 @@ bool Session::is_brief() const {
 
 bool Session::answer_from_cache() {
     if (request_.verb != Verb::get || !manager_->cached_responder || !stays_open() || overdue_) return false;
+    if (manager_->admits_to_cache && !manager_->admits_to_cache(request_)) return false;
     const auto origin = manager_->common_headers.find_origin(request_.header("Origin"));
     const int status =
         manager_->cached_responder(request_.target, request_.header("Accept-Encoding").value_or(""), arrived_,

@@ -10,6 +10,7 @@
 
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group/group_member.hpp"
+#include "server/currency_watch.hpp"
 
 namespace bookstore::server {
 
@@ -166,8 +167,9 @@ void check_start(const cluster::Config& config, const storage::DataDirectory& di
     }
 }
 
-void check_catalog_file(const cluster::Config& config) {
+void check_data(const cluster::Config& config) {
     const auto& data = config.data_dir; // empty: of no process in particular
+    if (!data.empty()) require_stored_currency(config);
     if (!data.empty() && config.role != Role::catalog) return;
     std::error_code ignored;
     if (data.empty() || !std::filesystem::exists(data / to_string(Role::catalog), ignored))

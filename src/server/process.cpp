@@ -22,6 +22,7 @@
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/base/random.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/http/client.hpp>
 #include <bookstore/http/client_address.hpp>
 #include <bookstore/http/other_sites.hpp>
@@ -38,6 +39,7 @@
 #include <bookstore/storage/file.hpp>
 
 #include "server/certificates.hpp"
+#include "server/currency_watch.hpp"
 #include "server/process_metrics.hpp"
 #include "server/reload_socket.hpp"
 #include "server/systemd.hpp"
@@ -112,15 +114,21 @@ http::Limits within_descriptors(const cluster::Config& config) {
     return limits;
 }
 
-std::vector<http::Route> closed_as_configured(std::vector<http::Route> routes,
-                                              const cluster::Config& config) {
+http::OwnSites own_sites(const cluster::Config& config) {
     const auto key = std::ranges::find(config.keys, "http.refuse-other-sites", &cluster::KeyInForce::key);
-    if (key == config.keys.end() || key->values.front() != "yes") return routes;
-    return http::closed_to_other_sites(std::move(routes), config.allowed_origins);
+    const std::string chosen = key == config.keys.end() ? "" : key->values.front();
+    http::OwnSites own{chosen.empty() ? config.credentials.administrators.empty() : chosen == "yes"};
+    own.origins = config.allowed_origins;
+    if (const std::string& url = config.checkout.url; !url.empty())
+        own.origins.push_back(base::lower_ascii(url.substr(0, url.find('/', url.find("//") + 2))));
+    for (const std::string& origin : own.origins)
+        if (const std::size_t slashes = origin.find("//"); slashes != std::string::npos)
+            own.names.push_back(origin.substr(slashes + 2, origin.find(':', slashes) - slashes - 2));
+    return own;
 }
 
-/// A rehearsal has no way to the outside. Its fingerprint differs, too: a process without the mark could get
-/// its orders and mail the customers, and the live shop must not hear of it.
+/// A rehearsal sends no mail, and calls neither Stripe nor webhooks. Its fingerprint differs, too: a process
+/// without the mark could get its orders and mail the customers, and the live shop must not hear of it.
 bool is_rehearsal(const cluster::Config& config) {
     std::error_code failure;
     const bool is_marked = std::filesystem::exists(config.data_dir / storage::rehearsal_mark, failure);
@@ -178,7 +186,7 @@ void require_same_lines(const cluster::Replicas& file, const cluster::Replicas& 
     };
     if (!std::ranges::equal(file, at_start, are_same))
         throw cluster::ConfigError("replica lines are added or retired, but this replica's group has not "
-                                   "reached feature level 9, or its leader has not reached this process. "
+                                   "stored its members yet, or its leader has not reached this process. "
                                    "Check firewalls, finish any upgrade, and reload again");
 }
 
@@ -295,6 +303,8 @@ private:
     std::unique_ptr<base::Timer> notice_timer_;
     std::unique_ptr<outside::Network> outside_;       ///< null in a rehearsal
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last is the role's own
+    CurrencyWatch currency_{context()};
+    const std::shared_ptr<http::OwnSites> own_sites_ = std::make_shared<http::OwnSites>(own_sites(config_));
     http::Router router_, public_router_;
     http::Server server_, public_server_;
     const bool ends_at_hangup_ = config_.is_sample && belongs_to_terminal();
@@ -304,6 +314,7 @@ private:
     Systemd systemd_;
     std::unique_ptr<base::Timer> readiness_timer_;
     roles::Readiness reported_{false, "starting"};
+    const base::TimePoint started_ = scheduler_->now();
     bool was_ready_ = false; ///< at any time since the start
     bool public_open_ = false;
     std::optional<base::TimePoint> unready_since_;
@@ -344,7 +355,8 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
     transport_.tolerate(std::bind_front(&Process::tolerates, this));
     transport_.attach(server_);
     for (http::Server* server : {&server_, &public_server_}) {
-        server->set_cached_responder(nodes_.back()->cached_responder());
+        server->set_cached_responder(nodes_.back()->cached_responder(),
+                                     std::bind_front(&http::OwnSites::admits_host, own_sites_));
         if (config_.role == cluster::Role::frontend) server->allow_origins(config_.allowed_origins);
     }
     use_tls();
@@ -418,7 +430,7 @@ std::vector<http::Route> Process::routes() {
         for (http::Route& timed :
              roles::with_timing(node->routes(), cluster::to_string(config_.role), *scheduler_))
             routes.all.push_back(std::move(timed));
-    return closed_as_configured(std::move(routes.all), config_);
+    return http::closed_to_other_sites(std::move(routes.all), own_sites_);
 }
 
 int Process::run() {
@@ -432,6 +444,8 @@ int Process::run() {
     systemd_.ready();
     watch_readiness();
     net::spawn(loop_.get_executor(), "missing processes", [this] { return name_missing_processes(); });
+    net::spawn(loop_.get_executor(), "currency",
+               [this] { return currency_.run([this] { return reported_.ready; }); });
     loop_.run();
     return status_;
 }
@@ -484,7 +498,7 @@ boost::asio::awaitable<void> Process::name_missing_processes() {
         for (const auto& [name, address] : other_processes(config_)) {
             const auto answer = co_await call_process(transport_, address, roles::method::read_clock,
                                                       roles::no_request, scheduler_->now() + interval);
-            if (answer || roles::lacks_method(answer)) continue;
+            if (answer) continue;
             missing += missing.empty() ? "" : ", ";
             missing += config_.is_sample ? "bookstored --role=" + name.substr(0, name.find('-')) : name;
         }
@@ -544,6 +558,7 @@ void Process::apply(cluster::Config config, Certificates certificates) {
     set_limits();
 
     config_.credentials = std::move(config.credentials);
+    *own_sites_ = own_sites(config_);
     router_.set_credentials(config_.credentials);
     public_router_.set_credentials(config_.credentials);
     transport_.set_credential(config_.credentials.cluster);
@@ -573,6 +588,7 @@ boost::asio::awaitable<void> Process::stop() {
     const base::TimePoint deadline = scheduler_->now() + config_.drain_time;
     server_.drain();
     public_server_.drain();
+    if (reported_.ready) co_await currency_.look(); // the first sale may be only a moment ago
     // The role's own node first: its pending requests may need the others.
     for (auto node = nodes_.rbegin(); node != nodes_.rend(); ++node)
         co_await (*node)->stop(deadline);
@@ -619,8 +635,10 @@ void Process::watch_readiness() {
 
 /// While this frontend cannot show pages, the kernel gives new connections to the others that share the
 /// address. When all of them wait for a new leader, connections must not be refused: hence the delay.
+/// After a start, a proxy should hold its checkouts until the order servers have had time to start, too.
 void Process::update_public_listener() {
-    if (reported_.ready || reported_.shows_pages) {
+    const bool is_starting = !was_ready_ && scheduler_->now() < started_ + config_.http.request_time;
+    if (reported_.ready || (reported_.shows_pages && !is_starting)) {
         unready_since_.reset();
         if (!public_open_) open_public_listener();
         return;
@@ -666,6 +684,7 @@ int run(const cluster::Config& configured, Reread reread) {
     const storage::DataDirectory directory(config.data_dir);
     if (std::filesystem::exists(config.permit())) config.needs_permit = false;
     check_start(config, directory);
+    require_stored_currency(config);
     const auto sockets = sockets_of_systemd(config);
     require_credentials_for(sockets, config);
     if (needs_own_listener(sockets)) http::check_address(config.listens_on(), false);

@@ -261,7 +261,7 @@ bool DataDirectory::empty() const {
     return std::all_of(begin(entries), end(entries), [](const auto& entry) {
         const auto name = entry.path().filename();
         // "new-shop" is a permit, and "lost+found" exists in the root of a file system.
-        return name == lock_name || name == "new-shop" || name == "lost+found";
+        return name == lock_name || name == currency_file || name == "new-shop" || name == "lost+found";
     });
 }
 

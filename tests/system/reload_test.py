@@ -149,8 +149,8 @@ class Reload(unittest.TestCase):
 
 class Warnings(unittest.TestCase):
     def test_the_log_the_check_and_doctor_show_them(self):
-        with Shop(catalogs=1, orders=1, frontends=1, settings='[frontend]\nthreads = 4\n') as shop:
-            frontend, warning = shop.frontend(), 'frontend.threads = 4: ignored'
+        with Shop(catalogs=1, orders=1, frontends=1, settings='[shop]\ncurrency = UKP\n') as shop:
+            frontend, warning = shop.frontend(), 'shop.currency = UKP: not a currency'
             checked = subprocess.run(frontend.command('--check-config'), capture_output=True, text=True, timeout=TIMEOUT_S)
             self.assertEqual((0, f'{shop.config}: the configuration is valid, with warnings\n'), (checked.returncode, checked.stdout))
             self.assertIn(warning, checked.stderr)

@@ -119,7 +119,7 @@ class UnderLoad(unittest.TestCase):
             for process in third:
                 process.start()
             check([0, 1, 2], frontends=(1, 2))
-            wait_until(lambda: [file.name for file in shop.frontend(0).data.iterdir()] == ['lock'],
+            wait_until(lambda: {file.name for file in shop.frontend(0).data.iterdir()} <= {'lock', 'currency'},
                        what='the tie-breakers being erased')
             self.assertFalse([name for name in metrics(shop.frontend(0)) if name.startswith('bookstored_raft_')])
 

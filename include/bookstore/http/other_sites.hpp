@@ -1,6 +1,7 @@
 #pragma once
 /// \file
 /// Protects a server without passwords from the other web sites that a browser on its host has open.
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -8,11 +9,21 @@
 
 namespace bookstore::http {
 
-/// `routes`, which answer 403 to two kinds of requests:
-/// - The Host is a name other than localhost. A site that points its own name at this host sends that name.
-/// - A page of another origin asks for a change, unless `allowed_origins` has that origin, or "*". Browsers
-///   let no such page read an answer, so links to the server work.
-std::vector<Route> closed_to_other_sites(std::vector<Route> routes,
-                                         const std::vector<std::string>& allowed_origins = {});
+/// The sites that a server takes for its own.
+struct OwnSites {
+    bool refuses_others = true;
+    /// In lower case. IP addresses and names without a dot need no entry: no stranger can register those.
+    std::vector<std::string> names = {};
+    std::vector<std::string> origins = {}; ///< pages of these may ask for changes; "*": all
+
+    /// False if the Host is a foreign name. A site that points its own name at this host sends that name.
+    bool admits_host(const Request& request) const;
+};
+
+/// `routes`, which answer 403 to a foreign Host, and to a page of a foreign origin that asks for a change.
+/// Browsers let no such page read an answer, so links to the server work. `own` may change between requests.
+std::vector<Route>
+closed_to_other_sites(std::vector<Route> routes,
+                      const std::shared_ptr<const OwnSites>& own = std::make_shared<OwnSites>());
 
 } // namespace bookstore::http

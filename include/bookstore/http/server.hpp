@@ -95,8 +95,8 @@ public:
     /// with TLS show a certificate, too. Replaces what was set for the same protocol.
     void on_upgrade(std::string protocol, std::string credential, UpgradeHandler handler);
 
-    /// Before listen().
-    void set_cached_responder(CachedResponder responder);
+    /// Before listen(). A request that `admits` refuses goes to the router instead.
+    void set_cached_responder(CachedResponder responder, std::function<bool(const Request&)> admits = {});
 
     /// CORS: scripts of pages of these origins ("https://shop.example") may send any request and read the
     /// response; {"*"}: those of all pages. Preflight requests are answered without the router. Before

@@ -25,9 +25,9 @@ void request_reload(int process);
 /// warnings.
 std::vector<std::string> check_certificates(const cluster::Config& config, base::WallTime now);
 
-/// For --check-config: throws cluster::ConfigError when a catalog replica that has no data yet cannot use the
-/// catalogue file. One that has data needs no file.
-void check_catalog_file(const cluster::Config& config);
+/// For --check-config: throws cluster::ConfigError when the data directory has another currency, or when a
+/// catalog replica that has no data yet cannot use the catalogue file.
+void check_data(const cluster::Config& config);
 
 /// Asks the process that runs with this configuration whether it can serve. Throws std::runtime_error with
 /// the reason when it cannot.

@@ -111,6 +111,8 @@ void rename_durably(const std::filesystem::path& from, const std::filesystem::pa
 
 /// A data directory with a file of this name belongs to a copy of a shop: see `restore --rehearsal`.
 inline constexpr std::string_view rehearsal_mark = "rehearsal";
+/// This file of a data directory has the code of the currency in which the shop has sold.
+inline constexpr std::string_view currency_file = "currency";
 
 /// The directory that a process writes to, locked against other processes. The kernel releases the lock
 /// (flock) when the process ends.

@@ -133,20 +133,9 @@ TEST_CASE("a currency may be in lower case; an unknown one gets a warning", "[cl
     CHECK_THAT(with_shop("currency = QQQ").warnings.at(0), Contains("such as USD"));
 }
 
-TEST_CASE("a retired key gets a warning that names its replacement", "[cluster][config]") {
-    for (const Config& config :
-         {checked(one_host + "threads = 4\n"), checked(one_host, {"--frontend.threads=4"}),
-          checked(one_host, {}, {"BOOKSTORED_FRONTEND_THREADS=4"})}) {
-        REQUIRE(config.warnings.size() == 1);
-        CHECK_THAT(config.warnings[0], Contains("4: ignored") && Contains("several frontends"));
-    }
-    CHECK(read_for_client(TemporaryFile(one_host + "threads = 4\n").name()).of(Role::frontend).size() == 1);
-}
-
-TEST_CASE("every key of release c3dabca is accepted", "[cluster][config]") {
+TEST_CASE("every key of release c3dabca but threads is accepted", "[cluster][config]") {
     const TemporaryFile secret("0123456789abcdef"), admin("fedcba9876543210");
     const Config config = checked(one_host + R"(
-threads = 1
 [process]
 role = catalog
 id = 0

@@ -1,0 +1,33 @@
+#pragma once
+/// \file
+/// Plain purchases record no currency, so another one would change their meaning. From the shop's first sale
+/// on, each process therefore keeps the currency in its data directory.
+#include <bookstore/roles/group/node.hpp>
+
+namespace bookstore::server {
+
+/// Throws cluster::ConfigError if the data directory of `config` has another currency.
+void require_stored_currency(const cluster::Config& config);
+
+/// Thread: the loop. Everything in `context` outlives it.
+class CurrencyWatch {
+public:
+    explicit CurrencyWatch(roles::NodeContext context);
+
+    /// Calls look() again and again while `is_ready` says so, until the currency is stored.
+    boost::asio::awaitable<void> run(std::function<bool()> is_ready);
+    /// Asks the catalog whether the shop has sold anything, and then stores the currency.
+    boost::asio::awaitable<void> look();
+
+private:
+    static constexpr base::Duration interval = base::milliseconds(250), answer_time = base::seconds(1);
+
+    void store();
+
+    roles::NodeContext context_;
+    bool is_stored_;
+    std::size_t leader_ = 0; ///< the id of the catalog replica that is asked first
+    std::unique_ptr<base::Worker> writer_;
+};
+
+} // namespace bookstore::server
