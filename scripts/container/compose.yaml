@@ -48,18 +48,21 @@ services:
     networks: {shop: {ipv4_address: 172.18.0.25}}
     volumes: [*configuration, *secrets]
 
-  # Creates the secrets of a new shop, and ends.
+  # Creates the secrets of a new shop and the permits to open it, and ends.
   secrets:
     image: localhost/bookstored
     entrypoint: [sh, -euc]
     command:
       - |
-        umask 077
-        for file in cluster administrators; do
-            [ -e $$file ] || head -c 32 /dev/urandom | sha256sum | cut -c 1-64 >$$file
-        done
+        [ ! -e cluster ] || exit 0
+        rm -rf bookstore
+        env -u BOOKSTORED_CONFIG bookstorectl init localhost >/dev/null
+        mkdir -p /mnt/catalog-0/new-shop /mnt/order-0/new-shop
+        mv bookstore/localhost/admin-secret administrators
+        mv bookstore/localhost/secret cluster
+        rm -r bookstore
     network_mode: none
-    volumes: [*secrets]
+    volumes: [*secrets, "catalog-0:/mnt/catalog-0", "order-0:/mnt/order-0"]
     working_dir: /etc/bookstored/secrets
 
 networks:

@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <set>
 
+#include <bookstore/net/certificates.hpp>
+
 #include "findings/rules.hpp"
 
 namespace bookstore::findings {
@@ -157,7 +159,7 @@ void check_certificates(const Facts& facts, Check& check) {
                 remedy = "get a new one from its authority, and replace public-cert-file and public-key-file";
             } else if (file != "cert-file") {
                 subject = "the authority of its certificate";
-                remedy = "replace the authority, see docs/operate/credentials.md#tls";
+                remedy += "; for an authority of your own, see docs/operate/security.md#tls";
             }
             check.findings.push_back(
                 {left > 0 ? "certificate-expires" : "certificate-expired",
@@ -169,6 +171,16 @@ void check_certificates(const Facts& facts, Check& check) {
         check.warning("certificate-refused", where, "the old certificate stays in use: " + reason,
                       "replace the files before the next restart");
     check.summary = first == INFINITY ? "TLS is off" : "valid until " + date(first);
+    if (first == base::unix_seconds(net::no_expiry)) check.summary = "they never expire";
+    const auto is_plain_and_remote = [&](const Process& process) {
+        return !process.samples.empty() &&
+               total(process, "bookstored_certificate_expires_timestamp_seconds") == 0 &&
+               !net::is_loopback(process.endpoint) &&
+               process.endpoint.host != facts.processes.front().endpoint.host;
+    };
+    if (std::ranges::any_of(facts.processes, is_plain_and_remote))
+        check.hint =
+            "the hosts send tokens and customers' data in plain text; bookstorectl host tls --run ends that";
 }
 
 /// If a frontend closes an idle connection just as the proxy sends a purchase on it, the purchase fails with

@@ -22,8 +22,7 @@
 namespace bookstore::net {
 namespace {
 
-constexpr int authority_days = 3'650;
-constexpr long clock_margin_s = 3'600; ///< the clocks of the hosts may be late
+constexpr const char *authority_name = "bookstored authority", *last_second = "99991231235959Z";
 constexpr mode_t public_mode = 0644, host_key_mode = 0640, authority_key_mode = 0600;
 
 template <auto function>
@@ -77,13 +76,14 @@ Key make_key() {
 }
 
 /// Without extensions and signature.
-Identity make_identity(const char* name, Key key, int days) {
+Identity make_identity(const char* name, Key key, std::optional<int> days) {
     Identity made{Certificate(X509_new()), std::move(key)};
     X509* certificate = made.certificate.get();
     require(certificate != nullptr && X509_set_version(certificate, X509_VERSION_3) == 1 &&
             X509_set_pubkey(certificate, made.key.get()) == 1 &&
-            X509_gmtime_adj(X509_getm_notBefore(certificate), -clock_margin_s) != nullptr &&
-            X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, nullptr) != nullptr);
+            ASN1_TIME_set(X509_getm_notBefore(certificate), 0) != nullptr);
+    require(days ? X509_time_adj_ex(X509_getm_notAfter(certificate), *days, 0, nullptr) != nullptr
+                 : ASN1_TIME_set_string_X509(X509_getm_notAfter(certificate), last_second) == 1);
     set_random_serial(*certificate);
     set_name(X509_get_subject_name(certificate), name);
     return made;
@@ -96,8 +96,8 @@ void sign(X509& certificate, const Identity& authority) {
     require(X509_sign(&certificate, authority.key.get(), EVP_sha256()) > 0);
 }
 
-Identity make_authority() {
-    Identity authority = make_identity("bookstored authority", make_key(), authority_days);
+Identity make_authority(Key key) {
+    Identity authority = make_identity(authority_name, std::move(key), std::nullopt);
     X509& certificate = *authority.certificate;
     add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
     add_extension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign");
@@ -105,7 +105,7 @@ Identity make_authority() {
     return authority;
 }
 
-Identity make_host(const Identity& authority, const std::string& host, Key key, int days) {
+Identity make_host(const Identity& authority, const std::string& host, Key key, std::optional<int> days) {
     // Clients look at the alternative names only.
     Identity identity = make_identity("bookstored", std::move(key), days);
     X509& certificate = *identity.certificate;
@@ -173,7 +173,22 @@ Identity read_authority(const std::filesystem::path& certificate, const std::fil
     if (!usable)
         throw std::runtime_error(certificate.string() + " and " + key.string() +
                                  ": not a certificate and its key, in PEM format");
-    if (X509_cmp_current_time(X509_get0_notAfter(authority.certificate.get())) < 0)
+    return authority;
+}
+
+/// An authority with the same name and key vouches for the same certificates, so hosts can get it one by one.
+Identity read_and_prolong_authority(const std::filesystem::path& certificate,
+                                    const std::filesystem::path& key) {
+    Identity authority = read_authority(certificate, key);
+    require(EVP_PKEY_up_ref(authority.key.get()) == 1);
+    Identity endless = make_authority(Key(authority.key.get()));
+    const X509 *before = authority.certificate.get(), *after = endless.certificate.get();
+    if (X509_subject_name_cmp(before, after) == 0 &&
+        ASN1_TIME_compare(X509_get0_notAfter(before), X509_get0_notAfter(after)) < 0) {
+        write_certificate(certificate, endless.certificate.get());
+        return endless;
+    }
+    if (X509_cmp_current_time(X509_get0_notAfter(before)) < 0)
         throw std::runtime_error(certificate.string() +
                                  ": the authority has expired; create a new one in another folder");
     return authority;
@@ -181,8 +196,8 @@ Identity read_authority(const std::filesystem::path& certificate, const std::fil
 
 Identity read_or_create_authority(const std::filesystem::path& folder) {
     const auto certificate = folder / "ca.pem", key = folder / "ca-key.pem";
-    if (is_taken(certificate) || is_taken(key)) return read_authority(certificate, key);
-    Identity authority = make_authority();
+    if (is_taken(certificate) || is_taken(key)) return read_and_prolong_authority(certificate, key);
+    Identity authority = make_authority(make_key());
     write_key(key, authority_key_mode, authority.key.get());
     write_certificate(certificate, authority.certificate.get());
     return authority;
@@ -212,7 +227,7 @@ File lock_folder(const std::filesystem::path& folder) {
 } // namespace
 
 void write_certificates(const std::filesystem::path& folder, const std::vector<std::string>& hosts,
-                        int days) {
+                        std::optional<int> days) {
     for (const std::string& host : hosts)
         if (const auto parsed = parse_endpoint(host, 1);
             !parsed || parsed->host != host || host.starts_with('.'))

@@ -131,6 +131,7 @@ class Entrance(DomainTest):
             follow_block(host, f'{install.strip()} <<<y')
         self.assertIn('same host as shop-1', on(1, 'bookstorectl host add 10.0.0.1 2>&1', 1))
         follow_block(1, add)
+        on(1, 'curl -fsS --cacert /etc/bookstored/ca.pem https://shop-3:3213/v1/status')
         wanted = [f'{DOMAIN}: the shop has one entrance: the domain leads only to shop-1']
         wait_until(lambda: doctors_findings() == wanted, 'only this finding')
         set_dns(SHARED)
@@ -224,7 +225,7 @@ class Entrance(DomainTest):
         set_dns(SHARED)
         for host in ALL:
             on(host, guide.COMMANDS[1])
-        *commands, last = printed_by(f'{guide.COMMANDS[2]} --tls --domain={DOMAIN} --shared-address={SHARED}')
+        *commands, last = printed_by(f'{guide.COMMANDS[2]} --domain={DOMAIN} --shared-address={SHARED}')
         run_all(commands)
         with_site = f'{OWNERS_CADDYFILE}\n{DOMAIN} {{\n\treverse_proxy 127.0.0.1:8080\n}}'
         write(3, '/etc/caddy/Caddyfile', with_site)

@@ -110,7 +110,7 @@ def follow(packages, init_options='', commands=COMMANDS[2:]):
     began = time.monotonic()
     install(packages)
     printed = re.findall('(?m)^    (.*)', on(1, f'{init} {init_options}'))
-    assert len(printed) == 2 * len(ALL), printed
+    assert len([line for line in printed if 'new-shop' not in line]) == 2 * len(ALL), printed
     for command in printed + fill:
         on(1, command)
     assert 'total' in on(1, buy)

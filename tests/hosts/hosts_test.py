@@ -26,7 +26,7 @@ def setUpModule():
     unittest.addModuleCleanup(shutil.rmtree, folder)
     Packages.packages = guide.boot(folder)
     unittest.addModuleCleanup(run, HOSTS, 'down')
-    guide.follow(Packages.packages)
+    guide.follow(Packages.packages, '--no-tls')    # the drills know only HTTP
 
 
 class Packages(unittest.TestCase):

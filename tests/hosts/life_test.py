@@ -19,9 +19,8 @@ from entrance_test import DOMAIN, OUTSIDE, SHARED, DomainTest, set_dns, write
 from grow_test import AS_STAFF
 from guide import ALL, HOSTS, TIMEOUT_S, blocks_of, follow_block, on, run, wait_until
 from shop_guide_test import STAND_IN, start_mail_server
-from upgrade_test import packages_of
+from upgrade_test import RELEASE, packages_of
 
-RELEASE = 'c7e912d0'
 SPARES = 5, 6
 FOLLOWER_LAG_S = 2
 INSTALL = blocks_of('From one host to three')[0]
@@ -121,9 +120,8 @@ class Life(DomainTest):
             answer_yes(host, INSTALL)
         answer_yes(1, 'apt-get install ./new/bookstorectl_*.deb')
         add = blocks_of('From one host to three')[1].strip()
-        self.assertIn('upgrade it first', on(1, 'bookstorectl setup --book-data=http://127.0.0.1:9 2>&1', 2))
         self.assertIn('add --ssh-user', on(1, f'{add} 2>&1', 1))
-        add = as_admin(add)
+        add = as_admin(add) + ' --no-tls'
         close_port(2, 3212, 'drop')
         closed = 'shop-1 cannot reach shop-2 at TCP port 3212; .* firewall'
         on(3, 'bookstorectl setup --domain=other.example --currency=USD --folder=/etc/bookstored')
@@ -160,13 +158,6 @@ class Life(DomainTest):
         self.assertNotIn('warning', set_up_stripe(1, LIVE_KEY, '--ssh-user=admin'))
         on(1, f'{AS_STAFF} settings payments=later payments=stripe')
         self.pay_by_card(ALL)
-
-    def refuse_a_key_of_the_new_release(self):
-        on(1, f"(cat {CONFIG}; printf '[mail]\\ngreeting = shop-1\\n') >new.conf")
-        said = on(1, as_admin('bookstorectl --config=new.conf host configure --run 2>&1'), 1)
-        self.assertRegex(said, 'cannot start with the new files.*mail.greeting')
-        for host in ALL:
-            on(host, f'bookstored --check-config --config={CONFIG}')
 
     def replace_twice_at_once(self, block):
         """Two operators choose different spare hosts. Returns the one that has joined."""
@@ -226,7 +217,6 @@ class Life(DomainTest):
         with self.step("Stripe's live key"):
             self.go_live()
         with self.step('upgrade'):
-            self.refuse_a_key_of_the_new_release()
             self.upgrade()
         self.assert_healthy(ALL)
 

@@ -21,6 +21,7 @@ CADDYS_AUTHORITY = '/var/lib/caddy/.local/share/caddy/pki/authorities/local/root
 MAIL_PASSWORD = 'pass word #1'
 MAIL_ANSWERS = 'smtp://127.0.0.1:2525', 'shop@books.example', 'shop', MAIL_PASSWORD, 'owner@books.example'
 STAND_IN = 'http://127.0.0.1:3290'
+CURL = 'curl -sS --cacert /etc/bookstored/ca.pem'
 EXTRA_PACKAGES = ('caddy', 'keepalived', 'pebble', 'python3-aiosmtpd', 'openssl', 'nftables', 'sudo', 'restic', 'fish')
 
 
@@ -100,12 +101,13 @@ class OpenAShop(GuideTest):
         on(1, 'bookstorectl host add shop-2 shop-3 --run')
         wait_until(guide.is_whole, 'three hosts')
         code = on(1, f'{AS_STAFF} staff add packer').rsplit('/', 1)[1]
-        token = json.loads(on(1, f"curl -fsS shop-3:3213/v1/sign-ins --json '{json.dumps({'code': code})}'"))['token']
+        sign_in = f"{CURL} https://shop-3:3213/v1/sign-ins --json '{json.dumps({'code': code})}'"
+        token = json.loads(on(1, sign_in))['token']
         cart = json.dumps({'lines': [{'item': 1}], 'delivery': 'post', 'country': 'DE'})
 
         def seen_at_third_host() -> tuple[int, ...]:
             """The postage in a quote and among the choices, or the refusal's status; the employee's status."""
-            quote, shop, person = (json.loads(on(3, f'curl -sS 10.0.0.3:3213/v1/{request}')) for request in (
+            quote, shop, person = (json.loads(on(3, f'{CURL} https://shop-3:3213/v1/{request}')) for request in (
                 f"quotes --json '{cart}'", 'shop', f"sign-ins/current -H 'Authorization: Bearer {token}'"))
             return (quote.get('status') or quote['shipping'],
                     shop.get('status') or shop['checkout']['deliveries'][1]['price'], person.get('status', 200))

@@ -1,16 +1,19 @@
-"""An upgrade of the hosts, one after the other and under load: from the first version that can be upgraded in this way to this one."""
+"""`host upgrade` of three hosts with the last release, by docs/operate/upgrade.md.
+RELEASED_PACKAGES names a folder that has the packages of that release already."""
 import json
+import os
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
 import guide
-from guide import ALL, HOSTS, TOP, on, run, wait_until
+from guide import ALL, HOSTS, TOP, blocks_of, follow_block, on, run, wait_until
 
-FORMER = '015b212'
-# From the guide of that version, whose shops start with sample books.
-FORMER_COMMANDS = 'bookstorectl init shop-1 shop-2 shop-3', 'bookstorectl --endpoints=shop-2:3213 buy 1'
+RELEASE = 'd6657222'
+CONFIG = '/etc/bookstored/bookstored.conf'
+INIT = 'bookstorectl init shop-1 shop-2 shop-3'
+BUY = 'bookstorectl --output=json buy 1 --key=before-the-upgrade'
 
 
 def packages_of(commit, folder):
@@ -28,28 +31,62 @@ def feature_levels():
 
 
 class Upgrade(unittest.TestCase):
-    def test_hosts_are_upgraded_under_load_and_then_refuse_the_former_version(self):
-        with tempfile.TemporaryDirectory() as newer, tempfile.TemporaryDirectory() as former:
+    @classmethod
+    def setUpClass(cls):
+        folder = os.environ.get('RELEASED_PACKAGES')
+        cls.released = sorted(Path(folder).glob('*.deb')) if folder else packages_of(
+            RELEASE, cls.enterClassContext(tempfile.TemporaryDirectory()))
+
+    def open_the_shop(self, init):
+        with tempfile.TemporaryDirectory() as newer:
             guide.boot(newer)
             self.addCleanup(run, HOSTS, 'down')
-            guide.follow(packages_of(FORMER, former), commands=FORMER_COMMANDS)
+            guide.follow(self.released, commands=(init, BUY))
             for host in ALL:
                 run(HOSTS, 'copy', newer, host, '/root/newer')
-        self.assertEqual([1, 1], feature_levels())
+        self.order = json.loads(on(1, BUY))
+
+    def upgrade(self):
+        return follow_block(1, f'exec 2>&1 < <(yes)\ncd newer\n{blocks_of("Upgrade")[0]}')
+
+    def assert_works(self):
+        wait_until(lambda: guide.is_whole() and feature_levels() == [14, 14], 'the new feature level')
+        self.assertEqual(self.order, json.loads(on(2, BUY)))
+        self.assertIn('total', on(1, 'bookstorectl --endpoints=shop-3:3213 buy 2'))
+        self.assertIn('clean', on(1, 'bookstorectl audit --wait=60'))
+
+    def test_hosts_without_tls_are_upgraded_under_load_and_stay_without(self):
+        self.open_the_shop(INIT)
         self.assertEqual(0, subprocess.run([HOSTS.with_name('drill'), 'upgrade'], check=False).returncode)
-        wait_until(lambda: feature_levels() == [13, 13], 'the new feature level')
+        self.assert_works()
+        self.assertRegex(on(1, 'bookstorectl doctor', None), 'hint +certificates .* plain text')
 
         on(3, 'apt-get install -y --allow-downgrades ./bookstored_*.deb')
-        # A program checks the schema before the feature level. It is that of the newest table or column in use.
-        for unit, schema in (('bookstored@catalog-2', 12), ('bookstored@order-2', 6)):
-            refusal = f'schema version {schema} is newer than this program knows (1); run the newer program that wrote it'
-            wait_until(lambda: refusal in on(3, f'journalctl -q -o cat -p err -u {unit}'), f'the refusal of {unit}')
+        for unit in ('bookstored@catalog-2', 'bookstored@order-2'):
             wait_until(lambda: on(3, f'systemctl show --value -p ExecMainStatus {unit}') == '1', f'the exit of {unit}')
-
         on(3, 'apt-get install -y /root/newer/*.deb')
-        wait_until(guide.is_whole, 'all replicas are up')
-        self.assertIn('total', on(1, 'bookstorectl --endpoints=shop-3:3213 buy 2'))
-        self.assertIn('clean', on(1, 'bookstorectl audit'))
+        self.assert_works()
+
+    def test_hosts_with_tls_get_certificates_without_an_end(self):
+        self.open_the_shop(f'{INIT} --tls')
+        on(1, 'mv bookstore newer')
+        self.assertNotIn('stops', self.upgrade())
+        self.assert_works()
+        wait_until(lambda: 'they never expire' in on(1, 'bookstorectl doctor', None), 'the new certificates')
+        on(3, 'systemctl restart bookstored.target')
+        self.assert_works()
+
+    def test_a_shop_below_the_floor_stops_for_its_upgrade_which_is_interrupted(self):
+        self.open_the_shop(f"{INIT} && printf '[consensus]\\nfeature-level-max = 12\\n' | tee -a bookstore/*/*.conf >/dev/null && :")
+        self.assertEqual([12, 12], feature_levels())
+        for host in ALL:
+            on(host, f'sed -i /feature-level-max/d {CONFIG}')
+        on(2, "printf '#!/bin/sh\\nexit 1\\n' >/var/lib/dpkg/info/bookstorectl.postrm; chmod +x /var/lib/dpkg/info/bookstorectl.postrm")
+        with self.assertRaisesRegex(AssertionError, '(?s)shop-1 stops.*this has failed: shop-2 installs'):
+            self.upgrade()
+        on(2, 'rm /var/lib/dpkg/info/bookstorectl.postrm')
+        self.assertIn('shop-1 starts', self.upgrade())
+        self.assert_works()
 
 
 if __name__ == '__main__':

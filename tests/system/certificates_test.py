@@ -34,8 +34,8 @@ def host(names='IP:127.0.0.1', usage='serverAuth,clientAuth'):
 class Pair:
     """A key and its certificate as PEM texts. Without an issuer it signs itself. `again`: a Pair to renew."""
 
-    def __init__(self, issuer=None, extensions=host(), kind=ECDSA, dates=VALID, again=None):
-        self.name = again.name if again else os.urandom(8).hex()
+    def __init__(self, issuer=None, extensions=host(), kind=ECDSA, dates=VALID, again=None, name=None):
+        self.name = again.name if again else name or os.urandom(8).hex()
         with tempfile.TemporaryDirectory() as name:
             folder = Path(name)
             files = {'index': '', 'ca.cnf': OPENSSL_CA, 'key': again.key if again else '', 'extensions': extensions,
@@ -352,6 +352,19 @@ class Init(unittest.TestCase):
         (self.made / 'ca-key.pem').write_text(expired.key)
         self.assert_refused('the authority has expired')
 
+    def test_the_authority_of_an_earlier_release_loses_its_end_and_keeps_its_certificates(self):
+        former = Pair(None, AUTHORITY, name='bookstored authority')
+        self.made.mkdir()
+        for name, text in (('ca.pem', former.certificate), ('ca-key.pem', former.key),
+                           ('former.pem', former.certificate), ('former-host.pem', Pair(former).certificate)):
+            (self.made / name).write_text(text)
+        self.init('--renew', check=True)
+        self.assert_signed_by(self.made / 'former.pem')
+        run('openssl', 'verify', '-CAfile', 'ca.pem', 'former-host.pem', cwd=self.made, check=True)
+        for year_in_seconds in (10 ** 6, 10 ** 11):
+            run('openssl', 'verify', '-attime', year_in_seconds, '-CAfile', 'a/ca.pem', 'a/cert.pem', cwd=self.made,
+                check=True)
+
     def test_a_renewal_replaces_no_key(self):
         self.init('--tls', check=True)
         keys, certificates = self.contents('*key.pem'), self.contents('cert.pem')
@@ -370,7 +383,7 @@ class Init(unittest.TestCase):
 
     def test_the_umask_changes_no_mode(self):
         expected = {'.': 0o700, 'ca-key.pem': 0o600, 'a/key.pem': 0o640, 'a/secret': 0o640, 'a/cert.pem': 0o644,
-                    'a/ca.pem': 0o644}
+                    'a/ca.pem': 0o644, 'a/ca-key.pem': 0o600}
         for umask in (0, 0o077):
             self.init('--tls', umask=umask, check=True)
             self.assertEqual(expected, {name: (self.made / name).stat().st_mode & 0o777 for name in expected})

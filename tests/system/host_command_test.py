@@ -36,7 +36,7 @@ class Files(HostTest):
         self.shop = self.enterContext(Shop(1, 1, 1))
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.top = self.folder / 'bookstore'
-        subprocess.run([BIN / 'bookstorectl', 'init', '--tls', 'a.test'], cwd=self.folder, check=True,
+        subprocess.run([BIN / 'bookstorectl', 'init', 'a.test'], cwd=self.folder, check=True,
                        stdout=subprocess.DEVNULL)
         self.etc = (self.top / 'a.test').rename(self.folder / 'etc')
         self.config = self.etc / 'bookstored.conf'
@@ -65,7 +65,7 @@ class Files(HostTest):
                           WAIT], self.host('add', 'b.test'))
         self.assertIn('elsewhere.csv on b.test', self.warnings)
         new = self.top / 'b.test'
-        same = ['admin-secret', 'backup.env', 'ca.pem', 'secret']
+        same = ['admin-secret', 'backup.env', 'ca.pem', 'ca-key.pem', 'secret']
         self.assertCountEqual([*same, 'bookstored.conf', 'cert.pem', 'key.pem'], [file.name for file in new.iterdir()])
         for name in same:
             self.assertEqual(*(((at / name).read_text(), (at / name).stat().st_mode) for at in (self.etc, new)))
@@ -135,6 +135,32 @@ class Files(HostTest):
         self.assertIn('bookstore/first.test/cert.pem', commands[0])
         self.assertRegex(commands[-2], '^ssh root@first.test .*systemctl restart')
 
+    def test_a_shop_of_one_host_grows_with_tls_and_one_of_several_keeps_its_choice(self):
+        for file in (*self.etc.glob('*.pem'), *self.top.glob('*.pem')):
+            file.unlink()
+        self.config.write_text(self.config.read_text().split('new-shop')[0].replace('a.test', 'localhost'))
+        commands = self.host('add', 'b.test', '--own-name=a.test')
+        self.assertRegex('\n'.join(commands), r'(?s)^[^\n]*a.test/\*.pem.*root@a.test .*systemctl restart')
+        self.assertRegex((self.top / 'b.test' / 'bookstored.conf').read_text(), r'(?s)permit = yes.*\[tls\]')
+        for host in ('a.test', 'b.test'):
+            subprocess.run(['openssl', 'verify', '-CAfile', self.top / 'b.test' / 'ca.pem', '-verify_hostname', host,
+                            self.top / host / 'cert.pem'], check=True, stdout=subprocess.DEVNULL)
+
+        self.host('add', 'b.test', '--own-name=a.test', '--no-tls')
+        self.apply()
+        self.host('add', 'c.test')
+        self.assertNotIn('[tls]', (self.top / 'bookstored.conf').read_text())
+
+    def test_an_upgrade_replaces_certificates_that_end(self):
+        (self.folder / 'new.deb').touch()
+        self.assertNotIn('cert.pem', ' '.join(self.host('upgrade', 'new.deb')))
+        subprocess.run('openssl req -x509 -key key.pem -subj /CN=a -CA ca.pem -CAkey ca-key.pem -out cert.pem',
+                       shell=True, check=True, cwd=self.etc, capture_output=True)
+        self.assertRegex(self.host('upgrade', 'new.deb')[-1], 'a.test/cert.pem.*a.test/ca.pem')
+        for folder in (self.top, self.etc):
+            (folder / 'ca-key.pem').unlink()
+        self.assertNotIn('cert.pem', ' '.join(self.host('upgrade', 'new.deb')))
+
     def test_a_new_host_takes_the_roles_of_the_one_that_it_replaces(self):
         self.assertIn('restore a backup', self.host('replace', 'a.test', status=1))
         self.host('add', 'b.test', '--roles=order')
@@ -154,11 +180,10 @@ class Files(HostTest):
                          r'^.*touch .*moving-to-b.test.*\n.*host add b.test.*\n.*root@b.test.*books.example/healthz.*\n'
                          r'.*getent ahosts books.example.*\n.*host remove a.test.*\n.*bookstored-backup.$')
 
-        shutil.copy(self.top / 'ca-key.pem', self.etc)
         self.config.write_text(self.config.read_text().replace('a.test', 'localhost'))
         commands = '\n'.join(self.host('replace', 'localhost', 'b.test', '--own-name=a.test'))
         self.assertRegex(commands,
-                         '(?s)host tls.*host add b.test --own-name=a.test.*host remove a.test.*host localhost')
+                         '(?s)host add b.test --own-name=a.test.*host remove a.test.*host localhost')
 
     def checks_of_run(self, *arguments, before=()):
         """Returns what the command asks of an ssh that reaches no host."""
@@ -203,7 +228,10 @@ class Files(HostTest):
         with self.config.open('a') as config:
             config.write('[frontend]\npublic = 127.0.0.1:8081\npublic-tls = no\nclient-header = X-Forwarded-For\n'
                          '[checkout]\nurl = https://books.example\n')
-        self.assertEqual(2, len(self.host('entrance', '--domain=books.example')))
+        self.assertRegex('\n'.join(self.host('entrance', '--domain=books.example')),
+                         '(?s)systemctl restart.*entrance on')
+        self.assertIn('delivery = pickup 0', (self.top / 'bookstored.conf').read_text())
+        self.apply()
         shutil.copytree(self.top / 'a.test', self.etc, dirs_exist_ok=True)
         self.assertIn('systemctl restart', self.host('entrance', '--domain=pages.example')[-2])
         self.assertIn('url = https://pages.example\n', (self.top / 'bookstored.conf').read_text())
@@ -226,13 +254,14 @@ class Files(HostTest):
         self.assertEqual(self.host('add', 'b.test'), self.host('add', 'b.test'))
         self.assertIn('has a change that', self.host('add', 'c.test', status=1))
         self.apply()
-        (self.top / 'ca-key.pem').unlink()
+        for folder in (self.top, self.etc):
+            (folder / 'ca-key.pem').unlink()
         self.assertIn('c.test needs a certificate', self.host('add', 'c.test', status=1))
         (self.top / 'b.test').rename(self.top / 'c.test')
         self.host('add', 'c.test')
 
         shutil.rmtree(self.top)
-        subprocess.run([BIN / 'bookstorectl', 'init', '--tls', 'z.test'], cwd=self.folder, check=True,
+        subprocess.run([BIN / 'bookstorectl', 'init', 'z.test'], cwd=self.folder, check=True,
                        stdout=subprocess.DEVNULL)
         self.assertIn('another shop', self.host('add', 'c.test', status=1))
         self.config.write_text(self.config.read_text() + '[order]\n' + 126 * 'replica = retired\n')

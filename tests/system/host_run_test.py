@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from support.shop import BIN, ROLES, TIMEOUT_S, free_ports, long_test
+from support.shop import BIN, ROLES, TIMEOUT_S, free_ports, long_test, wait_until
 
 A, B, C, D = (f'127.0.0.{n}' for n in (1, 2, 3, 4))
 STEPS_MAX = 30
@@ -50,6 +50,7 @@ class Run(unittest.TestCase):
         for usual, port in zip((3211, 3212, 3213), free_ports(3)):
             text = text.replace(f':{usual}\n', f':{port}\n')
         config.write_text(text)
+        self.on(host, 'install -d /var/lib/bookstored/catalog-0/new-shop /var/lib/bookstored/order-0/new-shop')
         self.on(host, 'systemctl enable --now ' + ' '.join(f'bookstored@{role}-0' for role in ROLES))
         return config
 
@@ -161,6 +162,12 @@ class Run(unittest.TestCase):
         said = self.ctl('host', 'tls', '--run', status=1, PAUSE_AFTER='2', MEANWHILE=f'rm {self.config.parent}/key.pem')
         self.assertRegex(said, f'cannot start with the new files.*{self.config.parent}/key.pem')
         self.assertEqual(before, self.config.read_text())
+
+    def test_no_host_gets_another_currency_after_a_sale(self):
+        wait_until((self.hosts / A / 'var/lib/bookstored/catalog-0/currency').exists, what='the stored currency')
+        self.config.write_text(self.config.read_text().replace('EUR', 'JPY'))
+        self.assertRegex(self.ctl('host', 'configure', '--run', status=1),
+                         '(?s)has sold in another currency than JPY.*No host was changed')
 
     def test_printed_lines_keep_a_file_that_can_start_in_any_shell(self):
         if not shutil.which('zsh'):

@@ -17,6 +17,7 @@
 
 #include "ctl/hosts/entrance.hpp"
 #include "ctl/hosts/host_plans.hpp"
+#include "ctl/hosts/safe_config.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -46,7 +47,7 @@ std::string make_token() {
     return token;
 }
 
-InitPlan make_plan(std::vector<std::string> hosts, bool tls, bool needs_permit) {
+InitPlan make_plan(std::vector<std::string> hosts, bool tls) {
     using cluster::Role;
     const std::size_t replicas = replicas_on(hosts.size());
     InitPlan plan{std::move(hosts), {}, {}, make_token() + "\n", "admin: " + make_token() + "\n", tls};
@@ -60,10 +61,7 @@ InitPlan make_plan(std::vector<std::string> hosts, bool tls, bool needs_permit) 
     }
     plan.config += "\n[cluster]\nsecret-file = /etc/bookstored/secret\n"
                    "admin-secret-file = /etc/bookstored/admin-secret\n";
-    if (needs_permit) plan.config += "new-shop-needs-permit = yes\n";
-    if (tls)
-        plan.config += "\n[tls]\ncert-file = /etc/bookstored/cert.pem\nkey-file = /etc/bookstored/key.pem\n"
-                       "trusted-ca-file = /etc/bookstored/ca.pem\n";
+    plan.config = with_safe_keys(plan.config, host_folder, tls);
     return plan;
 }
 
@@ -88,7 +86,7 @@ void write_all(const fs::path& top, const InitPlan& plan) {
         if (plan.entrance)
             for (const std::string& host : plan.hosts)
                 write_public_files(top / host, entrance_files(*plan.entrance, host, plan.hosts));
-        if (plan.tls) net::write_certificates(top, plan.hosts);
+        if (plan.tls) write_host_certificates(top, plan.hosts);
     } catch (...) {
         std::error_code ignored;
         fs::remove_all(top, ignored);
@@ -106,9 +104,8 @@ std::vector<std::string> commands_for(const InitPlan& plan, const std::string& u
         commands.push_back(printed_step({where(host), "", line}, user));
     };
     // The permit lies with the data, so that a saved configuration opens no second shop.
-    if (plan.entrance)
-        run_on(plan.hosts[0],
-               "install -d /var/lib/bookstored/catalog-0/new-shop /var/lib/bookstored/order-0/new-shop");
+    run_on(plan.hosts[0],
+           "install -d /var/lib/bookstored/catalog-0/new-shop /var/lib/bookstored/order-0/new-shop");
     for (std::size_t i = 0; i < plan.hosts.size(); ++i) {
         const std::string& host = plan.hosts[i];
         const std::string files = std::string(top_folder) + "/" + host + "/*";
@@ -129,7 +126,7 @@ std::vector<std::string> commands_for(const InitPlan& plan, const std::string& u
 int renew(Context& context, const std::vector<std::string>& hosts) {
     if (!fs::exists(fs::path(top_folder) / "ca-key.pem"))
         throw CommandFailed("there is no " + std::string(top_folder) +
-                            "/ca-key.pem, the key that init --tls has created; on a host of the shop, run "
+                            "/ca-key.pem, the key that init has created; on a host of the shop, run "
                             "bookstorectl host tls --run");
     net::write_certificates(top_folder, hosts);
     context.out << "New certificates are in " << top_folder
@@ -158,15 +155,15 @@ boost::asio::awaitable<int> init(Context& context) {
     if (entrance && context.options.has("renew")) throw UsageError("--domain: not allowed with --renew");
     if (context.options.has("renew")) co_return renew(context, hosts);
     require_no_shop_on(hosts, context.options);
-    // Without --domain, scripts for release 0.1.0 must work, and they give no permit.
-    InitPlan plan = make_plan(hosts, context.options.has("tls"), entrance.has_value());
+    if (context.options.has("tls") && context.options.has("no-tls"))
+        throw UsageError("--tls: not allowed with --no-tls");
+    InitPlan plan = make_plan(hosts, context.options.has("tls") ||
+                                         (gets_tls({}, hosts) && !context.options.has("no-tls")));
     plan.entrance = entrance;
-    if (entrance) plan.config += entrance_keys(*entrance);
+    if (entrance) plan.config = with_checkout(plan.config + entrance_keys(*entrance));
     if (context.options.has("empty")) plan.config += "\n[shop]\nstart-empty = yes\n";
     const std::vector<std::string> commands = commands_for(plan, ssh_user(context.options));
     write_all(top_folder, plan);
-    if (entrance)
-        context.warn("set up [checkout] before \"entrance on\", or strangers can take copies without paying");
     if (context.json()) {
         context.print_json(
             {{"folder", top_folder}, {"commands", json::array(commands.begin(), commands.end())}});
@@ -177,11 +174,7 @@ boost::asio::awaitable<int> init(Context& context) {
                    "bookstored there, and run:\n\n    "
                 << boost::join(commands, "\n    ") << "\n";
     if (entrance) context.out << "\n" << dns_advice(*entrance, hosts) << "\n";
-    if (plan.tls)
-        context.out << "\nKeep " << top_folder << "/ca-key.pem in a safe place, together with " << top_folder
-                    << "/ca.pem: they sign the certificates\nof new hosts, and new ones for these hosts, "
-                       "which need them "
-                       "within 825 days (init --renew).\n";
+    if (plan.tls) context.out << "\n" << tls_advice;
     if (plan.hosts.size() == 2)
         context.out << "\nThe shop survives the loss of " << plan.hosts[1] << ", but not of " << plan.hosts[0]
                     << ", which has two votes. With three hosts, it survives the loss of any.\n";
@@ -190,11 +183,12 @@ boost::asio::awaitable<int> init(Context& context) {
 
 constexpr CommandOption init_options[] = {
     {"empty", "", "The shop begins without the seven sample books."},
-    {"domain", "NAME", "The shop's name for customers. Also writes a Caddyfile."},
+    {"domain", "NAME", "The shop's name for customers. Also writes a Caddyfile\nand a checkout."},
     {"shared-address", "IP",
      "A free address that moves to a host that works. Also\nwrites a keepalived.conf."},
     ssh_user_option,
-    {"tls", "", "Also creates an authority and certificates, for TLS."},
+    {"tls", "", "A shop on localhost gets TLS, too."},
+    no_tls_option,
     {"renew", "", "Only renews the certificates in the folder, or adds\nthose of new hosts."},
 };
 
@@ -229,7 +223,7 @@ std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments) 
 }
 
 std::map<std::string, std::string> single_host_files() {
-    const InitPlan plan = make_plan({"localhost"}, false, true);
+    const InitPlan plan = make_plan({"localhost"}, false);
     return {{"bookstored.conf", plan.config}, {"secret", plan.secret}, {"admin-secret", plan.admin_secret}};
 }
 
@@ -260,8 +254,9 @@ const Command init_command{
     .synopsis = "HOST...",
     .summary = "Writes the configuration of a new shop.",
     .details =
-        "Creates the folder bookstore with a folder for each HOST, which holds the configuration and new\n"
-        "secrets, and prints the commands that copy them to the hosts and start the shop there. HOST is a\n"
+        "Creates the folder bookstore with a folder for each HOST, with the configuration, new secrets and\n"
+        "certificates, and prints the commands that copy them to the hosts and start the shop there. HOST is "
+        "a\n"
         "name or an IP address under which all hosts reach each other. Each host gets a catalog, an order\n"
         "and a frontend process; of more than five hosts, or of four, the last ones get only a frontend.\n",
     .options = init_options,

@@ -17,6 +17,7 @@
 #include <boost/json/object.hpp>
 #include <sys/file.h>
 
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/net/certificates.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 
@@ -26,6 +27,7 @@
 #include "ctl/hosts/entrance_check.hpp"
 #include "ctl/hosts/host_files.hpp"
 #include "ctl/hosts/host_move.hpp"
+#include "ctl/hosts/safe_config.hpp"
 #include "ctl/hosts/setup_files.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
@@ -39,7 +41,6 @@ namespace fs = std::filesystem;
 namespace json = boost::json;
 
 constexpr std::array host_roles{Role::catalog, Role::order, Role::frontend};
-constexpr std::uint64_t first_level_with_members = 9;
 
 // The replica lines
 
@@ -153,7 +154,7 @@ HostChange choose_change(const Options& options, const cluster::Config& config) 
     if (is_reinstalled || (change.is_run && std::ranges::none_of(change.leaving, is_present)))
         std::erase_if(added, is_present);
     change.after = without_hosts(with_hosts(change.before, added, roles), change.leaving);
-    change.is_renamed = change.before != config.replicas;
+    change.needs_restart = change.before != config.replicas;
     return change;
 }
 
@@ -206,11 +207,12 @@ bool is_ahead_of(const cluster::Replicas& other, const cluster::Replicas& own) {
 
 /// A comparison of the shop's members with the replica lines of a file.
 struct MemberComparison {
-    bool known = false;     ///< both groups have named their members
-    std::string difference; ///< the first one; empty: none
-    std::string unlisted;   ///< a member for which the file has no line, not even a retired one
-    std::string unready;    ///< the first replica that is down, or group that lacks a vote
-    std::string release;    ///< of a replica, such as "0.2.0"
+    bool known = false;          ///< both groups have named their members
+    std::string difference;      ///< the first one; empty: none
+    std::string unlisted;        ///< a member for which the file has no line, not even a retired one
+    std::string unready;         ///< the first replica that is down, or group that lacks a vote
+    std::string release;         ///< of a replica, such as "0.2.0"
+    bool is_below_floor = false; ///< a group has a feature level that this release does not serve
 };
 
 /// `wanted`: the lines of a change that may have begun.
@@ -220,13 +222,12 @@ void compare_group(const json::value& group, const cluster::Config& config, cons
     const auto differs = [&](const std::string& how) {
         if (found.difference.empty()) found.difference = "the " + name + " group " + how;
     };
+    const auto level = roles::member_or_default<std::uint64_t>(group, "feature_level"); // 0: unknown
+    if (level > 0 && level < base::feature_floor) found.is_below_floor = true;
     const json::value* members = group.as_object().if_contains("members");
     if (members == nullptr) {
         found.known = false;
-        const auto level = roles::member_or_default<std::uint64_t>(group, "feature_level"); // 0: unknown
-        return differs(level > 0 && level < first_level_with_members
-                           ? "names no members, because a process runs an earlier release"
-                           : "names no members: it has no leader yet");
+        return differs("names no members: it has no leader yet");
     }
     if (roles::member_or_default<bool>(group, "degraded"))
         found.unready = "the " + name + " group lacks a vote";
@@ -334,14 +335,14 @@ awaitable<MemberComparison> require_current_file(Context& context, const cluster
     // After a restart, the groups need a moment to elect their leaders.
     const auto deadline = context.scheduler.now() + context.options.timeout;
     MemberComparison found = co_await compare_members(context, config, change.after);
-    while (!found.known && context.scheduler.now() < deadline) {
+    while (!found.known && !found.is_below_floor && context.scheduler.now() < deadline) {
         co_await pause_between_polls(context);
         found = co_await compare_members(context, config, change.after);
     }
     if (!found.unlisted.empty())
         throw CommandFailed(config.file.string() + " is outdated: it has no line for " +
                             printable(found.unlisted) + "; copy the file of another host");
-    if (!found.known)
+    if (!found.known && !found.is_below_floor)
         context.warn("cannot compare the file with the shop: " + found.difference);
     else if (!change.joining.empty() && !found.difference.empty() && !may_have_begun)
         throw CommandFailed("another change is not complete: " + printable(found.difference));
@@ -419,7 +420,7 @@ void add_entrance(const cluster::Config& config, const HostChange& change, const
             paths.push_back((folder / name).string());
         const std::string& where = net::is_loopback({host, 1}) ? this_machine : host;
         plan.checks.push_back(entrance_check(where, entrance));
-        auto& steps = change.joining.empty() ? first : plan.steps;
+        auto& steps = change.joining.empty() && !change.needs_restart ? first : plan.steps;
         steps.push_back(copy_step(where, "gets the files of the entrance", boost::join(paths, " ")));
         steps.push_back({where, "opens its entrance", script + " on"});
     }
@@ -441,6 +442,7 @@ void add_host_checks(const cluster::Config& config, const HostChange& change, co
     for (const std::string& host : hosts_in(change.after)) {
         if (std::ranges::count(change.joining, host) == 0) {
             plan.checks.push_back(member_check(host, secret, file));
+            plan.checks.push_back(currency_check(host, config));
             continue;
         }
         plan.checks.push_back(free_host_check(host, text, secret, file));
@@ -456,30 +458,55 @@ void add_host_checks(const cluster::Config& config, const HostChange& change, co
     plan.may_be_down = change.leaving;
 }
 
-/// Switches TLS on in `text`, or renews the certificates.
-void add_tls(const cluster::Config& config, std::string& text, HostPlan& plan) {
-    const fs::path top(top_folder), own = fs::absolute(config.file).parent_path();
-    const std::vector<std::string> hosts = hosts_in(config.replicas);
-    const bool is_off = config.tls.certificate.empty();
+/// For a shop without TLS. `present`: the hosts that do not get their whole folder anyway.
+void add_first_certificates(const cluster::Config& config, const std::vector<std::string>& present,
+                            const std::vector<std::string>& joining, HostPlan& plan) {
+    const fs::path top(top_folder);
     take_own_authority(config);
-    if (is_off) net::write_certificates(top, hosts);
-    for (const std::string& host : hosts) {
-        if (is_off) plan.checks.push_back(authority_check(host, contents_of_file(top / "ca-key.pem")));
-        // Every host gets the authority's key, so that any of them can replace another.
-        const std::string files = is_off ? (top / host / "*.pem ").string() + (top / "ca-key.pem").string()
-                                         : provide_certificate(config, host);
-        plan.steps.push_back(copy_step(host, "gets its certificate", files));
+    write_host_certificates(top, present);
+    write_host_certificates(top, joining);
+    for (const std::string& host : present) {
+        plan.checks.push_back(authority_check(host, contents_of_file(top / "ca-key.pem")));
+        plan.steps.push_back(copy_step(host, "gets its certificate", (top / host / "*.pem").string()));
     }
-    if (is_off) {
-        plan.steps.push_back({this_machine, "lets a following backup fetch the authority", "sleep 5"});
-        text = with_configured_value(text, "tls.cert-file", (own / "cert.pem").string());
-        text = with_configured_value(text, "tls.key-file", (own / "key.pem").string());
-        text = with_configured_value(text, "tls.trusted-ca-file", (own / "ca.pem").string());
-        // Customers and proxies do not know the new authority.
-        if (!config.public_addresses.empty() && config.public_cert_file.empty())
-            text = with_configured_value(text, "frontend.public-tls", "no");
-    }
-    append_steps(plan, steps_to_reconfigure(config.replicas, false));
+    plan.steps.push_back({this_machine, "lets a following backup fetch the authority", "sleep 5"});
+}
+
+/// Running processes notice them by themselves.
+void add_new_certificates(const cluster::Config& config, const std::vector<std::string>& hosts,
+                          HostPlan& plan) {
+    for (const std::string& host : hosts)
+        plan.steps.push_back(copy_step(host, "gets a new certificate", provide_certificate(config, host)));
+}
+
+/// Gives a shop that gains hosts or TLS the defaults of a new one. Returns advice.
+std::string add_safe_defaults(const Options& options, const cluster::Config& config, HostChange& change,
+                              std::string& text, HostPlan& plan) {
+    const bool asks_for_tls = options.arguments.front() == "tls";
+    if (!asks_for_tls && change.joining.empty()) return "";
+    const std::vector<std::string> present = hosts_in(change.before);
+    const bool has_tls = !config.tls.certificate.empty();
+    if (has_tls && options.has("no-tls"))
+        throw UsageError("--no-tls: allowed only for a shop that has no TLS yet");
+    const bool adds_tls = !has_tls && !options.has("no-tls") &&
+                          (asks_for_tls || gets_tls(hosts_in(config.replicas), hosts_in(change.after)));
+    text = with_safe_keys(text, fs::absolute(config.file).parent_path(), adds_tls);
+    if (has_tls && (asks_for_tls || change.before != config.replicas))
+        add_new_certificates(config, present, plan);
+    if (!adds_tls) return "";
+    add_first_certificates(config, present, change.joining, plan);
+    change.needs_restart = true;
+    return std::string(tls_advice);
+}
+
+/// Closes a shop without a checkout before its first entrance opens, or strangers could take its copies.
+std::string add_checkout(const Options& options, const cluster::Config& config, HostChange& change,
+                         std::string& text) {
+    if (!options.has("domain") || recorded_entrance(config.file) || with_checkout(text) == text) return "";
+    text = with_checkout(text);
+    change.needs_restart = true;
+    return "Unless the shop has a payment already, it takes no orders until you choose one in the back "
+           "office.\n";
 }
 
 void add_configure(const cluster::Config& config, HostPlan& plan) {
@@ -500,8 +527,9 @@ void add_configure(const cluster::Config& config, HostPlan& plan) {
     append_steps(plan, steps_to_reconfigure(config.replicas, true));
 }
 
-/// Returns the name of the backup.
-std::string add_upgrade(const Options& options, const cluster::Config& config, HostPlan& plan) {
+/// Returns advice.
+std::string add_upgrade(const Options& options, const cluster::Config& config, bool is_below_floor,
+                        HostPlan& plan) {
     std::vector<std::string> packages;
     for (const std::string& file : std::span(options.arguments).subspan(1)) {
         if (file.ends_with(".deb") && !fs::is_regular_file(file))
@@ -522,13 +550,18 @@ std::string add_upgrade(const Options& options, const cluster::Config& config, H
     if (config.client_cert_auth)
         command += " --cert=" + shell_word(config.tls.certificate.string()) +
                    " --key=" + shell_word(config.tls.key.string());
-    append_steps(plan, steps_to_upgrade(config.replicas, boost::join(packages, " "), command));
+    UpgradeWay way = is_below_floor ? UpgradeWay::all_at_once : UpgradeWay::host_by_host;
+    if (fs::exists(stopped_upgrade_note)) way = UpgradeWay::resumed;
+    append_steps(plan, steps_to_upgrade(config.replicas, boost::join(packages, " "), command, way));
+    if (can_prolong_certificates(config)) add_new_certificates(config, hosts_in(config.replicas), plan);
     if (recorded_entrance(config.file)) // in another directory, because this command has locked its own
         plan.steps.push_back({this_machine, "renews the files of the entrance",
                               "(cd " + std::string(top_folder) + " && bookstorectl --config=" +
                                   shell_word(fs::absolute(config.file)) + " host entrance --run" +
                                   (options.has("ssh-user") ? " --ssh-user=" + ssh_user(options) : "") + ")"});
-    return backup;
+    return way == UpgradeWay::resumed
+               ? "Later, remove the backup in the folder " + std::string(top_folder) + ".\n"
+               : "Later, remove the backup " + backup + ".\n";
 }
 
 /// Adds the steps for the entrance, if there is one, and returns advice. Another domain changes `text`.
@@ -548,17 +581,17 @@ awaitable<std::string> plan_entrance(Context& context, const cluster::Config& co
     if (is_named || !change.joining.empty())
         co_await require_distinct_hosts(context, hosts_in(change.before), change.joining, shared_address);
     if (!entrance) co_return "";
-    add_entrance(config, change, *entrance, plan);
-    co_await add_dns_check(context, change, *entrance, plan);
     const std::string url = "https://" + entrance->domain;
     const bool moves = recorded && recorded->domain != entrance->domain;
-    if (is_named && options.has("domain") && (moves || options.has("run"))) {
+    if (is_named && options.has("domain") && (moves || options.has("run") || change.needs_restart)) {
         text = with_configured_value(text, "checkout.url", url);
         append_steps(plan, steps_to_reconfigure(change.after, true));
     } else if (!config.checkout.url.empty() && config.checkout.url != url) {
         context.warn("links in mails lead to [checkout] url = " + config.checkout.url + ", not to " +
                      entrance->domain);
     }
+    add_entrance(config, change, *entrance, plan);
+    co_await add_dns_check(context, change, *entrance, plan);
     co_return dns_advice(*entrance, frontend_hosts(change.after)) + "\n" + move_advice(recorded, *entrance);
 }
 
@@ -587,8 +620,8 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
         throw CommandFailed("another bookstorectl host runs in this directory; wait until it has ended");
     std::vector files{read_shared(context.options.config, "bookstored.conf")};
     const cluster::Config config = read_cluster_config(context.options);
-    const HostChange change = choose_change(context.options, config);
-    std::string text = text_with(config, change.after), advice;
+    HostChange change = choose_change(context.options, config);
+    std::string text = text_with(config, change.after);
     const MemberComparison shop = co_await require_current_file(context, config, change);
     // These give every host this file, which may have missed a removal.
     if (change.is_run && (action == "tls" || action == "entrance" || action == "configure") && shop.known &&
@@ -596,19 +629,16 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
         throw CommandFailed("the shop differs from " + config.file.string() + ": " +
                             printable(shop.difference));
     HostPlan plan;
-    add_host_checks(config, change, text, shop.release, plan);
     if (!shop.known && change.after != config.replicas)
         plan.checks.push_back({this_machine, "finds no running shop", "false"});
 
     fs::create_directory(top_folder);
     fs::permissions(top_folder, fs::perms::owner_all);
-    const std::string own = hosts_in(change.before)[0];
-    if (change.is_renamed && !config.tls.certificate.empty())
-        plan.steps.push_back(copy_step(own, "gets a certificate", provide_certificate(config, own)));
+    std::string advice = add_safe_defaults(context.options, config, change, text, plan);
+    advice += add_checkout(context.options, config, change, text);
     if (!change.joining.empty() || !change.leaving.empty()) append_steps(plan, steps_to_change(change));
     if (action == "tls") {
-        add_tls(config, text, plan);
-        advice = "With TLS, other clients such as Prometheus need /etc/bookstored/ca.pem.\n";
+        append_steps(plan, steps_to_reconfigure(config.replicas, false));
     } else if (action == "configure") {
         add_configure(config, plan);
         if (const fs::path& tokens = config.admin_secret_file; is_beside(config, tokens))
@@ -619,10 +649,11 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
         plan.checks.push_back({this_machine, "is not the shop's host", "systemctl is-enabled " + unit});
         append_steps(plan, steps_to_reconfigure(change.after, false));
     } else if (action == "upgrade") {
-        advice = "Later, remove the backup " + add_upgrade(context.options, config, plan) + ".\n";
+        advice += add_upgrade(context.options, config, shop.is_below_floor, plan);
     } else {
-        advice = co_await plan_entrance(context, config, change, text, plan);
+        advice += co_await plan_entrance(context, config, change, text, plan);
     }
+    add_host_checks(config, change, text, shop.release, plan);
     for (const std::string& host : change.joining)
         write_new_host(context, config, host, text);
     files.front().planned = text;
@@ -643,9 +674,9 @@ struct HostAction {
 };
 
 constexpr HostAction host_actions[] = {
-    {"add", 1, hosts_max, " run roles own-name domain shared-address "},
+    {"add", 1, hosts_max, " run roles own-name no-tls domain shared-address "},
     {"remove", 1, hosts_max, " run "},
-    {"replace", 1, 2, " run own-name "},
+    {"replace", 1, 2, " run own-name no-tls "},
     {"localhost", 0, 0, " run "},
     {"entrance", 0, 0, " run domain shared-address "},
     {"configure", 0, 0, " run "},
@@ -683,6 +714,7 @@ constexpr CommandOption host_options[] = {
     ssh_user_option,
     {"roles", "ROLE,...", "With add: the processes of each new host."},
     {"own-name", "NAME", "With add or replace, from localhost: this host's name."},
+    no_tls_option,
     {"domain", "NAME", "With add or entrance: the shop's name for customers."},
     {"shared-address", "IP",
      "With add or entrance: a free address that moves to a\nhost that works, or none."},
@@ -698,6 +730,7 @@ const Command host_command{
     .summary = "Grows, shrinks, repairs or upgrades a running shop.",
     .details =
         "`host add NAME...` gives each a frontend, and a replica of each group that has fewer than five.\n"
+        "  A shop of one host gets TLS.\n"
         "`host remove NAME...` retires hosts, also dead ones.\n"
         "`host replace OLD [NEW]` puts NEW in the place of OLD. Without NEW, OLD was reinstalled.\n"
         "  If OLD is the only host, the shop moves: it sells on both until the domain leads to NEW.\n"
@@ -707,6 +740,7 @@ const Command host_command{
         "mail.\n"
         "`host tls` switches TLS on between the hosts, or renews their certificates.\n"
         "`host upgrade DEB...` takes a backup, and installs the packages on one host after the other.\n"
+        "  A shop from before release 0.5.0 stops meanwhile.\n"
         "`host wait` returns when the members of the shop are those of this host's configuration.\n"
         "\nRun it as root on a host of the shop. It writes files to the folder bookstore, and prints the\n"
         "commands that apply them. With --run it checks all hosts over ssh, and then runs the commands.\n"

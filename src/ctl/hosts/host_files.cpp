@@ -22,6 +22,16 @@ std::set<fs::path> service_files(const cluster::Config& config) {
     return files;
 }
 
+/// Whether the authority of `files` has signed their certificate.
+bool belong_together(const net::TlsFiles& files) {
+    try {
+        const net::Tls usable(files);
+        return true;
+    } catch (const std::invalid_argument&) {
+        return false;
+    }
+}
+
 } // namespace
 
 std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
@@ -101,20 +111,36 @@ std::string provide_certificate(const cluster::Config& config, const std::string
     const net::TlsFiles& tls = config.tls;
     const fs::path top(top_folder), folder = top / host;
     const fs::path certificate = folder / tls.certificate.filename(), key = folder / tls.key.filename();
+    std::string files = certificate.string() + " " + key.string();
     take_own_authority(config);
     if (fs::exists(top / "ca-key.pem")) {
         net::write_certificates(top, {host});
-        if (contents_of_file(tls.authority).find(contents_of_file(top / "ca.pem")) == std::string::npos)
+        if (!belong_together({folder / "cert.pem", folder / "key.pem", tls.authority}))
             throw CommandFailed((top / "ca.pem").string() + " is not an authority of " +
                                 tls.authority.string() + "; it may belong to another shop");
         fs::rename(folder / "cert.pem", certificate);
         fs::rename(folder / "key.pem", key);
+        // The authority may have lost its end, too. A file with several authorities is the operator's.
+        const std::string trusted = contents_of_file(tls.authority);
+        if (tls.authority.filename() == "ca.pem" && trusted.find("-----BEGIN") == trusted.rfind("-----BEGIN"))
+            files.append(" ").append(folder / "ca.pem");
     } else if (!fs::exists(certificate) || !fs::exists(key)) {
-        throw CommandFailed(host + " needs a certificate: put ca-key.pem and ca.pem of init --tls into " +
+        throw CommandFailed(host + " needs a certificate: put ca-key.pem and ca.pem of init into " +
                             top.string() + ", or let your own authority make " + certificate.string() +
                             " and " + key.string());
     }
-    return certificate.string() + " " + key.string();
+    return files;
+}
+
+bool can_prolong_certificates(const cluster::Config& config) {
+    const net::TlsFiles& files = config.tls;
+    if (files.certificate.empty() || !is_beside(config, files.certificate) || !is_beside(config, files.key))
+        return false;
+    const net::Tls present(files);
+    if (std::min(present.certificate_expires(), present.authority_expires()) == net::no_expiry) return false;
+    take_own_authority(config);
+    const fs::path top(top_folder);
+    return fs::exists(top / "ca-key.pem") && belong_together({files.certificate, files.key, top / "ca.pem"});
 }
 
 void write_new_host(Context& context, const cluster::Config& config, const std::string& host,

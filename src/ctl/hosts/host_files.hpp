@@ -21,9 +21,11 @@ void add_shared_files(const cluster::Config& config, std::vector<SharedFile> fil
                       HostPlan& plan);
 /// Copies this host's authority to top_folder, unless that has one.
 void take_own_authority(const cluster::Config& config);
-/// Uses the authority of `init --tls` or `host tls`, or else files that the operator has put into the host's
-/// folder. Returns the files, as words of shell.
+/// Uses the shop's own authority, or else files that the operator has put into the host's folder. Returns the
+/// files, as words of shell.
 std::string provide_certificate(const cluster::Config& config, const std::string& host);
+/// Whether a certificate of the shop has an end, and this machine has the key that can replace it.
+bool can_prolong_certificates(const cluster::Config& config);
 /// `text`: the configuration.
 void write_new_host(Context& context, const cluster::Config& config, const std::string& host,
                     const std::string& text);

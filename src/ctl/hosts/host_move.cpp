@@ -63,11 +63,12 @@ void add_entrance_gates(const HostMove& move, const Entrance& entrance, const st
                                  ", and run: bookstorectl host remove " + move.from + " --run",
                              "getent ahosts " + domain + " && ! " +
                                  other_addresses_of(domain, new_addresses + " $(hostname -I)")};
-    if (depends_on_dns(entrance))
-        plan.steps.push_back({move.to, "finds itself in the DNS", check_line(is_named)});
+    if (!depends_on_dns(entrance)) return;
+    plan.steps.push_back({move.to, "finds itself in the DNS", check_line(is_named)});
+    plan.steps.back().is_pause = true;
 }
 
-/// The checks of `host add` that must pass before the shop restarts for TLS.
+/// The checks of `host add` that must pass before the move is noted.
 void add_first_checks(const cluster::Config& config, const HostMove& move, HostPlan& plan) {
     const std::string file = config.secret_file.string(), secret = file.empty() ? "" : contents_of_file(file);
     plan.checks.push_back(member_check(move.from, secret, file));
@@ -124,16 +125,12 @@ boost::asio::awaitable<void> move_shop(Context& context, const cluster::Config& 
     if (!has_joined) add_first_checks(config, move, plan);
     if (!has_joined && !fs::exists(note))
         plan.steps.push_back({this_machine, "notes the move", "touch " + shell_word(note)});
-    if (move.is_on_localhost && !has_host(planned, move.to) && can_return_to_localhost(config)) {
-        if (!std::exchange(ends_on_localhost, true))
-            plan.steps.push_back({this_machine, "notes that the shop listens only on localhost",
-                                  "printf '\\n%s\\n' " + shell_word(localhost_note) + " >>" + file});
-        plan.steps.push_back(
-            {this_machine, "switches TLS on, for the way between the hosts", command("tls")});
-    }
+    if (move.is_on_localhost && can_return_to_localhost(config) && !std::exchange(ends_on_localhost, true))
+        plan.steps.push_back({this_machine, "notes that the shop listens only on localhost",
+                              "printf '\\n%s\\n' " + shell_word(localhost_note) + " >>" + file});
     if (stays) {
-        plan.steps.push_back(
-            {this_machine, "adds " + move.to, command("add " + move.to + " --own-name=" + move.from)});
+        const std::string choices = " --own-name=" + move.from + (options.has("no-tls") ? " --no-tls" : "");
+        plan.steps.push_back({this_machine, "adds " + move.to, command("add " + move.to + choices)});
         const HostAddresses addresses = co_await addresses_of_host(context, move.to);
         if (const auto entrance = recorded_entrance(config.file))
             add_entrance_gates(move, *entrance, address_words(addresses), plan);

@@ -4,6 +4,7 @@
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/protocol/directory.hpp>
+#include <bookstore/storage/file.hpp>
 
 #include "ctl/admin/offsite.hpp"
 
@@ -26,10 +27,15 @@ std::string has_contents(const std::string& file, const std::string& contents) {
 }
 
 /// Processes refuse to reload what needs a restart, so a repetition restarts only those that still need it.
+/// The frontend stops first: it completes its requests while the servers still answer where it expects them.
 HostStep reload_or_restart(const std::string& host, const std::string& units) {
+    std::string restart = "systemctl restart" + units;
+    if (const std::size_t at = units.find(" bookstored@frontend-"); at != std::string::npos)
+        restart =
+            "{ systemctl stop" + units.substr(at, units.find(' ', at + 1) - at) + "; " + restart + "; }";
     return {host, "applies the configuration, with a restart if that is needed",
-            "sync -f /etc && " + config_check + " && { systemctl reload" + units +
-                " 2>/dev/null || systemctl restart" + units + "; }"};
+            "sync -f /etc && " + config_check + " && { systemctl reload" + units + " 2>/dev/null || " +
+                restart + "; }"};
 }
 
 /// The processes of other hosts that `host` calls, if it or they are on one of `hosts`.
@@ -117,14 +123,29 @@ HostCheck authority_check(const std::string& host, const std::string& key) {
             "test ! -e " + file + " || " + has_contents(file, key)};
 }
 
+HostCheck currency_check(const std::string& host, const cluster::Config& config) {
+    std::string files = "/dev/null";
+    for (const auto& [process, its_host] : hosts_by_process(config.replicas))
+        if (its_host == host)
+            files.append(" /var/lib/bookstored/").append(process).append("/").append(storage::currency_file);
+    return {host,
+            "has sold in another currency than " + config.currency +
+                ", and would not start; see shop.currency in bookstored.conf(5)",
+            "! cat " + files + " | grep -vx " + config.currency};
+}
+
 HostCheck entrance_check(const std::string& host, const Entrance& entrance) {
     const std::string programs = entrance.shared_address.empty() ? "caddy curl" : "caddy curl keepalived";
     return {host, "needs: apt-get install " + programs, "hash " + programs};
 }
 
 HostCheck restic_check(const std::string& host, const std::string& environment) {
-    return {host, "needs: apt-get install restic",
-            env_value(environment, "OFFSITE").empty() ? "true" : "hash restic"};
+    const std::string repository = env_value(environment, "OFFSITE");
+    if (repository.starts_with("sftp:"))
+        return {host, "needs: apt-get install restic openssh-client", "hash restic ssh"};
+    if (repository.starts_with("rclone:"))
+        return {host, "needs: apt-get install restic rclone", "hash restic rclone"};
+    return {host, "needs: apt-get install restic", repository.empty() ? "true" : "hash restic"};
 }
 
 HostCheck free_port_check(const std::string& host, std::uint16_t port) {
@@ -203,7 +224,7 @@ std::vector<HostStep> steps_to_change(const HostChange& change) {
     for (const std::string& host : former) {
         if (!change.is_run) steps.push_back(copy_step(host, "gets the configuration", planned_config));
         const std::string units = units_on(host, change.after);
-        if (change.is_run || change.is_renamed)
+        if (change.is_run || change.needs_restart)
             steps.push_back(reload_or_restart(host, former.size() == 1 && !units.empty() ? units : running));
         else
             steps.push_back({host, "reloads", "sync -f /etc && systemctl reload" + running});
@@ -243,35 +264,49 @@ std::vector<HostStep> steps_to_reconfigure(const cluster::Replicas& replicas, bo
 }
 
 std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const std::string& packages,
-                                       const std::string& backup) {
+                                       const std::string& backup, UpgradeWay way) {
     const std::string folder = "/var/cache/bookstored-upgrade/";
     const std::string apt = "DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=300 ";
     const std::string install = apt + "install " + folder + "*.deb >/dev/null";
     const std::string trial = install + " --simulate && " + config_check;
     // An installation goes on when its ssh is killed.
     const std::string lock = "exec 9>/run/bookstored-upgrade.lock && flock -w 900 9 && ";
-    // Hosts that have only a frontend come first, as feature levels below 9 need it.
     std::vector<std::string> hosts = hosts_in(replicas);
     std::ranges::reverse(hosts);
-    const std::string complete =
-        lock + "{ dpkg --configure -a; rm -rf " + folder + "; } && mkdir " + folder + " && systemctl start";
-    const auto install_on = [&](const std::string& host) {
-        return lock + install + " && sync && systemctl start" + units_on(host, replicas) + " && rm -r " +
-               folder;
+    const bool is_rolling = way == UpgradeWay::host_by_host;
+    const std::string complete = lock + "{ dpkg --configure -a; rm -rf " + folder + "; } && mkdir " + folder;
+    const auto start_on = [&](const std::string& host) {
+        return "systemctl start" + units_on(host, replicas);
     };
+    const auto and_start_on = [&](const std::string& host) {
+        return is_rolling ? " && " + start_on(host) : "";
+    };
+    const std::string install_all = lock + install + " && sync", clear = " && rm -r " + folder;
     std::vector<HostStep> steps;
     for (const std::string& host : hosts) {
-        steps.push_back({host, "completes an interrupted installation, if it has one",
-                         complete + units_on(host, replicas)});
+        steps.push_back(
+            {host, "completes an interrupted installation, if it has one", complete + and_start_on(host)});
         steps.push_back({host, "gets the packages", folder, packages});
         steps.push_back({host, "tests whether it can install them and restart", trial});
     }
-    steps.push_back(wait_step(true));
-    steps.push_back({this_machine, "takes a backup", backup});
-    for (const std::string& host : hosts) {
-        steps.push_back({host, "installs the packages, and restarts", install_on(host)});
-        steps.push_back(wait_step(true));
+    if (is_rolling) steps.push_back(wait_step(true));
+    if (way != UpgradeWay::resumed) steps.push_back({this_machine, "takes a backup", backup});
+    if (!is_rolling) {
+        steps.push_back({this_machine, "notes that the shop stops", "touch " + stopped_upgrade_note});
+        for (const std::string& host : hosts)
+            steps.push_back({host, "stops, because its release cannot run beside the new one",
+                             "systemctl stop bookstored.target" + units_on(host, replicas)});
     }
+    for (const std::string& host : hosts) {
+        steps.push_back({host, is_rolling ? "installs the packages, and restarts" : "installs the packages",
+                         std::string(install_all).append(and_start_on(host)).append(clear)});
+        if (is_rolling) steps.push_back(wait_step(true));
+    }
+    if (is_rolling) return steps;
+    for (const std::string& host : hosts)
+        steps.push_back({host, "starts", start_on(host) + " bookstored.target"});
+    steps.push_back(wait_step(true));
+    steps.push_back({this_machine, "notes that the shop runs", "rm -f " + stopped_upgrade_note});
     return steps;
 }
 

@@ -24,9 +24,11 @@ HostCheck free_host_check(const std::string& host, const std::string& config, co
                           const std::string& secret_file = "/etc/bookstored/secret");
 /// The host has no authority, or the one with this key.
 HostCheck authority_check(const std::string& host, const std::string& key);
+/// The processes on the host have sold in no other currency than that of `config`.
+HostCheck currency_check(const std::string& host, const cluster::Config& config);
 /// The host has the programs of the entrance.
 HostCheck entrance_check(const std::string& host, const Entrance& entrance);
-/// The host has restic, if `environment`, the text of its backup.env, names a repository.
+/// The host has restic and its helper, if `environment`, the text of its backup.env, names a repository.
 HostCheck restic_check(const std::string& host, const std::string& environment);
 /// No program but bookstored listens at the port.
 HostCheck free_port_check(const std::string& host, std::uint16_t port);
@@ -55,15 +57,23 @@ HostStep wait_step(bool ready);
 struct HostChange {
     cluster::Replicas before, after; ///< equal if a host is reinstalled, or a command is repeated
     std::vector<std::string> joining = {}, leaving = {};
-    bool is_renamed = false; ///< the only former host was localhost
-    bool is_run = false;     ///< nobody watches the steps, and an earlier attempt may have taken some
+    bool needs_restart = false; ///< of the former hosts, as for a new name or for TLS
+    bool is_run = false;        ///< nobody watches the steps, and an earlier attempt may have taken some
 };
 
 std::vector<HostStep> steps_to_change(const HostChange& change);
 /// Applies a bookstored.conf that needs a restart. `rolling`: waits for the whole shop around each host.
 std::vector<HostStep> steps_to_reconfigure(const cluster::Replicas& replicas, bool rolling);
+
+enum class UpgradeWay : std::uint8_t {
+    host_by_host,
+    all_at_once, ///< the shop is below the floor, so its programs cannot run beside the new ones
+    resumed,     ///< the same after an interruption: the backup is taken, and the shop may be stopped
+};
+/// Exists from the stop of all hosts until they serve again.
+inline const std::string stopped_upgrade_note = std::string(top_folder) + "/+stopped-for-upgrade";
 /// `packages`: files of this machine. `backup`: the command that takes one.
 std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const std::string& packages,
-                                       const std::string& backup);
+                                       const std::string& backup, UpgradeWay way);
 
 } // namespace bookstore::ctl

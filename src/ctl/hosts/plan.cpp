@@ -253,6 +253,9 @@ boost::asio::awaitable<void> run_plan(Context& context, const HostPlan& plan) {
         const std::string what = (step.host == this_machine ? "this machine" : step.host) + " " + step.doing;
         context.err << "[" << i + 1 << "/" << steps.size() << "] " << what << "\n";
         const int status = co_await run_shell_line(context, line_to_run(step, user));
+        if (status == 1 && step.is_pause)
+            throw CommandFailed("the change waits until " + what +
+                                ". The shop sells meanwhile; repeat the command then.");
         if (status != 0)
             throw CommandFailed("this has failed: " + what +
                                 "\nRemove the cause, and repeat the command to complete it.");

@@ -28,6 +28,8 @@ struct HostStep {
     std::string files = {};
     /// Harmful unless the preceding step has succeeded, so both are printed as one line.
     bool is_after_success = false;
+    /// Tests a condition that only the operator can bring about. If it is unmet, the plan pauses.
+    bool is_pause = false;
 };
 
 struct HostPlan {

@@ -11,6 +11,9 @@ namespace bookstore::ctl {
 
 inline constexpr CommandOption no_tls_option{"no-tls", "",
                                              "The hosts send tokens and customers' data in plain text."};
+inline constexpr std::string_view tls_advice =
+    "The ports of the replica lines use TLS. Their clients on other machines, such as Prometheus, need\n"
+    "/etc/bookstored/ca.pem of a host.\n";
 
 /// Whether a shop without TLS gets it on `hosts`: if it leaves loopback, or its only host. A shop that had
 /// several hosts keeps its choice. `former` is empty for a new shop.

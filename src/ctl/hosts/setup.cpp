@@ -270,8 +270,12 @@ boost::asio::awaitable<int> set_up_shop(Context& context) {
     const auto before = recorded_entrance(folder / "bookstored.conf");
     const std::string currency = base::lower_ascii(files.value("shop.currency"));
     const cluster::Config config = complete_setup_files(context, files);
-    if (!files.is_new() && currency != base::lower_ascii(files.value("shop.currency")))
+    if (!files.is_new() && currency != base::lower_ascii(files.value("shop.currency"))) {
+        for (const std::string& host : hosts_in(config.replicas))
+            if (!elsewhere && !program_succeeds({"/bin/sh", "-c", check_line(currency_check(host, config))}))
+                throw CommandFailed("--currency: nothing was changed");
         context.warn("the new currency converts no price; check those of books and deliveries");
+    }
     if (files.is_new() && !elsewhere) permit_first_start();
     const bool was_interrupted = !elsewhere && !fs::create_directory(restart_mark);
     const bool changed = files.write() || was_interrupted;

@@ -6,6 +6,7 @@
 #include "ctl/admin/init.hpp"
 #include "ctl/command.hpp"
 #include "ctl/hosts/entrance_check.hpp"
+#include "ctl/hosts/safe_config.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -13,23 +14,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto for_service = fs::perms::owner_read | fs::perms::owner_write | fs::perms::group_read;
-
-constexpr std::string_view small_shop_keys = R"(
-[shop]
-start-empty = yes
-
-# The shop takes no orders until its owner chooses a payment. Of this section, only url counts once
-# settings are saved in the back office.
-[checkout]
-delivery = pickup 0
-unpaid-days = 7
-copies-max = 50
-open-per-client-max = 3
-open-max = 100
-unpaid-per-client-max = 3
-unpaid-max = 50
-mails-per-address-max = 10
-)";
 
 /// Views into the text of a configuration file; empty where it has no such line.
 struct KeyPlace {
@@ -119,7 +103,7 @@ SetupFiles::SetupFiles(fs::path folder)
         return;
     }
     const auto files = single_host_files();
-    config_ = files.at("bookstored.conf") + std::string(small_shop_keys);
+    config_ = files.at("bookstored.conf") + "\n[shop]\nstart-empty = yes\n";
     for (const std::string name : {"secret", "admin-secret"}) {
         const bool is_there = fs::exists(folder_ / name);
         set_secret("cluster." + name + "-file", name,
@@ -162,6 +146,7 @@ void SetupFiles::set_domain(const std::string& name) {
             throw CommandFailed((folder_ / file).string() +
                                 " has lines that bookstorectl did not write; move the file away. "
                                 "Your own directives belong in /etc/caddy/bookstored/*.caddy");
+    if (domain().empty()) config_ = with_checkout(config_);
     const std::string keys = entrance_keys(entrance);
     set("checkout.url", configured_value(keys, "checkout.url"));
     for (const char* key :

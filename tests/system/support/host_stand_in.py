@@ -104,7 +104,7 @@ def systemctl(arguments: list[str]) -> int:
     for instance in list(running(root)) if named == ['*'] else named:
         if verb == 'reload' and subprocess.run(['bookstored', f'--reload={running(root)[instance]}']).returncode:
             return 1
-        if verb in ('disable', 'restart'):
+        if verb in ('disable', 'restart', 'stop'):
             stop(root, instance)
             (enabled / f'bookstored@{instance}').unlink(missing_ok=True)
         if verb in ('enable', 'restart', 'start') and instance not in running(root):

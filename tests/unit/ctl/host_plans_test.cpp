@@ -66,7 +66,9 @@ TEST_CASE("a reinstalled host keeps its ids, and the plan waits for its vote", "
 
 TEST_CASE("a host that has listened on loopback restarts when the shop grows", "[ctl][host]") {
     const auto steps = steps_to_change({shop_on({"a"}), shop_on({"a", "b"}), {"b"}, {}, true});
-    CHECK_THAT(steps.at(3).command, Catch::Contains("|| systemctl restart bookstored@catalog-0"));
+    CHECK_THAT(
+        steps.at(3).command,
+        Catch::Contains("systemctl stop bookstored@frontend-0; systemctl restart bookstored@catalog-0"));
 }
 
 TEST_CASE("hosts restart without a pause only if old and new ones cannot work together", "[ctl][host]") {
@@ -78,9 +80,21 @@ TEST_CASE("hosts restart without a pause only if old and new ones cannot work to
 }
 
 TEST_CASE("an upgrade tests all hosts and takes a backup before it installs on one", "[ctl][host]") {
-    CHECK(outline(steps_to_upgrade(shop_on({"a", "b"}), "x.deb", "backup")) ==
+    CHECK(outline(steps_to_upgrade(shop_on({"a", "b"}), "x.deb", "backup", UpgradeWay::host_by_host)) ==
           Lines{"b completes", "b gets", "b tests", "a completes", "a gets", "a tests", "waits", "takes",
                 "b installs", "waits", "a installs", "waits"});
+}
+
+TEST_CASE("a shop below the floor stops on all hosts before one gets the packages", "[ctl][host]") {
+    Lines wanted{"b completes", "b gets",   "b tests",  "a completes", "a gets",     "a tests",
+                 "takes",       "notes",    "b stops,", "a stops,",    "b installs", "a installs",
+                 "b starts",    "a starts", "waits",    "notes"};
+    CHECK(outline(steps_to_upgrade(shop_on({"a", "b"}), "x.deb", "backup", UpgradeWay::all_at_once)) ==
+          wanted);
+    const auto resumed = steps_to_upgrade(shop_on({"a", "b"}), "x.deb", "backup", UpgradeWay::resumed);
+    std::erase(wanted, "takes");
+    CHECK(outline(resumed) == wanted);
+    CHECK_THAT(resumed[0].command, !Catch::Contains("systemctl"));
 }
 
 TEST_CASE("no check has the secret in its command", "[ctl][host]") {

@@ -5,6 +5,7 @@
 
 #include <bookstore/cluster/config.hpp>
 
+#include "ctl/hosts/safe_config.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 #include <catch2/catch.hpp>
@@ -60,7 +61,7 @@ std::vector<std::size_t> layout(std::size_t hosts) {
 
 TEST_CASE("init writes a configuration that bookstored accepts, with secrets of its own", "[ctl][init]") {
     const TemporaryFolder folder;
-    const Ran ran = init({"shop-1", "10.0.0.2", "fd00::3"});
+    const Ran ran = init({"--no-tls", "shop-1", "10.0.0.2", "fd00::3"});
     REQUIRE(ran.status == 0);
     CHECK_THAT(ran.out, Catch::Contains("\n    scp bookstore/shop-1/* root@shop-1:/etc/bookstored/\n"
                                         "    ssh root@shop-1 'systemctl enable --now bookstored@catalog-0 "
@@ -94,11 +95,10 @@ TEST_CASE("init writes a configuration that bookstored accepts, with secrets of 
     CHECK(fs::exists("bookstore/10.0.0.2/secret"));
 }
 
-TEST_CASE("init --tls creates certificates that the hosts accept from each other", "[ctl][init]") {
+TEST_CASE("init creates certificates that the hosts accept from each other", "[ctl][init]") {
     const TemporaryFolder folder;
-    const Ran ran = init({"--tls", "shop-1", "10.0.0.2"});
+    const Ran ran = init({"shop-1", "10.0.0.2"});
     REQUIRE(ran.status == 0);
-    CHECK_THAT(ran.out, Catch::Contains("Keep bookstore/ca-key.pem in a safe place"));
     const auto config = cluster::read_for_client("bookstore/shop-1/bookstored.conf");
     CHECK(config.tls ==
           net::TlsFiles{"/etc/bookstored/cert.pem", "/etc/bookstored/key.pem", "/etc/bookstored/ca.pem"});
@@ -108,7 +108,7 @@ TEST_CASE("init --tls creates certificates that the hosts accept from each other
     const fs::path first = "bookstore/shop-1", second = "bookstore/10.0.0.2";
     const net::Tls before(files_of(first)); // throws unless the authority has signed them
     CHECK(content_of(first / "ca.pem") == content_of(second / "ca.pem"));
-    CHECK_FALSE(fs::exists(first / "ca-key.pem"));
+    CHECK(content_of(second / "ca-key.pem") == content_of("bookstore/ca-key.pem"));
 
     REQUIRE(init({"--renew", "shop-1", "shop-3"}).status == 0);
     CHECK(before.outdated());
@@ -156,16 +156,27 @@ TEST_CASE("init on this host alone needs no ssh", "[ctl][init]") {
 
 TEST_CASE("init gives the permit for a new shop by a command, and in no file", "[ctl][init]") {
     const TemporaryFolder folder;
-    CHECK_THAT(init({"--domain=books.example", "a", "b"}).out,
+    CHECK_THAT(init({"a"}).out,
                Catch::Contains("ssh root@a 'install -d /var/lib/bookstored/catalog-0/new-shop "
                                "/var/lib/bookstored/order-0/new-shop'\n"));
     CHECK_THAT(content_of("bookstore/a/bookstored.conf"), Catch::Contains("new-shop-needs-permit = yes\n"));
 }
 
-TEST_CASE("without a domain, the files of init open a shop by themselves", "[ctl][init]") {
-    const TemporaryFolder folder;
-    CHECK_THAT(init({"a"}).out, !Catch::Contains("new-shop"));
-    CHECK_THAT(content_of("bookstore/a/bookstored.conf"), !Catch::Contains("new-shop"));
+TEST_CASE("a shop gets TLS when it leaves loopback or its only host", "[ctl][init]") {
+    CHECK_FALSE(gets_tls({}, {"localhost"}));
+    CHECK(gets_tls({}, {"a"}));
+    CHECK(gets_tls({"localhost"}, {"a"}));
+    CHECK(gets_tls({"a"}, {"a", "b"}));
+    CHECK_FALSE(gets_tls({"a"}, {"b"}));
+    CHECK_FALSE(gets_tls({"a", "b"}, {"a", "b", "c"}));
+}
+
+TEST_CASE("the safe defaults leave the operator's choices alone", "[ctl][init]") {
+    const std::string chosen = "[cluster]\nnew-shop-needs-permit = no\n[tls]\ncert-file = /mine\n"
+                               "[checkout]\nsell-without-payment = yes\n";
+    CHECK(with_checkout(with_safe_keys(chosen, "/etc", true)) == chosen);
+    CHECK_THAT(with_checkout("[checkout]\ncopies-max = 9\n"),
+               Catch::Contains("delivery = pickup 0") && !Catch::Contains("copies-max = 50"));
 }
 
 TEST_CASE("init refuses names that no host can have, and writes nothing", "[ctl][init]") {

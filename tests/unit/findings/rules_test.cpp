@@ -177,7 +177,21 @@ TEST_CASE("certificates that expire within two weeks, or have expired", "[findin
                 "bookstorectl host tls --run"});
     CHECK(findings(shop(expires("trusted-ca-file", -1))) ==
           Texts{"error certificates: catalog-1 (shop-1:21): the authority of its certificate has expired on "
-                "2027-01-14 -> replace the authority, see docs/operate/credentials.md#tls"});
+                "2027-01-14 -> bookstorectl host tls --run; for an authority of your own, see "
+                "docs/operate/security.md#tls"});
+}
+
+TEST_CASE("several hosts without TLS get a hint", "[findings]") {
+    const auto hint_for = [](const std::string& host, const std::string& metrics) {
+        Facts facts = shop(metrics);
+        facts.processes[1].endpoint.host = host;
+        const std::vector<Check> checks = examine(facts);
+        return std::ranges::find(checks, "certificates", &Check::name)->hint;
+    };
+    CHECK(hint_for("shop-1", "").empty());
+    CHECK_THAT(hint_for("shop-2", ""), Catch::Contains("plain text"));
+    CHECK(hint_for("shop-2", R"(bookstored_certificate_expires_timestamp_seconds{file="cert-file"} 2e9)")
+              .empty());
 }
 
 TEST_CASE("a public certificate that expires, and files that are refused", "[findings]") {
