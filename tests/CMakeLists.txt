@@ -94,8 +94,8 @@ target_link_libraries(api_shop PRIVATE catch_main bookstore_server bookstore_ctl
 set_target_properties(api_shop PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
 target_precompile_headers(api_shop REUSE_FROM unit_net)
 target_link_libraries(unit_api PRIVATE api_shop)
-# Only for this file: with an absolute path in its flags, ccache cannot share its object between checkouts.
-set_source_files_properties(unit/cluster/config_manual_test.cpp PROPERTIES
+# Only for these files: with an absolute path in its flags, ccache cannot share an object between checkouts.
+set_source_files_properties(unit/cluster/config_manual_test.cpp unit/shop/replay_test.cpp PROPERTIES
                             COMPILE_DEFINITIONS "PROJECT_FOLDER=\"${CMAKE_SOURCE_DIR}\"")
 set(Python3_ROOT_DIR /usr CACHE PATH "Where to look for Python first; the distribution's is optimised")
 foreach(part sim world costs scenario fuzz browser containers hosts model system) # long compilations first
