@@ -214,7 +214,8 @@ class ChangedTests(unittest.TestCase):
     def setUp(self):
         self.top = odd_folder(self) / 'checkout'
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith('GIT_')}
-        self.environment.update(empty_caches(self), PATH=f'{self.top.parent}/bin:{os.environ["PATH"]}')
+        self.environment.update(empty_caches(self), PATH=f'{self.top.parent}/bin:{os.environ["PATH"]}',
+                                NEWER_TOOLS=f'{self.top.parent}/newer')
         compiled, script = f'[[{self.top}/build/tests/unit]]', 'sh server'
         tests = (('unit', 'unit', compiled), ('plain', 'system', script), ('guide', 'system', script),
                  ('long', 'sim;long', compiled), ('links', 'style', script))
@@ -256,7 +257,7 @@ class ChangedTests(unittest.TestCase):
                                'scripts/new': self.ALL, 'tests/releases/log': self.ALL, 'docs/openapi.json': self.ALL,
                                'tests/system/helped_test.py': {'plain'}, 'tests/system/support/pages.py': scripts,
                                'build/tests/unit': {'unit'}, 'build/server': scripts, 'build/helper.so': scripts,
-                               '../bin/node': self.ALL}.items():
+                               '../bin/node': self.ALL, '../newer/restic': self.ALL}.items():
             with self.subTest(name):
                 self.write({name: '# edited\n'})
                 self.assertEqual(expected | self.NEVER_REUSED, self.ran())
@@ -336,7 +337,7 @@ class Stages(unittest.TestCase):
     def setUp(self):
         self.top = odd_folder(self)
         for name in ('.ci/run', 'scripts/lib/script.sh', 'scripts/setup', 'scripts/build', 'scripts/test',
-                     'tests/checks/check-new-code', 'tests/checks/check-skipped'):
+                     'tests/checks/check-new-code', 'tests/checks/check-skipped', 'build/ci/bin/micromamba'):
             file = self.top / name
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_text((TOP / name).read_text() if name.endswith(('/run', '.sh')) else self.STAND_IN)
@@ -348,8 +349,8 @@ class Stages(unittest.TestCase):
         """The result of each stage, and the calls."""
         (self.top / 'calls').write_text('')
         environment = {name: value for name, value in os.environ.items() if name != 'SHOP_TOP'}
-        done = subprocess.run([self.top / '.ci/run', *arguments], env={**environment, 'FAILING': failing},
-                              capture_output=True, text=True, timeout=TIMEOUT_S)
+        done = subprocess.run([self.top / '.ci/run', *arguments], capture_output=True, text=True, timeout=TIMEOUT_S,
+                              env={**environment, 'FAILING': failing, 'HOME': str(self.top)})
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         self.outdated = ''.join(re.findall(r'since the last edit: (.*)', done.stdout)).split()
         results = dict(re.findall(r'^(\S+) +(passed|FAILED|blocked) +\d+:\d\d$', done.stdout, re.M))
@@ -399,6 +400,10 @@ class Stages(unittest.TestCase):
             run.communicate(timeout=TIMEOUT_S)  # until no process holds the pipe
         self.assertEqual(130, run.returncode)
         self.assertFalse(ignored & 1 << signal.SIGINT - 1, 'tests need Ctrl-C')
+
+    def test_setup_fails_if_either_installer_fails(self):
+        for installer in ('setup', 'micromamba'):
+            self.assertEqual({'setup': 'FAILED'}, self.run_ci('setup', failing=installer, status=1)[0])
 
     def test_named_stages(self):
         self.assertEqual(({'lint': 'passed'}, ['check-new-code flake8 mypy eslint']), self.run_ci('lint', status=0))
