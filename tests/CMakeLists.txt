@@ -88,6 +88,7 @@ foreach(layer base record shop import verify consensus storage ${asio_layers})
 endforeach()
 set_tests_properties(unit_api unit_api_2 PROPERTIES COST 60) # long tests start first
 set_tests_properties(unit_roles unit_storage PROPERTIES COST 30)
+set_tests_properties(unit_ctl unit_http unit_outside PROPERTIES PROCESSORS 2 COST 20) # these mostly wait for timers
 add_library(api_shop OBJECT unit/api/client.cpp unit/api/outside.cpp unit/api/shop.cpp sim/shop/loop.cpp
                             sim/shop/network.cpp)
 target_link_libraries(api_shop PRIVATE catch_main bookstore_server bookstore_ctl test_options)
