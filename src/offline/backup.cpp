@@ -59,8 +59,13 @@ void write_summary(Database& database, const BackupSummary& summary) {
     }
 }
 
+bool has_table(Database& database, const std::string& name) {
+    return database.integer("read the schema",
+                            "SELECT count(*) FROM sqlite_schema WHERE name = '" + name + "'") > 0;
+}
+
 BackupSummary read_summary(Database& database) {
-    if (database.integer("read the schema", "SELECT count(*) FROM sqlite_schema WHERE name = 'backup'") == 0)
+    if (!has_table(database, "backup"))
         throw UnreadableBackup(database.path() + ": is a SQLite file, but not a backup of a shop");
     try {
         storage::read_schema_version(database);
@@ -93,9 +98,7 @@ std::string without_checksum(const std::string& stored, const std::string& file)
 }
 
 std::string read_description(Database& database) {
-    if (database.integer("read the schema",
-                         "SELECT count(*) FROM sqlite_schema WHERE name = 'description'") == 0)
-        return {};
+    if (!has_table(database, "description")) return {};
     Statement row(database, "read the description", "SELECT text FROM description");
     return without_checksum(std::string(row.next() ? row.text(0) : ""), database.path());
 }
@@ -105,6 +108,12 @@ std::string database_name(const std::filesystem::path& file) {
     check_backup_header(file);
     if (file.native().starts_with("//")) return "/" + file.relative_path().string();
     return file.native().starts_with(':') ? "./" + file.string() : file.string();
+}
+
+/// From the catalog's table `shop`, which has no row for 0.
+std::uint64_t shop_number(Database& database, const std::string& name) {
+    return static_cast<std::uint64_t>(database.integer(
+        "read " + name, "SELECT coalesce(max(value), 0) FROM shop WHERE name = '" + name + "'"));
 }
 
 [[noreturn]] void refuse_existing(const std::filesystem::path& file) {
@@ -221,11 +230,21 @@ bool has_entry(const std::filesystem::path& file, shop::Cursor entry) {
 std::uint64_t shop_id_of_backup(const std::filesystem::path& file) {
     try {
         Database database(database_name(file), Database::Access::immutable);
-        return static_cast<std::uint64_t>(database.integer(
-            "read the shop id", "SELECT coalesce(max(value), 0) FROM shop WHERE name = 'shop_id'"));
+        return shop_number(database, "shop_id");
     } catch (const std::runtime_error&) {
         return 0;
     }
+}
+
+BackupOrigin origin_of_backup(const std::filesystem::path& file) {
+    Database database(database_name(file), Database::Access::immutable);
+    BackupOrigin origin{shop_number(database, "shop_id"), shop_number(database, "restored"),
+                        shop_number(database, "confirmed")};
+    if (!has_table(database, "waiting_entries")) return origin;
+    const auto waiting =
+        database.integer("read the journal", "SELECT coalesce(max(number), 0) FROM waiting_entries");
+    origin.journal = std::max(origin.journal, static_cast<std::uint64_t>(waiting));
+    return origin;
 }
 
 BackupContents verify_backup(const std::filesystem::path& file) {

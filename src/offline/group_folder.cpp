@@ -69,13 +69,14 @@ std::unique_ptr<base::StateMachine> make_machine(const std::string& group) {
     return std::make_unique<shop::OrderState>();
 }
 
-std::string first_command(const base::StateMachine& state) {
+std::string first_command(const base::StateMachine& state, std::optional<std::string> owner_code) {
     const auto* catalog = dynamic_cast<const shop::CatalogState*>(&state);
     if (catalog == nullptr) return {};
     const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
     const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count();
-    return encode(
-        shop::CatalogCommand{shop::RenumberChanges::after(catalog->last_change(), base::WallTime{now})});
+    auto command = shop::RenumberChanges::after(catalog->last_change(), base::WallTime{now});
+    command.owner_code = std::move(owner_code);
+    return encode(shop::CatalogCommand{std::move(command)});
 }
 
 } // namespace bookstore::offline

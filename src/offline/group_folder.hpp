@@ -54,7 +54,8 @@ std::unique_ptr<base::StateMachine> make_machine(const std::string& group);
 
 /// The command that a group must apply first when it continues from `state` after restore or recover. It
 /// raises the catalog's change numbers above any that may have been used. Empty: none.
-std::string first_command(const base::StateMachine& state);
+/// `owner_code`: see shop::RenumberChanges.
+std::string first_command(const base::StateMachine& state, std::optional<std::string> owner_code = {});
 
 struct VerifiedGroup {
     std::vector<Finding> findings;

@@ -53,7 +53,8 @@ std::uint64_t write_orders(storage::StateStore& state, BackupReader& backup,
 }
 
 std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
-                            storage::StateStore::Position position) {
+                            storage::StateStore::Position position, const RestoreTarget& target,
+                            Restored& restored) {
     shop::CatalogState machine;
     base::RowChanges changes;
     std::uint64_t digest = 0;
@@ -68,7 +69,10 @@ std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
     });
     write();
     state.load(machine); // verifies what a process will load
-    machine.apply(first_command(machine));
+    restored.keeps_sign_ins = target.feature_level < 14;
+    machine.apply(
+        first_command(machine, restored.keeps_sign_ins ? std::nullopt : std::optional(target.owner_code)));
+    restored.has_owner_link = !restored.keeps_sign_ins && !machine.staff().empty();
     state.apply(machine.take_changes(), position, machine.digest());
     state.checkpoint();
     return machine.digest();
@@ -85,7 +89,8 @@ storage::StateStore::Position write_state(const std::filesystem::path& folder, B
     storage::StateStore::Position position{part.version, part.term};
     if (restored.set.empty()) {
         if (!is_order) backup.verify_orders();
-        restored.digest = (is_order ? &write_orders : &write_catalog)(*state, backup, position);
+        restored.digest = is_order ? write_orders(*state, backup, position)
+                                   : write_catalog(*state, backup, position, target, restored);
         return position;
     }
     const auto store = [&](const base::RowChanges& rows, std::uint64_t digest) {
@@ -100,7 +105,7 @@ storage::StateStore::Position write_state(const std::filesystem::path& folder, B
     if (is_order) position = {replayed.end.point.index, replayed.end.point.term};
     store({}, replayed.digest);
     // The catalog takes the later entries over when both groups run.
-    restored.digest = is_order ? replayed.digest : write_catalog(*state, backup, position);
+    restored.digest = is_order ? replayed.digest : write_catalog(*state, backup, position, target, restored);
     return position;
 }
 

@@ -1,11 +1,12 @@
-"""docs/operate/backup.md, restore.md and move.md with a real S3 server, and a move while a customer buys.
+"""docs/operate/backup.md and restore.md with servers for S3 and SFTP, and a move while a customer buys.
 
-The fourth host is the outside world. MINIO names the program of the S3 server; without it those tests are skipped."""
+The fourth host is the outside world. NEWER_TOOLS names a folder with rclone 1.65 or later, which serves S3."""
 import os
 import re
 import subprocess
 import unittest
 
+from backup_test import let_the_timer_fire
 from entrance_test import DOMAIN, OUTSIDE, DomainTest, serves, set_dns
 from grow_test import AS_STAFF
 from guide import HOSTS, blocks_of, on, run, wait_until
@@ -22,15 +23,15 @@ class SellingTest(DomainTest):
         return re.findall(r'(?:0\.0\.0\.0|\*|\]):(321\d)', on(host, 'ss -Hltn').replace('[::1]', 'loopback'))
 
 
-@unittest.skipUnless(os.environ.get('MINIO'), 'MINIO is not set')
+@unittest.skipUnless(os.environ.get('NEWER_TOOLS'), 'NEWER_TOOLS is not set')
 class Offsite(SellingTest):
     def start_s3(self):
-        on(OUTSIDE, 'systemd-run -u s3 --collect -E MINIO_ROOT_USER=the-shop -E MINIO_ROOT_PASSWORD=the-secret-of-s3 '
-                    '-E MINIO_UPDATE=off /root/minio server /root/s3 && '
-                    'curl -fsS --retry 60 --retry-delay 1 --retry-all-errors localhost:9000/minio/health/cluster')
+        on(OUTSIDE, 'mkdir -p s3 && systemd-run -u s3 --collect /root/rclone serve s3 /root/s3 --addr=10.0.0.4:9000 '
+                    '--config=/dev/null --auth-key=the-shop,the-secret-of-s3 && '
+                    'curl -sS --retry 60 --retry-delay 1 --retry-all-errors 10.0.0.4:9000')
 
-    def restic(self, words):
-        return on(1, f'set -a; . {ENV}; restic --no-cache -r $OFFSITE {words}')
+    def restic(self, words, host=1):
+        return on(host, f'set -a; . {ENV}; restic --no-cache -r $OFFSITE {words}')
 
     def night(self, expected, status=1):
         """Takes a backup, which keeps all earlier ones."""
@@ -43,7 +44,7 @@ class Offsite(SellingTest):
         self.assertEqual(bool(status), 'off-site backup has failed' in on(1, 'bookstorectl doctor', None))
 
     def test_four_faults_and_a_restore_from_the_repository_alone(self):
-        run(HOSTS, 'copy', os.environ['MINIO'], OUTSIDE, '/root/minio', check=True)
+        run(HOSTS, 'copy', f"{os.environ['NEWER_TOOLS']}/rclone", OUTSIDE, '/root/rclone', check=True)
         self.start_s3()
         self.open_the_shop()
         self.follow('Take cards', *[''] * 7, 'sk_test_stand_in', 'whsec_test_stand_in', 'none')
@@ -57,7 +58,7 @@ class Offsite(SellingTest):
             self.night(expected)
             on(1, f"sed -i '$d' {ENV}")
         # The server dies once restic has locked the repository, so the lock stays.
-        locked = 'timeout 300 sh -c "until ls s3/shop/locks/*/xl.meta; do :; done" >/dev/null 2>&1'
+        locked = 'timeout 300 sh -c "until ls s3/shop/locks/*[0-9a-f]; do :; done" >/dev/null 2>&1'
         with subprocess.Popen([HOSTS, 'run', str(OUTSIDE), f'{locked}; systemctl kill --signal=KILL s3']):
             self.night('its server does not answer')
         self.start_s3()
@@ -67,14 +68,20 @@ class Offsite(SellingTest):
         self.assertIn('off-site repository', on(1, 'cat mail/inbox.jsonl'))
         self.assertNotRegex(on(1, 'journalctl'), f'{password}|the-secret-of-s3')
         order = on(1, f'{AS_STAFF} order 1')
+        restore = f'{KEYS} RESTIC_PASSWORD={password} bookstorectl restore --offsite={REPOSITORY} --hosts=shop-2 --run'
+        on(2, INSTALL)
+        self.assertIn(f'still answers at https://{DOMAIN}', on(2, f'{restore} 2>&1', 1))
+        on(1, 'sync')
         run(HOSTS, 'cut', 1, check=True)
 
-        on(2, INSTALL)
         start_mail_server(2)
         on(2, 'systemd-run bookstorectl stripe-stand-in --events=http://127.0.0.1:8080/v1/stripe/events')
         for host in (2, OUTSIDE):
             on(host, f"sed -i 's/.* {DOMAIN}$/10.0.0.2 {DOMAIN}/' /etc/hosts")
-        on(2, f'{KEYS} RESTIC_PASSWORD={password} bookstorectl restore --offsite={REPOSITORY} --hosts=shop-2 --run')
+        code, = re.findall(rf'https://{DOMAIN}/office#/join/(\w+)', on(2, f'{restore} 2>&1'))
+        self.assertEqual('', on(2, 'ls bookstore'))
+        self.assertIn('"owner"', on(OUTSIDE, f'''curl -fsS --retry 30 --retry-all-errors https://{DOMAIN}/v1/sign-ins \\
+                                                 --json '{{"code": "{code}"}}' '''))
         print(on(2, f'{AS_STAFF} audit --wait=60'))
         self.assertEqual((order, []), (on(2, f'{AS_STAFF} order 1'), self.open_to_the_network(2)))
         wanted = ('{"lines": [{"item": 1}], "delivery": "pickup", "payment": "stripe", '
@@ -86,6 +93,37 @@ class Offsite(SellingTest):
         wait_until(lambda: on(2, '''grep card@books.example mail/inbox.jsonl | grep '"authenticated": true' ''', None),
                    'the confirmation of the paid order')
         on(2, f'systemctl start bookstored-backup && bookstorectl verify --offsite={REPOSITORY}')
+
+        snapshots = self.restic('list snapshots', 2)
+        run(HOSTS, 'boot', 1, check=True)
+        on(1, 'rm /var/backups/bookstored/*; bookstorectl host wait --ready')
+        self.assertEqual('exit-code', let_the_timer_fire(1))
+        self.assertIn('this is a former host', on(1, 'journalctl --sync; journalctl -u bookstored-backup'))
+        self.assertEqual(snapshots, self.restic('list snapshots', 2))
+        self.assertIn(' 2 orders', on(2, f'bookstorectl verify --offsite={REPOSITORY}'))
+
+    def test_sftp_beside_roots_own_restic_and_a_restore_on_a_new_host(self):
+        self.open_the_shop()
+        repository = f'sftp:saver@shop-{OUTSIDE}:shop'
+        setup = f'bookstorectl setup --offsite={repository} 2>&1'
+        key, = re.findall('ssh-ed25519 .*', on(1, setup, 1))
+        on(OUTSIDE, 'useradd -m -p "*" saver && install -Dm 644 .ssh/authorized_keys ~saver/.ssh/authorized_keys && '
+                    f'echo {key} >>~saver/.ssh/authorized_keys')
+        self.assertIn('stored off-site', on(1, setup))
+
+        on(1, f"rm /var/backups/bookstored/*; systemd-run -u own -p EnvironmentFile={ENV} sh -c "
+              "'sleep infinity | restic --no-cache -r $$OFFSITE backup --stdin'")
+        lock = wait_until(lambda: self.restic('list locks --no-lock'), "the lock of root's restic")
+        self.assertEqual('success', let_the_timer_fire(1))
+        self.assertEqual((lock, 2), (self.restic('list locks --no-lock'), len(self.restic('list snapshots').split())))
+
+        password, order = on(1, 'cat /etc/bookstored/offsite-password'), on(1, f'{AS_STAFF} order 1')
+        run(HOSTS, 'cut', 1, check=True)
+        on(2, INSTALL)
+        said = on(2, f'RESTIC_PASSWORD={password} bookstorectl restore --offsite={repository} --hosts=shop-2 --run '
+                     '2>&1')
+        self.assertNotIn('has failed', said)
+        self.assertEqual((order, 3), (on(2, f'{AS_STAFF} order 1'), len(self.restic('list snapshots', 2).split())))
 
 
 class Move(SellingTest):

@@ -1,4 +1,4 @@
-"""Backups in a restic repository, which is a folder here. tests/hosts/offsite_test.py uses S3 and systemd."""
+"""Backups in a restic repository, which is a folder here. offsite_servers_test.py has other repositories."""
 import http.server
 import json
 import os
@@ -6,17 +6,23 @@ import shutil
 import subprocess
 import threading
 import unittest
+from unittest import mock
 
-from support.following import BOOKS, CHECKOUT, check_out, destroy
+from support.following import BOOKS, CHECKOUT, check_out, destroy, restore
 from support.mail_server import PASSWORD, USER, MailServer
+from support.restic import NEWER_TOOLS, SECRET, make_repository
 from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, free_ports, wait_until
-
-SECRET = 'the "password" of $HOME'
 
 
 @unittest.skipUnless(shutil.which('restic') and MailServer.installed(), 'restic or python3-aiosmtpd is not installed')
-class Offsite(unittest.TestCase):
+class OffsiteTest(unittest.TestCase):
+    tools = None    # a folder before PATH
+
     def setUp(self):
+        if self.tools == '':
+            self.skipTest('NEWER_TOOLS is not set')
+        if self.tools:
+            self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.tools}:{os.environ['PATH']}"))
         self.shop = shop = self.enterContext(Shop(1, 1, 1, CHECKOUT + QUICK_ELECTIONS, books=BOOKS, credentials=True))
         shop.make_certificates()
         self.server = MailServer(shop.folder, *free_ports(1))
@@ -30,11 +36,12 @@ class Offsite(unittest.TestCase):
         shop.start()
         self.repository, self.backups = shop.folder / 'repository', shop.folder / 'backups'
         self.backups.mkdir()
+        make_repository(self.repository)
         self.offsite = f'--offsite={self.repository}'
 
-    def ctl(self, *arguments, status=0, config=True, **environment):
+    def ctl(self, *arguments, status=0, config=True, before=(), **environment):
         where = f'--config={self.shop.config}' if config else f'--endpoints={self.shop.frontend().address}'
-        done = subprocess.run([BIN / 'bookstorectl', where, *arguments], stdin=subprocess.DEVNULL, text=True,
+        done = subprocess.run([*before, BIN / 'bookstorectl', where, *arguments], stdin=subprocess.DEVNULL, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=3 * TIMEOUT_S,
                               cwd=self.shop.folder, env={**os.environ, **environment})
         if status is not None:
@@ -43,11 +50,43 @@ class Offsite(unittest.TestCase):
             self.assertNotIn(secret, done.stdout)
         return done.stdout
 
+    def night(self, *options, **more):
+        return self.ctl('backup', '--daily', '--again', self.backups, self.offsite, *options,
+                        **{'RESTIC_PASSWORD': SECRET, **more})
+
+    def verify(self, *options, **more):
+        return self.ctl('verify', self.offsite, *options, **{'RESTIC_PASSWORD': SECRET, **more})
+
+    def start_restic(self, *words, **more):
+        return subprocess.Popen(['restic', '--no-cache', '--quiet', f'--repo={self.repository}', *words],
+                                env={**os.environ, 'RESTIC_PASSWORD': SECRET}, **more)
+
+    def restic(self, *words):
+        process = self.start_restic(*words, stdout=subprocess.PIPE)
+        output, _ = process.communicate(timeout=TIMEOUT_S)
+        self.assertEqual(0, process.returncode)
+        return output
+
+    def snapshots(self):
+        return sorted(json.loads(self.restic('snapshots', '--json', '--no-lock')), key=lambda one: one['time'])
+
+    def add_snapshot(self, day, like):
+        self.restic('backup', f'--time={day} 04:00:00', '--tag=' + ','.join(like['tags']), self.password)
+
+    def locks(self):
+        return set(self.repository.glob('locks/' + 64 * '?'))
+
+    def set_up(self, **more):
+        self.shop.config = self.shop.config.rename(self.shop.folder / 'bookstored.conf')
+        return self.ctl('setup', f'--folder={self.shop.folder}', self.offsite, RESTIC_PASSWORD=SECRET, **more)
+
     def backup_check(self):
         checks = json.loads(self.ctl('--output=json', 'doctor', status=None))['checks']
         check, = (one for one in checks if one['check'] == 'backup')
         return [finding['code'] for finding in check['findings']], bool(check['hint'])
 
+
+class Offsite(OffsiteTest):
     def test_the_repository_alone_restores_the_shop_with_its_secrets(self):
         shop = self.shop
         order = check_out(shop, 'reader').json()['order']
@@ -145,28 +184,147 @@ class Offsite(unittest.TestCase):
         self.assertEqual((before, SECRET + '\n'), (settings.read_text(), (folder / 'offsite-password').read_text()))
 
     def test_a_night_removes_a_stale_lock_and_old_snapshots(self):
-        environment = {'RESTIC_PASSWORD': SECRET, 'RESTIC_REPOSITORY': str(self.repository)}
-        daily = 'backup', '--daily', '--keep=1', self.backups, self.offsite
-        restic = 'restic', '--no-cache', '--quiet'
-
-        def run(*words):
-            return subprocess.check_output([*restic, *words], env=os.environ | environment, timeout=TIMEOUT_S)
-
-        self.assertIn('a new one was created', self.ctl(*daily, **environment))
-        first, = json.loads(run('snapshots', '--json', '--no-lock'))
-        run('backup', '--time=2020-01-01 04:00:00', '--tag=' + ','.join(first['tags']), self.password)
-        with subprocess.Popen([*restic, 'backup', '--stdin'], stdin=subprocess.PIPE,
-                              env=os.environ | environment) as killed:
-            wait_until(lambda: list(self.repository.glob('locks/' + 64 * '?')))
+        self.night()
+        first, = self.snapshots()
+        self.add_snapshot('2020-01-01', first)
+        with self.start_restic('backup', '--stdin', stdin=subprocess.PIPE) as killed:
+            wait_until(self.locks)
             killed.kill()
-        self.assertIn('has a lock', self.ctl(*daily, **environment))
-        self.assertEqual([], list(self.repository.glob('locks/*')))
-        kept = json.loads(run('snapshots', '--json', '--no-lock'))
-        self.assertEqual((2, first['id']), (len(kept), min(kept, key=lambda one: one['time'])['id']))
+        self.assertIn('has a lock', self.night('--keep=1'))
+        self.assertEqual(set(), self.locks())
+        kept = self.snapshots()
+        self.assertEqual((2, first['id']), (len(kept), kept[0]['id']))
 
-        run('backup', '--time=2200-01-01 04:00:00', '--tag=' + ','.join(first['tags']), self.password)
-        for words in (daily, ('verify', self.offsite)):
-            self.assertIn('2200-01-01, which is in the future', self.ctl(*words, status=1, **environment))
+        self.add_snapshot('2200-01-01', first)
+        self.assertIn('2200-01-01, which is in the future', self.night(status=1))
+
+    def test_the_lock_of_a_living_restic_stays(self):
+        self.night()
+        self.add_snapshot('2020-01-01', *self.snapshots())
+        with self.start_restic('backup', '--stdin', stdin=subprocess.PIPE) as other:
+            held = wait_until(self.locks)
+            said = self.night('--keep=1')
+            self.assertRegex(said, '(?s)stored off-site.*stay for now: another restic uses it')
+            self.assertNotIn('removing it', said)
+            self.assertEqual((held, 3), (self.locks(), len(self.snapshots())))
+            other.communicate(b'its data', timeout=TIMEOUT_S)
+        self.restic('check', '--read-data')
+
+    def test_a_night_waits_for_an_exclusive_lock_and_gives_up(self):
+        os.mkfifo(self.backups / 'never-written')
+        with self.start_restic('key', 'passwd', f'--new-password-file={self.backups}/never-written') as other:
+            held = wait_until(self.locks)
+            said = self.night('--wait=0.2', status=None)
+            other.kill()
+        self.assertIn('another restic has locked', said)
+        self.assertEqual((held, []), (self.locks(), self.snapshots()))
+
+    def test_a_former_host_displaces_nothing(self):
+        shop = self.shop
+        self.ctl('backup', 'early.shop')
+        for name in ('one', 'two'):
+            check_out(shop, name)
+        self.night()
+        for process in shop.processes.values():
+            process.kill()
+            shutil.copytree(process.data, f'{process.data}.former')
+        restore(shop, shop.folder / 'early.shop')
+        shop.start()
+        check_out(shop, 'of-the-living-shop')
+        self.night()
+        former, living = self.snapshots()
+
+        destroy(shop)
+        for process in shop.processes.values():
+            os.rename(f'{process.data}.former', process.data)
+        shop.start()
+        self.assertIn('the shop was restored elsewhere', self.night(status=1))
+        self.assertIn('this is a former host', self.server.mails('staff@books.example')[-1].get_content())
+        self.assertEqual([former, living], self.snapshots())
+
+        # A former host of release 0.5.0 is not refused.
+        tags = [tag for tag in former['tags'] if not tag.startswith(('generation', 'journal'))]
+        self.restic('backup', '--tag=' + ','.join(tags), self.password)
+        self.assertRegex(self.verify(), '(?s)passing over the later snapshot.* 1 orders')
+        self.assertIn(' 2 orders', self.verify(f"--snapshot={former['short_id']}"))
+        self.assertIn(' 1 orders', self.verify(f"--snapshot={living['time'][:10]}"))
+        self.assertIn(living['short_id'], self.verify('--snapshot=2020-01-01', status=1))
+
+    def test_a_host_that_has_gone_back_in_time_is_refused_but_an_overtaken_file_is_replaced(self):
+        shop = self.shop
+        self.night()
+        for process in shop.processes.values():
+            process.kill()
+            shutil.copytree(process.data, f'{process.data}.earlier')
+        shop.start()
+        check_out(shop, 'reader')
+        (shop.folder / 'other-host').mkdir()
+        self.ctl('backup', '--daily', 'other-host', self.offsite, RESTIC_PASSWORD=SECRET)
+        self.assertIn('x2.shop: stored off-site',
+                      self.ctl('backup', '--daily', self.backups, self.offsite, RESTIC_PASSWORD=SECRET))
+        destroy(shop)
+        for process in shop.processes.values():
+            os.rename(f'{process.data}.earlier', process.data)
+        shop.start()
+        self.assertIn('has newer changes than this shop', self.night(status=1))
+
+    def test_an_older_snapshot_restores_with_the_files_of_backup_env(self):
+        home = self.shop.folder / 'home'
+        home.mkdir()
+        (home / 'rclone.conf').write_text('[remote]\n')
+        self.set_up(RCLONE_CONFIG=f'{home}/rclone.conf')
+        shutil.rmtree(home)
+        self.night()
+        check_out(self.shop, 'reader')
+        self.night()
+        destroy(self.shop)
+        said = self.ctl('restore', self.offsite, f"--snapshot={self.snapshots()[0]['short_id']}", home,
+                        '--host=127.0.0.1', config=False, RESTIC_PASSWORD=SECRET)
+        self.assertRegex(said, r'daily-[\d-]+\.shop, in the snapshot')
+        settings = dict(line.replace('"', '').split('=') for line in (home / 'backup.env').read_text().splitlines())
+        self.assertEqual(str(self.repository), settings['OFFSITE'])
+        copy, = home.glob('*rclone.conf')
+        self.assertEqual((str(copy), '[remote]\n'), (settings['RCLONE_CONFIG'], copy.read_text()))
+
+    def packs_of(self, action):
+        """The packs with the contents of files that `action` stores."""
+        before = set(self.repository.glob('data/*/*'))
+        action()
+        trees = {pack['id'] for index in self.restic('list', 'index').decode().split()
+                 for pack in json.loads(self.restic('cat', 'index', index))['packs']
+                 if pack['blobs'][0]['type'] == 'tree'}
+        return [pack for pack in set(self.repository.glob('data/*/*')) - before if pack.name not in trees]
+
+    def test_a_night_stores_again_what_the_repository_has_lost(self):
+        for pack in self.packs_of(self.night):
+            pack.unlink()
+        self.assertRegex(self.night(), '(?s)repairing the repository.*stored off-site')
+        self.assertIn('clean', self.verify())
+
+    def test_a_damaged_snapshot_is_not_replaced_in_silence(self):
+        self.night()
+        check_out(self.shop, 'reader')
+        self.password.write_text('a new password')
+        for pack in self.packs_of(lambda: self.restic('backup', self.password)):
+            self.night()
+            pack.chmod(0o600)
+            pack.write_bytes(bytes(pack.stat().st_size))
+        whole, _, damaged = (one['short_id'] for one in self.snapshots())
+        destroy(self.shop)
+        command = 'restore', self.offsite, 'new', '--host=127.0.0.1'
+        self.assertRegex(self.ctl(*command, config=False, status=1, RESTIC_PASSWORD=SECRET),
+                         f'(?s)The newest whole snapshot is {whole}.*Only secret files are lost.*{damaged}')
+        self.assertFalse((self.shop.folder / 'new').exists())
+        said = self.ctl(*command, f'--snapshot={damaged}', config=False, RESTIC_PASSWORD=SECRET)
+        self.assertRegex(said, '(?s)mail.password-file is missing.*order-0: restored')
+
+    def test_a_full_temporary_folder_is_named(self):
+        self.night()
+        small = self.shop.folder / 'small'
+        small.mkdir()
+        mount = 'mount -t tmpfs -o size=8k none $TMPDIR && exec "$@"'
+        said = self.verify(status=1, TMPDIR=str(small), before=('unshare', '-rm', 'sh', '-c', mount, '-'))
+        self.assertIn(f'is whole, but could not be fetched into the temporary folder {small}', said)
 
     def test_a_backup_that_builds_on_damaged_pieces_fails(self):
         daily = 'backup', '--daily', self.backups, self.offsite
@@ -186,6 +344,10 @@ class Offsite(unittest.TestCase):
     def test_a_malformed_ping_url_is_not_shown(self):
         self.shop.config.write_text(self.shop.config.read_text().replace('ping-url = http:', 'ping-url = htp:'))
         self.assertIn('ping-url = (not shown): allowed is', self.ctl('backup', '--daily', self.backups, status=2))
+
+
+class NewerRestic(Offsite):
+    tools = NEWER_TOOLS
 
 
 if __name__ == '__main__':

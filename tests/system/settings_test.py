@@ -28,9 +28,10 @@ class SettingsTest(unittest.TestCase):
         code = self.ask('POST', '/v1/staff', {'name': name, 'role': 'staff'})['link'].rsplit('/', 1)[1]
         return {'Authorization': 'Bearer ' + self.ask('POST', '/v1/sign-ins', {'code': code})['token']}
 
-    def check(self, shipping: int, admitted: dict[str, str], refused: dict[str, str]) -> None:
+    def check(self, shipping: int, names: list[str], *refused: dict[str, str]) -> None:
         self.assertEqual(shipping, check_out(self.shop, 'reader').json()['shipping'])
-        self.assertEqual([200, 403], [self.shop.get('/v1/orders', headers=who).status for who in (admitted, refused)])
+        self.assertEqual(names, [one['name'] for one in self.ask('GET', '/v1/staff')['staff']])
+        self.assertEqual({403}, {self.shop.get('/v1/orders', headers=who).status for who in refused})
 
     def set_back(self, role: str) -> None:
         process = self.shop[role, 0]
@@ -39,7 +40,7 @@ class SettingsTest(unittest.TestCase):
         ctl(self.shop, 'restore', self.shop.folder / 'early.shop', process.data, f'--role={role}')
         self.shop.restart(role, 0)
 
-    def test_settings_and_staff_outlast_every_kind_of_restore(self) -> None:
+    def test_settings_outlast_every_kind_of_restore_and_sign_ins_only_that_of_the_orders(self) -> None:
         shop = self.shop
         self.save('deliveries.post.price=4.90')
         former = self.employ('former')
@@ -48,17 +49,20 @@ class SettingsTest(unittest.TestCase):
             follower.wait_for('up to date')
             self.save('deliveries.post.price=5.90')
             self.ask('DELETE', '/v1/staff/former')
-            present = self.employ('present')
+            first = present = self.employ('present')
             self.assertEqual(590, check_out(self.shop, 'reader').json()['shipping'])
             wait_until(lambda: re.search(r'sound +1 orders', ctl(shop, 'verify', follower.folder, status=None)))
 
         # The catalog takes the entries over. Then the orders lose them, and the catalog restates their result.
         for role in ('catalog', 'order', 'catalog'):
             self.set_back(role)
-            self.check(590, present, former)
+            if role == 'order':
+                self.assertEqual(200, shop.get('/v1/orders', headers=present).status)
+            self.check(590, ['owner', 'present'], former, *([present] if role == 'catalog' else []))
+            present = self.employ('present')
 
-        for backup, expected in ((follower.folder, (590, present, former)),
-                                 (shop.folder / 'early.shop', (490, former, present))):
+        for backup, expected in ((follower.folder, (590, ['owner', 'present'], former, first)),
+                                 (shop.folder / 'early.shop', (490, ['former', 'owner'], former, first))):
             destroy(shop)
             restore(shop, backup)
             shop.start()

@@ -128,6 +128,10 @@ class BareHosts(ShopTest):
         self.bare('restore', 'night.shop', '--hosts=new,other')
         config, = shop.folder.glob('bookstore/restore-*/other/bookstored.conf')
         self.assertIn('[tls]', config.read_text())
+        self.assertIn('new-shop-needs-permit = yes', config.read_text())
+        self.assertTrue((config.parent / 'ca-key.pem').exists())
+        self.bare('restore', 'night.shop', '--hosts=new,other', '--no-tls')
+        self.assertNotIn('[tls]', config.read_text())
 
     def test_three_hosts_get_their_files_from_a_stored_following_backup(self):
         """The shop of this backup ran on loopback, with TLS, an entrance and a password for mail."""

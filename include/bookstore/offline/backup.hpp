@@ -70,4 +70,15 @@ std::string description_of(const std::filesystem::path& backup);
 /// The id of the shop whose backup `file` is; 0: it has none, or cannot be read. Verifies nothing.
 std::uint64_t shop_id_of_backup(const std::filesystem::path& file);
 
+/// The place of a backup in the history of its shop.
+struct BackupOrigin {
+    std::uint64_t shop_id = 0;
+    /// The number of the last entry shop.restored, or 0. It comes from the clock, so it also orders two
+    /// restores of one backup, which the generation of a group does not.
+    std::uint64_t generation = 0;
+    std::uint64_t journal = 0; ///< the number of the last entry
+};
+/// Of a backup that has a journal. Verifies nothing. Throws as verify_backup().
+BackupOrigin origin_of_backup(const std::filesystem::path& file);
+
 } // namespace bookstore::offline

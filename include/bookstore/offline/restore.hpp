@@ -21,6 +21,7 @@ struct RestoreTarget {
     bool until_damage = false;       ///< of a following backup: takes the intact beginning of a damaged log
     std::uint64_t shop_id = 0; ///< of the other group, if that serves; a backup with another id is refused
     std::optional<base::WallTime> until{}; ///< of a following backup: leaves out what it has received later
+    std::string owner_code{};              ///< the hash of a link for the shop's owner; empty: none
 };
 
 struct Restored {
@@ -29,6 +30,9 @@ struct Restored {
     std::uint64_t version = 0;
     std::uint64_t digest = 0;
     std::uint64_t unrecorded = 0; ///< sales whose orders are still to be written
+    // Of the catalog
+    bool has_owner_link = false;
+    bool keeps_sign_ins = false; ///< the target's feature level cannot end them
     // Of a following backup
     std::filesystem::path set;
     base::WallTime last_change{};
@@ -36,10 +40,10 @@ struct Restored {
 };
 
 /// Verifies the backup `file`, and fills `directory` with the only member of a group, at the version of the
-/// backup and a higher generation. After a crash the directory holds the whole replica or nothing; after an
-/// error, nothing. Throws as verify_backup(), and std::runtime_error when a process uses the directory or it
-/// is not empty. Root gives the files to the owner of `directory`. Blocks; needs memory for the catalog's
-/// state; changes the umask of the process meanwhile.
+/// backup and a higher generation. A catalog ends all sign-ins of the staff. After a crash the directory
+/// holds the whole replica or nothing; after an error, nothing. Throws as verify_backup(), and
+/// std::runtime_error when a process uses the directory or it is not empty. Root gives the files to the owner
+/// of `directory`. Blocks; needs memory for the catalog's state; changes the umask of the process meanwhile.
 ///
 /// `file` may be the folder of a following backup, or one of its sets. The order group then gets the commands
 /// of the set that choose_backup() names. Throws DamagedLog (following.hpp).

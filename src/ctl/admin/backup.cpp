@@ -230,7 +230,7 @@ awaitable<int> end_following(Context& context) {
         if (answer && answer->status == 204) co_return 0;
         problem = replica.name() + ": " + (answer ? problem_text(*answer) : answer.error().message());
     }
-    throw CommandFailed(problem + "; this needs a leader, and release 0.3.0 on all hosts");
+    throw CommandFailed(problem + "; this needs a leader");
 }
 
 awaitable<int> backup(Context& context) {
@@ -277,6 +277,19 @@ std::string local_day(double unix_seconds) {
     return {text.data(), std::strftime(text.data(), text.size(), "%F", &parts)};
 }
 
+std::optional<base::WallTime> parse_time_with_zone(const std::string& text) {
+    std::tm parts{};
+    std::int64_t ms = 0;
+    const char* rest = ::strptime(text.c_str(), "%FT%T", &parts);
+    if (rest != nullptr && *rest == '.')
+        for (std::int64_t unit = 100; *++rest >= '0' && *rest <= '9'; unit /= 10)
+            ms += unit * (*rest - '0');
+    if (rest != nullptr) rest = ::strptime(rest, "%z", &parts);
+    if (rest == nullptr || *rest != '\0') return std::nullopt;
+    const std::int64_t offset = parts.tm_gmtoff; // timegm() resets it
+    return base::WallTime{(::timegm(&parts) - offset) * 1'000 + ms};
+}
+
 awaitable<bool> is_rehearsal(Context& context, const std::vector<ReplicaAddress>& replicas) {
     for (const ReplicaAddress& replica : replicas) {
         const auto answer = co_await send_to(context, replica.endpoint, "", http::Verb::get, "/metrics");
@@ -293,9 +306,7 @@ awaitable<bool> report_backup(Context& context, const std::vector<ReplicaAddress
     for (const ReplicaAddress& replica : replicas) {
         auto call = [&, to = &replica]() -> awaitable<void> {
             const auto answer = co_await send_to(context, to->endpoint, secret, http::Verb::post, target);
-            // A server without this route notes the time when its snapshot has been read.
-            if (answer && (answer->status == 204 || answer->status == 404))
-                (to->catalog() ? catalog_knows : order_knows) = true;
+            if (answer && answer->status == 204) (to->catalog() ? catalog_knows : order_knows) = true;
         };
         calls.start(std::move(call));
     }
@@ -307,7 +318,6 @@ awaitable<std::string> ask_description(Context& context, const ReplicaAddress& r
                                        const std::string& secret) {
     auto answer =
         co_await send_to(context, replica.endpoint, secret, http::Verb::get, "/v1/backup-description");
-    if (answer && answer->status == 404) co_return "";
     if (answer && answer->status == 200) co_return std::move(answer->body);
     throw ReplicaUnavailable(replica.name() + ": " +
                              (answer ? problem_text(*answer) : answer.error().message()));

@@ -29,7 +29,7 @@ boost::asio::awaitable<bool> report_backup(Context& context, const std::vector<R
 /// Whether the first replica that answers belongs to a copy that `restore --rehearsal` has made.
 boost::asio::awaitable<bool> is_rehearsal(Context& context, const std::vector<ReplicaAddress>& replicas);
 
-/// The shop's description, from an order server. Empty: its release has none. Throws ReplicaUnavailable.
+/// The shop's description, from an order server. Throws ReplicaUnavailable.
 boost::asio::awaitable<std::string> ask_description(Context& context, const ReplicaAddress& replica,
                                                     const std::string& secret);
 
@@ -37,6 +37,8 @@ boost::asio::awaitable<std::string> ask_description(Context& context, const Repl
 std::size_t kept_days(const Options& options);
 /// "2026-01-31", in the time zone of this host, which is that of its timer.
 std::string local_day(double unix_seconds);
+/// Reads "2026-01-31T13:00:00.5+01:00". The fraction is optional.
+std::optional<base::WallTime> parse_time_with_zone(const std::string& text);
 
 /// `backup --follow DIR`. Returns the exit status when it is interrupted.
 boost::asio::awaitable<int> following_backup(Context& context);
@@ -48,13 +50,19 @@ boost::asio::awaitable<int> daily_backup(Context& context);
 /// The value of --until. Throws UsageError.
 std::optional<base::WallTime> restored_until(const Options& options);
 
+/// Throws CommandFailed while a shop answers at `url`, unless the command makes a rehearsal. A shop that
+/// takes no orders passes if one of `own_frontends` runs: its other hosts may have been restored already.
+boost::asio::awaitable<void> require_url_silent(Context& context, std::string url,
+                                                std::vector<net::Endpoint> own_frontends);
+
 /// Prints the steps from the backup in the first argument to a shop on `hosts`, or takes them.
 /// `stored`: the OffsiteCopy::files() that came with the backup, or empty.
 boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts,
                                                    std::filesystem::path stored);
 
 /// Writes the configuration and the secrets of a shop on `host` alone to `folder`, unless it has them.
-void configure_from_backup(Context& context, const std::filesystem::path& backup, const std::string& host,
-                           const std::filesystem::path& folder, const std::filesystem::path& stored);
+boost::asio::awaitable<void> configure_from_backup(Context& context, std::filesystem::path backup,
+                                                   std::string host, std::filesystem::path folder,
+                                                   std::filesystem::path stored);
 
 } // namespace bookstore::ctl

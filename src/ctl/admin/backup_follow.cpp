@@ -238,12 +238,10 @@ awaitable<base::Duration> BackupFollower::renew() {
 awaitable<base::Duration> BackupFollower::report() {
     if (!is_complete()) co_return poll_pause;
     if (backup_pause_ >= backup_pause_max) co_return poll_pause; // new sets keep failing: let the alert fire
-    std::string target = "/v1/backup-followed"; // earlier releases refuse parameters, and have no description
-    if (!shop_.values.empty())
-        target += std::string("?ahead=") + (set_ahead().empty() ? "false" : "true") +
-                  "&cannot_mail=" + (cannot_mail_ ? "true" : "false");
-    if (visit_.effect == findings::Effect::closed && !shop_.one("about.feature-level").empty())
-        target += "&locked_out=true"; // 0.3.0 refuses it, and names no level
+    const std::string target = std::string("/v1/backup-followed?ahead=") +
+                               (set_ahead().empty() ? "false" : "true") +
+                               "&cannot_mail=" + (cannot_mail_ ? "true" : "false") +
+                               (visit_.effect == findings::Effect::closed ? "&locked_out=true" : "");
     const auto sources = order_servers(replicas_);
     co_await report_backup(*calls_, sources, secret_, target);
     co_return report_pause;
@@ -283,7 +281,6 @@ awaitable<base::Duration> BackupFollower::learn() {
                     if (way != &context_) calls_ = way;
                     replicas_ = list;
                     if (!log_ && !refused_lineage_) answered_at_ = context_.scheduler.now(); // follow() rests
-                    if (text.empty()) co_return learn_pause;
                     members_ = replicas_in(told);
                     if (log_ && is_complete() && told.values != shop_.values) { // not that of another shop
                         set_.describe(text);
@@ -421,7 +418,6 @@ awaitable<LogPage> BackupFollower::read_page(ReplicaAddress replica, std::string
         co_await send_to(*calls_, replica.endpoint, secret_, http::Verb::get, "/v1/backup-log" + query);
     const std::string name = replica.name() + ": ";
     if (!answer) throw CommandFailed(name + answer.error().message());
-    if (answer->status == 404) throw CommandFailed(name + "its release cannot be followed; upgrade it");
     if (answer->status != 200) throw CommandFailed(name + problem_text(*answer));
     auto page = replication::decode_log_page(answer->body);
     if (!page) throw CommandFailed(name + "its answer is not a page of commands");

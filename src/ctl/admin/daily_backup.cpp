@@ -129,6 +129,12 @@ bool needs_own_file(const DailyRun& run) {
                                [](const fs::path& file) { return file.extension() == ".shop"; });
 }
 
+/// Writes the day's next file.
+awaitable<void> take_numbered_backup(Context& context, const DailyRun& run) {
+    // The folder may be on the disk of a replica, which refuses writes below its reserve.
+    return take_backup(context, run.numbered(run.count_of_day() + 1), 2 * run.config.storage.reserve_bytes);
+}
+
 /// Returns false when the shop has the day's backup already. Throws the failure of the last attempt.
 awaitable<bool> take_unless_stored(Context& context, const DailyRun& run) {
     if (run.shop_id != 0 && run.is_of_other_shop(run.file(".shop")))
@@ -142,10 +148,7 @@ awaitable<bool> take_unless_stored(Context& context, const DailyRun& run) {
         const BackupOfDay known = co_await ask_about_backup(context, run);
         if (known == BackupOfDay::stored && !is_needed) co_return false;
         try {
-            // The folder may be on the disk of a replica, which refuses writes below its reserve.
-            const std::optional<std::uint64_t> spare_bytes = 2 * run.config.storage.reserve_bytes;
-            const std::string file = run.numbered(run.count_of_day() + 1);
-            co_await take_backup(context, file, spare_bytes);
+            co_await take_numbered_backup(context, run);
             co_return true;
         } catch (const std::runtime_error& failure) {
             if (attempt == daily_attempts || context.interruption.happened()) throw;
@@ -176,12 +179,25 @@ void remove_old_backups(Context& context, const DailyRun& run) {
     }
 }
 
+/// Another host of the shop may have stored a later backup meanwhile, so only a fresh one is refused for
+/// good.
+awaitable<void> store_newest_offsite(Context& context, const DailyRun& run) {
+    for (bool is_fresh = false;; is_fresh = true) {
+        try {
+            co_return co_await store_offsite(context, run.offsite, run.config,
+                                             run.numbered(run.count_of_day()), run.keep, run.wait);
+        } catch (const OutdatedBackup&) {
+            if (is_fresh) throw;
+        }
+        co_await take_numbered_backup(context, run);
+    }
+}
+
 /// Tells the replicas the result, which makes a failure a finding.
 awaitable<void> send_offsite(Context& context, const DailyRun& run) {
     std::exception_ptr failure;
     try {
-        co_await store_offsite(context, run.offsite, run.config, run.numbered(run.count_of_day()), run.keep,
-                               run.wait);
+        co_await store_newest_offsite(context, run);
     } catch (const std::runtime_error& cause) {
         failure = std::make_exception_ptr(
             CommandFailed("the backup is on this host, but " + std::string(cause.what())));

@@ -1,81 +1,31 @@
+// Stores a backup in the off-site repository, and fetches one.
 #include "ctl/admin/offsite.hpp"
 
-#include <charconv>
 #include <csignal>
-#include <fstream>
-#include <iomanip>
-#include <sstream>
 
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
-#include <boost/algorithm/string/replace.hpp>
+#include <boost/asio/ip/host_name.hpp>
 #include <boost/json/parse.hpp>
-#include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <bookstore/storage/file.hpp>
 
 #include "cluster/config_text.hpp"
 #include "ctl/admin/backup.hpp"
+#include "ctl/admin/offsite_restic.hpp"
+#include "ctl/admin/offsite_snapshots.hpp"
 #include "ctl/hosts/host_files.hpp"
-#include "ctl/hosts/setup_files.hpp"
 
 namespace bookstore::ctl {
 namespace {
 
 using boost::asio::awaitable;
 namespace fs = std::filesystem;
-using Variables = std::map<std::string, std::string>;
+using OffsiteSnapshots = std::vector<OffsiteSnapshot>;
 
-constexpr std::string_view snapshot_tag = "bookstored";
-
-Variables variables_in(const std::string& text) {
-    Variables found;
-    for (const std::string_view line : cluster::lines_of(text)) {
-        const std::size_t equals = line.find('=');
-        const std::string name(cluster::trimmed(line.substr(0, equals)));
-        if (equals == std::string_view::npos || name.starts_with('#')) continue;
-        std::string value(cluster::trimmed(line.substr(equals + 1)));
-        if (value.starts_with('"') || value.starts_with('\'')) {
-            const char quote = value.front();
-            std::istringstream stream(value);
-            stream >> std::quoted(value, quote, quote == '"' ? '\\' : '\0');
-        }
-        found[name] = value;
-    }
-    return found;
-}
-
-Variables own_environment() {
-    Variables found;
-    for (char** entry = environ; *entry != nullptr; ++entry)
-        if (const std::string_view line = *entry; line.find('=') != std::string_view::npos)
-            found.emplace(line.substr(0, line.find('=')), line.substr(line.find('=') + 1));
-    return found;
-}
-
-bool names_password(const Variables::value_type& variable) {
-    return variable.first.starts_with("RESTIC_PASSWORD");
-}
-
-/// On a terminal, asks for the keys of S3 and the password, unless `variables` has them.
-void ask_for_credentials(Context& context, const std::string& repository, Variables& variables,
-                         const std::string& password_question) {
-    const auto ask = [&](const std::string& name, const std::string& question, bool hidden) {
-        if (variables.contains(name) || ::isatty(STDIN_FILENO) == 0) return;
-        context.err << question << ": " << std::flush;
-        const auto answer = read_typed_line(hidden);
-        if (!answer) throw UsageError("--offsite: no answer; nothing was changed");
-        if (!answer->empty()) variables[name] = *answer;
-    };
-    if (repository.starts_with("s3:")) {
-        ask("AWS_ACCESS_KEY_ID", "Id of the access key", false);
-        ask("AWS_SECRET_ACCESS_KEY", "Secret of the access key", true);
-    }
-    if (std::ranges::none_of(variables, names_password)) ask("RESTIC_PASSWORD", password_question, true);
-}
+/// In each snapshot, beside the backup.
+const std::string stored_files = "bookstored-files";
 
 /// The process's environment, completed by the backup_env in `folder` if that is for this repository.
 Variables variables_for(const std::string& repository, const fs::path& folder) {
@@ -85,183 +35,111 @@ Variables variables_for(const std::string& repository, const fs::path& folder) {
     return variables;
 }
 
-/// restic 0.14 has one exit status for all failures, so its words tell them apart.
-std::string remedy_for(const std::string& said) {
-    constexpr std::pair<const char*, const char*> remedies[] = {
-        {"wrong password", "the password is not that of the repository"},
-        {"already locked",
-         "another machine has locked it; a lock that was left behind ends after 30 minutes"},
-        {"signature", "the server refuses the access key"},
-        {"access key", "the server refuses the access key"},
-        {"access denied", "the server refuses the access key"},
-        {"read-only file system", "the daily backup can write only below /mnt and /media"},
-        {"verification failed", "it is damaged; keep it, and begin another with setup --offsite"},
-        {"dial tcp", "its server does not answer"},
-    };
-    for (const auto& [words, remedy] : remedies)
-        if (boost::icontains(said, words)) return remedy;
-    return "restic has failed";
+/// Reading takes no lock, because a lost host may have left one, and the key may only read.
+awaitable<OffsiteSnapshots> list_snapshots(Restic& restic) {
+    const bool has_listed = co_await restic.attempt_words("snapshots --no-lock --json --tag", snapshot_tag);
+    if (!has_listed) restic.fail("read");
+    co_return parse_snapshots(restic.output());
 }
 
-/// The default leaves time for a mail before the unit's limit.
-base::Duration time_for_restic(Variables& variables) {
-    const std::string& text = variables.try_emplace("OFFSITE_SECONDS", "36000").first->second;
-    int seconds = 0;
-    const auto read = std::from_chars(text.data(), text.data() + text.size(), seconds);
-    if (seconds < 1 || read.ptr != text.data() + text.size())
-        throw CommandFailed("OFFSITE_SECONDS: allowed is a whole number from 1");
-    return base::seconds(seconds);
-}
-
-class Restic {
-public:
-    Restic(Context& context, const std::string& repository, Variables variables)
-        : context_(context), deadline_(context.scheduler.now() + time_for_restic(variables)) {
-        if (std::ranges::none_of(variables, names_password))
-            throw CommandFailed(
-                "the off-site repository needs a password; name its file in RESTIC_PASSWORD_FILE");
-        variables.erase("RESTIC_REPOSITORY_FILE");
-        variables["RESTIC_REPOSITORY"] = repository;
-        for (const auto& [name, value] : variables)
-            environment_.push_back(std::string(name).append("=").append(value));
-        // As in rest:https://user:password@host/
-        const std::size_t user = repository.find("://"), at = repository.rfind('@');
-        if (user < at && at != std::string::npos) login_ = repository.substr(user + 3, at - user - 2);
-    }
-
-    /// Returns whether restic has succeeded.
-    awaitable<bool> attempt(std::vector<std::string> words) {
-        const pid_t child = start(std::move(words));
-        int status = 0;
-        std::optional<base::TimePoint> kill_at;
-        while (::waitpid(child, &status, WNOHANG) == 0) {
-            const base::TimePoint now = context_.scheduler.now();
-            if (!kill_at && (context_.interruption.happened() || now >= deadline_)) {
-                ::kill(child, SIGINT); // restic then removes its lock
-                kill_at = now + base::seconds(10);
-            }
-            if (kill_at && now >= *kill_at) ::kill(child, SIGKILL);
-            co_await context_.pause(base::milliseconds(20));
-        }
-        if (kill_at)
-            throw CommandFailed(context_.interruption.happened()
-                                    ? "interrupted"
-                                    : "restic was stopped, because it took longer than OFFSITE_SECONDS");
-        co_return status == 0;
-    }
-
-    /// `words`: separated by blanks.
-    awaitable<bool> attempt_words(const std::string& words, const std::string& last = "") {
-        std::istringstream stream(words);
-        std::vector<std::string> all{std::istream_iterator<std::string>(stream), {}};
-        if (!last.empty()) all.push_back(last);
-        return attempt(std::move(all));
-    }
-
-    std::string output() const { return contents_of_file(scratch_.path() / "output"); }
-    bool complains_of(std::string_view words) const { return boost::contains(complaint(), words); }
-
-    /// restic asks its question after any failure to read the repository's `config`, and `init` would then
-    /// replace that file. S3 also says of a wrong access key that it "does not exist".
-    bool finds_no_repository() const {
-        constexpr std::array signs{"no such file",
-                                   "file does not exist",
-                                   "specified key does not exist",
-                                   "bucket does not exist",
-                                   "<config/> does not exist",
-                                   "Object Not Found",
-                                   "Container Not Found",
-                                   " 404:",
-                                   "404 The specified"};
-        return complains_of("Is there a repository") &&
-               std::ranges::any_of(signs, [this](const char* sign) { return complains_of(sign); });
-    }
-
-    [[noreturn]] void fail(const std::string& doing) const {
-        throw CommandFailed("cannot " + doing + " the off-site repository: " + remedy_for(complaint()) +
-                            ". restic says:\n" + complaint());
-    }
-
-private:
-    /// The last lines of the standard error, without Go's stack trace.
-    std::string complaint() const {
-        constexpr std::size_t lines_max = 6;
-        const std::string said = contents_of_file(scratch_.path() / "errors");
-        std::vector<std::string> lines;
-        for (const std::string_view line : cluster::lines_of(said))
-            if (!line.starts_with('\t') && boost::contains(line, " ") && std::ranges::count(lines, line) == 0)
-                lines.emplace_back(line);
-        std::string text;
-        for (const std::string& line : std::span(lines).last(std::min(lines.size(), lines_max)))
-            text.append(text.empty() ? "    " : "\n    ").append(line);
-        return login_.empty() ? text : boost::replace_all_copy(text, login_, "");
-    }
-
-    pid_t start(std::vector<std::string> words) {
-        words.insert(words.begin(), {"restic", "--no-cache", "--quiet"});
-        const auto pointers = [](std::vector<std::string>& texts) {
-            std::vector<char*> all(texts.size() + 1);
-            std::ranges::transform(texts, all.begin(), [](std::string& text) { return text.data(); });
-            return all;
-        };
-        const bool only_reads = std::ranges::count(words, "dump") > 0;
-        const fs::path output = only_reads ? fs::path("/dev/null") : scratch_.path() / "output";
-        const fs::path errors = scratch_.path() / "errors";
-        posix_spawn_file_actions_t actions{};
-        posix_spawn_file_actions_init(&actions);
-        posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-        posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, output.c_str(),
-                                         O_WRONLY | O_CREAT | O_TRUNC, 0600);
-        posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, errors.c_str(),
-                                         O_WRONLY | O_CREAT | O_TRUNC, 0600);
-        pid_t child = 0;
-        const int error = posix_spawnp(&child, "restic", &actions, nullptr, pointers(words).data(),
-                                       pointers(environment_).data());
-        posix_spawn_file_actions_destroy(&actions);
-        if (error != 0) throw CommandFailed("off-site backups need restic: apt-get install restic");
-        return child;
-    }
-
-    Context& context_;
-    base::TimePoint deadline_;
-    offline::ScratchFolder scratch_;
-    std::vector<std::string> environment_;
-    std::string login_;
-};
-
-/// A complaint for each snapshot in restic's `listing` that a wrong clock has made the newest for good.
-std::vector<std::string> future_snapshots(Context& context, const std::string& listing) {
+/// A complaint for each snapshot that would never expire, and so keeps erased customers.
+std::vector<std::string> future_snapshots(Context& context, const OffsiteSnapshots& snapshots) {
     constexpr double day_seconds = 86400; // hosts may be in other time zones
     const std::string tomorrow = local_day(base::unix_seconds(context.scheduler.wall_now()) + day_seconds);
     std::vector<std::string> faults;
-    const boost::json::value snapshots = boost::json::parse(listing);
-    if (!snapshots.is_array()) return faults;
-    for (const boost::json::value& snapshot : snapshots.as_array())
-        if (const std::string day(snapshot.at("time").as_string().subview(0, 10)); day > tomorrow)
-            faults.push_back("a restore takes the off-site snapshot of " + day +
+    for (const OffsiteSnapshot& snapshot : snapshots)
+        if (snapshot.day > tomorrow)
+            faults.push_back("the off-site repository has a snapshot of " + snapshot.day +
                              ", which is in the future. If this host's clock is right, run restic forget " +
-                             std::string(snapshot.at("short_id").as_string().subview()));
+                             snapshot.short_id());
     return faults;
 }
 
-/// A shop that has lost its data and opened empty must not displace the real one. Returns future_snapshots().
-awaitable<std::vector<std::string>> open_or_create(Context& context, Restic& restic, std::string shop_tag) {
-    const bool is_open =
-        co_await restic.attempt_words("snapshots --no-lock --json --tag", std::string(snapshot_tag));
-    if (!is_open) {
-        if (!restic.finds_no_repository()) restic.fail("open");
-        const bool is_created = co_await restic.attempt_words("init");
-        if (!is_created) restic.fail("open or create");
-        context.warn("the off-site address had no repository, so a new one was created");
-        co_return std::vector<std::string>();
+// Locks
+
+enum class ResticLocks : std::uint8_t { none, abandoned, shared, exclusive }; ///< the strongest counts
+
+awaitable<std::vector<std::string>> list_locks(Restic& restic) {
+    const bool has_listed = co_await restic.attempt_words("list locks --no-lock");
+    if (!has_listed) restic.fail("read");
+    std::vector<std::string> ids;
+    for (const std::string_view line : cluster::lines_of(restic.output()))
+        if (!line.empty()) ids.emplace_back(line);
+    co_return ids;
+}
+
+/// `restic unlock` takes the process of another user on this host for ended, so it must not decide.
+ResticLocks judge_lock(const boost::json::value& lock, base::WallTime now) {
+    constexpr double age_seconds_max = 30 * 60; // restic renews its lock every five minutes
+    const auto at = parse_time_with_zone(std::string(lock.at("time").as_string().subview())).value_or(now);
+    const bool has_ended = lock.at("hostname").as_string().subview() == boost::asio::ip::host_name() &&
+                           ::kill(lock.at("pid").to_number<pid_t>(), 0) != 0 && errno == ESRCH;
+    if (has_ended || base::unix_seconds(now) - base::unix_seconds(at) > age_seconds_max)
+        return ResticLocks::abandoned;
+    return lock.at("exclusive").as_bool() ? ResticLocks::exclusive : ResticLocks::shared;
+}
+
+awaitable<ResticLocks> read_locks(Context& context, Restic& restic) {
+    constexpr std::size_t locks_max = 10; // a key that may not delete leaves one each night
+    const auto ids = co_await list_locks(restic);
+    if (ids.size() > locks_max) co_return ResticLocks::shared;
+    ResticLocks strongest = ResticLocks::none;
+    for (const std::string& id : ids) {
+        const bool is_read = co_await restic.attempt_words("cat lock --no-lock", id); // not if it was renewed
+        strongest = std::max(
+            strongest, is_read ? judge_lock(boost::json::parse(restic.output()), context.scheduler.wall_now())
+                               : ResticLocks::shared);
     }
-    const boost::json::value snapshots = boost::json::parse(restic.output());
-    if (!snapshots.is_array()) co_return std::vector<std::string>();
-    for (const boost::json::value& snapshot : snapshots.as_array())
-        if (std::ranges::count(snapshot.at("tags").as_array(), boost::json::value(shop_tag)) == 0)
+    if (strongest != ResticLocks::abandoned) co_return strongest;
+    const auto ids_now = co_await list_locks(restic); // another restic may have begun meanwhile
+    co_return std::ranges::is_permutation(ids, ids_now) ? strongest : ResticLocks::shared;
+}
+
+/// Runs `backup`, which another restic may keep waiting until `deadline`.
+awaitable<void> store_when_free(Context& context, Restic& restic, std::vector<std::string> backup,
+                                base::TimePoint deadline) {
+    constexpr base::Duration pause = base::seconds(5);
+    for (std::string failure;;) {
+        const ResticLocks locks = co_await read_locks(context, restic);
+        if (locks == ResticLocks::exclusive) {
+            if (context.scheduler.now() >= deadline)
+                throw CommandFailed("another restic has locked the off-site repository for longer than "
+                                    "--wait; a lock that was left behind ends after 30 minutes");
+            failure.clear();
+            co_await pause_between_polls(context, std::min(pause, deadline - context.scheduler.now()));
+            continue;
+        }
+        if (!failure.empty()) throw CommandFailed(failure);
+        if (locks == ResticLocks::abandoned) {
+            context.warn("the off-site repository has a lock whose process has ended; removing it");
+            co_await restic.attempt_words("unlock");
+        }
+        const bool is_stored = co_await restic.attempt(backup);
+        if (is_stored) co_return;
+        failure = restic.failure("write to");
+    }
+}
+
+// Storing
+
+/// A shop that has opened empty, a former host and a host that has gone back in time must not displace the
+/// backups of the real shop.
+void require_own_repository(const OffsiteSnapshots& snapshots, const offline::BackupOrigin& own) {
+    for (const OffsiteSnapshot& snapshot : snapshots)
+        if (snapshot.origin.shop_id != own.shop_id)
             throw CommandFailed("the off-site repository has the backups of another shop. If this shop has "
                                 "lost its data, restore them; otherwise choose another repository");
-    co_return future_snapshots(context, restic.output());
+    if (snapshots.empty()) return;
+    const OffsiteSnapshot& newest = snapshots.front();
+    const std::string refusal = "the off-site repository refuses it: its snapshot " + newest.name();
+    const std::string otherwise = "; otherwise choose another repository with bookstorectl setup --offsite";
+    if (newest.origin.generation > own.generation)
+        throw OutdatedBackup(
+            refusal + " is of a newer generation, because the shop was restored elsewhere. " +
+            "If that shop lives, this is a former host: shut it down, and erase its disk" + otherwise);
+    if (newest.origin.generation == own.generation && newest.origin.journal > own.journal)
+        throw OutdatedBackup(refusal + " has newer changes than this shop. If this host has gone back in " +
+                             "time, restore that snapshot" + otherwise);
 }
 
 /// Copies the files, because restic would store a symbolic link without its target. Returns a complaint for
@@ -289,7 +167,7 @@ bool shows_credentials_to_all(const fs::path& folder) {
     const auto is_credential = [](const Variables::value_type& variable) {
         const std::string &name = variable.first, &value = variable.second;
         if (name == "OFFSITE") return boost::contains(value, "://") && boost::contains(value, "@");
-        return !name.ends_with("_FILE") && !name.ends_with("_COMMAND") &&
+        return name != "OFFSITE_SSH_KEY" && !name.ends_with("_FILE") && !name.ends_with("_COMMAND") &&
                (boost::contains(name, "PASS") || boost::contains(name, "KEY") ||
                 boost::contains(name, "SECRET") || boost::contains(name, "TOKEN"));
     };
@@ -297,80 +175,102 @@ bool shows_credentials_to_all(const fs::path& folder) {
            (fs::status(folder / backup_env).permissions() & fs::perms::others_read) != fs::perms::none;
 }
 
-void write_secret(const fs::path& file, const std::string& text) {
-    const fs::path staged = file.string() + ".new";
-    write_file(staged, text, fs::perms(0640));
-    storage::File(staged, storage::File::Mode::update).sync();
-    storage::rename_durably(staged, file);
+/// Stores the files and the backup, and reads them back. restic skips the pieces that its index names, also
+/// if the repository has lost them. After a new index, the second attempt stores those again.
+awaitable<void> store_and_read_back(Context& context, Restic& restic, std::vector<std::string> backup,
+                                    fs::path files, base::Duration wait) {
+    const base::TimePoint deadline = context.scheduler.now() + wait;
+    for (bool is_repaired = false;; is_repaired = true) {
+        co_await store_when_free(context, restic, backup, deadline);
+        // Only this command's snapshots have the path of `files`.
+        const bool is_whole = co_await restic.attempt_words("dump --no-lock latest / --path", files);
+        if (is_whole) co_return;
+        const std::string failure = restic.failure("read the new backup from");
+        if (is_repaired) throw CommandFailed(failure);
+        context.warn("the new off-site snapshot cannot be read; repairing the repository");
+        const auto locks = co_await list_locks(restic); // see forget_old_snapshots()
+        bool has_index = false;
+        if (locks.empty()) has_index = co_await restic.attempt_words("rebuild-index");
+        if (!has_index)
+            throw CommandFailed(failure + "\nRun restic rebuild-index with a key that may delete, while no " +
+                                "other restic runs.");
+    }
 }
 
-/// Keeps a former password, because it may be the only key of another repository.
-void save_password(Context& context, const fs::path& file, Variables& variables) {
-    std::string password = variables["RESTIC_PASSWORD"];
-    if (const std::string& given = variables["RESTIC_PASSWORD_FILE"]; !given.empty())
-        password = contents_of_file(given);
-    if (password.empty() && fs::exists(file)) return;
-    if (password.empty()) password = single_host_files().at("secret");
-    if (!password.ends_with('\n')) password += '\n';
-    if (fs::exists(file) && contents_of_file(file) != password)
-        fs::rename(file, file.string() + ".before-" + base::to_iso8601(context.scheduler.wall_now()));
-    write_secret(file, password);
+/// Returns why old snapshots stay; empty: none does. That is no failure of the backup.
+awaitable<std::string> forget_old_snapshots(Context& context, Restic& restic, std::size_t keep) {
+    const std::string hint = "If the key may not delete, run restic forget --prune now and then with another "
+                             "one; see docs/operate/backup.md#a-key-that-may-only-append";
+    // A key that cannot remove its own lock must not take an exclusive one, which would stop all backups.
+    const auto locks = co_await list_locks(restic);
+    if (!locks.empty()) co_return "another restic uses it, or a lock could not be removed. " + hint;
+    auto snapshots = co_await list_snapshots(restic);
+    const base::WallTime now = context.scheduler.wall_now();
+    std::vector<std::string> forget = expired_snapshots(snapshots, keep, now);
+    if (forget.empty()) co_return "";
+    forget.insert(forget.begin(), "forget");
+    co_await restic.attempt(forget); // some releases succeed although the snapshots stay
+    snapshots = co_await list_snapshots(restic);
+    if (!expired_snapshots(snapshots, keep, now).empty()) co_return "they could not be removed. " + hint;
+    const bool is_pruned = co_await restic.attempt_words("prune");
+    co_return is_pruned ? "" : "restic prune has failed, and says " + restic.complaint();
 }
 
-/// Returns `text` with the password of `given`, which it saves in `file`. Without one, a former one stays.
-std::string with_password(Context& context, std::string text, const fs::path& file, Variables given) {
-    Variables saved = variables_in(text);
-    if (saved["RESTIC_PASSWORD_FILE"].empty() || saved["RESTIC_PASSWORD_FILE"] == file.string())
-        saved.erase("RESTIC_PASSWORD_FILE");
-    if (std::ranges::none_of(given, names_password) && std::ranges::any_of(saved, names_password))
-        return text;
-    if (saved.contains("RESTIC_PASSWORD"))
-        text = with_env_value(text, "FORMER_RESTIC_PASSWORD", saved["RESTIC_PASSWORD"]);
-    text = with_env_value(with_env_value(text, "RESTIC_PASSWORD", ""), "RESTIC_PASSWORD_COMMAND", "");
-    save_password(context, file, given);
-    return with_env_value(text, "RESTIC_PASSWORD_FILE", file);
+// Fetching
+
+/// The newest of those that --snapshot names.
+OffsiteSnapshot choose_snapshot(Context& context, const OffsiteSnapshots& snapshots) {
+    constexpr std::size_t named_max = 30;
+    if (snapshots.empty()) throw CommandFailed("the off-site repository has no backup of a shop");
+    for (const std::string& fault : future_snapshots(context, snapshots))
+        context.warn(fault);
+    const auto wanted = context.options.setting("snapshot");
+    if (!wanted) {
+        const OffsiteSnapshot& last = *std::ranges::max_element(snapshots, {}, &OffsiteSnapshot::at);
+        if (last.id != snapshots.front().id)
+            context.warn("passing over the later snapshot " + last.name() +
+                         ", which is of a former host, or has older data; --snapshot takes it all the same");
+        return snapshots.front();
+    }
+    std::vector<std::string> names;
+    for (const OffsiteSnapshot& one : snapshots) {
+        if (one.day == *wanted || one.short_id() == *wanted || one.id == *wanted) return one;
+        if (names.size() < named_max) names.push_back(one.name());
+    }
+    throw CommandFailed("--snapshot=" + *wanted + ": the repository has no such id or day. Its newest are " +
+                        boost::join(names, ", "));
 }
 
-/// Throws unless the settings in `folder` open their repository, or find that it is missing.
-awaitable<void> try_saved_settings(Context& context, fs::path folder) {
-    Variables variables = variables_in(backup_env_in(folder)), own = own_environment();
-    std::erase_if(own, names_password);
-    variables.merge(own);
-    const std::string repository = variables["OFFSITE"];
-    Restic restic(context, repository, std::move(variables));
-    const bool is_open = co_await restic.attempt_words("snapshots --no-lock");
-    if (!is_open && !restic.finds_no_repository()) restic.fail("open");
+/// Names the newest other snapshot that is whole. It is only offered, because it may lack orders.
+awaitable<std::string> offer_whole_snapshot(Restic& restic, OffsiteSnapshots snapshots, std::string damaged) {
+    constexpr std::size_t tried_max = 10;
+    std::erase_if(snapshots, [&](const OffsiteSnapshot& one) { return one.id == damaged; });
+    snapshots.resize(std::min(snapshots.size(), tried_max));
+    for (const OffsiteSnapshot& one : snapshots) {
+        const bool is_whole = co_await restic.attempt_words("dump --no-lock " + one.id + " /");
+        if (is_whole)
+            co_return "The newest whole snapshot is " + one.name() + "; add --snapshot=" + one.short_id() +
+                ".";
+    }
+    co_return "None of the " + std::to_string(snapshots.size()) + " next snapshots is whole.";
 }
 
-awaitable<void> take_first_offsite_backup(Context& context) {
-    HostPlan plan;
-    plan.steps.push_back({this_machine, "takes the first off-site backup",
-                          "since=$(date +%s); systemctl start bookstored-backup 2>/dev/null; status=$?; "
-                          "journalctl --sync; journalctl -qo cat --since=@$since "
-                          "_SYSTEMD_UNIT=bookstored-backup.service; exit $status"});
-    co_await run_plan(context, plan);
+/// Moves the backup and the files out of the folders that they had on their host.
+void unpack_snapshot(const fs::path& target, OffsiteCopy& copy) {
+    fs::path files, backup;
+    for (auto entry = fs::recursive_directory_iterator(target); entry != end(entry); ++entry) {
+        if (entry->is_regular_file()) backup = entry->path();
+        if (entry->path().filename() != stored_files) continue;
+        files = entry->path();
+        entry.disable_recursion_pending();
+    }
+    if (backup.empty()) throw CommandFailed("the snapshot of the off-site repository is incomplete");
+    if (!files.empty()) fs::rename(files, copy.files());
+    copy.backup = copy.folder.path() / backup.filename();
+    fs::rename(backup, copy.backup);
 }
 
 } // namespace
-
-std::string env_value(const std::string& text, const std::string& name) {
-    return variables_in(text)[name];
-}
-
-std::string with_env_value(const std::string& text, const std::string& name, const std::string& value) {
-    if (value.find_first_of("\r\n") != std::string::npos) throw UsageError(name + ": allowed is one line");
-    std::ostringstream result;
-    for (const std::string_view line : cluster::lines_of(text))
-        if (!line.empty() && cluster::trimmed(line.substr(0, line.find('='))) != name) result << line << '\n';
-    if (!value.empty()) result << name << '=' << std::quoted(value) << '\n';
-    return result.str();
-}
-
-std::string backup_env_in(const fs::path& folder) {
-    std::string text;
-    std::getline(std::ifstream(folder / backup_env), text, '\0');
-    return text;
-}
 
 fs::path stored_name(const fs::path& file) {
     return ("/" / file).lexically_normal().relative_path();
@@ -379,42 +279,31 @@ fs::path stored_name(const fs::path& file) {
 awaitable<void> store_offsite(Context& context, std::string repository, const cluster::Config& config,
                               fs::path backup, std::size_t keep, base::Duration wait) {
     Restic restic(context, repository, variables_for(repository, config.file.parent_path()));
-    const std::string shop_tag = "shop-" + std::to_string(offline::shop_id_of_backup(backup));
-    const std::string tags = "--tag=" + std::string(snapshot_tag) + "," + shop_tag;
-    std::vector<std::string> faults = co_await open_or_create(context, restic, shop_tag);
+    const bool exists = co_await restic.open();
+    if (!exists) {
+        const bool is_created = co_await restic.attempt_words("init");
+        if (!is_created) restic.fail("open or create");
+        context.warn("the off-site address had no repository, so a new one was created");
+    }
+    OffsiteSnapshots snapshots;
+    if (exists) snapshots = co_await list_snapshots(restic);
+    const offline::BackupOrigin origin = offline::origin_of_backup(backup);
+    require_own_repository(snapshots, origin);
+    std::vector<std::string> faults = future_snapshots(context, snapshots);
     const offline::ScratchFolder scratch;
-    std::ranges::copy(gather_files(config, scratch.path() / "bookstored-files"), std::back_inserter(faults));
+    const fs::path files = scratch.path() / stored_files;
+    std::ranges::copy(gather_files(config, files), std::back_inserter(faults));
     if (const fs::path folder = config.file.parent_path(); shows_credentials_to_all(folder))
         faults.push_back("every user can read the credentials; run chmod o-r " +
                          (folder / backup_env).string());
-    const std::vector<std::string> store{"backup", tags, scratch.path() / "bookstored-files",
+    const std::vector<std::string> store{"backup", "--force", "--tag=" + tags_of(origin), files,
                                          fs::canonical(backup)};
-    const base::TimePoint deadline = context.scheduler.now() + wait;
-    for (;;) {
-        const bool has_listed = co_await restic.attempt_words("list locks --no-lock");
-        if (has_listed && !restic.output().empty()) {
-            context.warn("the off-site repository has a lock; removing it if its process has ended");
-            co_await restic.attempt_words("unlock");
-        }
-        const bool is_stored = co_await restic.attempt(store);
-        if (is_stored) break;
-        if (!restic.complains_of("already locked") || context.scheduler.now() >= deadline)
-            restic.fail("write to");
-        co_await pause_between_polls(context, std::min<base::Duration>(wait, base::seconds(30)));
-    }
-    // restic trusts the pieces that the repository has already. Only this snapshot has the scratch path.
-    const std::vector<std::string> read{"dump",   "--no-lock", "--path", scratch.path() / "bookstored-files",
-                                        "latest", "/"};
-    const bool is_sound = co_await restic.attempt(read);
-    if (!is_sound) restic.fail("read the new backup from");
+    co_await store_and_read_back(context, restic, store, files, wait);
     (context.json() ? context.err : context.out) << backup.string() << ": stored off-site\n" << std::flush;
     // Before old snapshots are removed, which may be the last complete ones.
     if (!faults.empty()) throw CommandFailed(boost::join(faults, "; "));
-    const std::string policy = "forget --prune --group-by=tags --keep-within=20h --keep-daily=";
-    const bool is_pruned = co_await restic.attempt_words(policy + std::to_string(keep), tags);
-    if (is_pruned) co_return;
-    if (!restic.complains_of("already locked")) restic.fail("remove old backups from");
-    context.warn("another restic uses the off-site repository, so its old backups stay for now");
+    const std::string reason = co_await forget_old_snapshots(context, restic, keep);
+    if (!reason.empty()) context.warn("the old backups in the off-site repository stay for now: " + reason);
 }
 
 awaitable<void> fetch_offsite(Context& context, OffsiteCopy& copy) {
@@ -422,77 +311,38 @@ awaitable<void> fetch_offsite(Context& context, OffsiteCopy& copy) {
     Variables variables = variables_for(repository, context.options.config.parent_path());
     ask_for_credentials(context, repository, variables, "Password of the repository");
     Restic restic(context, repository, std::move(variables));
-    // Without a lock, because a lost host may have left one, and the key may only read.
-    const bool is_open =
-        co_await restic.attempt_words("snapshots --no-lock --json --tag", std::string(snapshot_tag));
-    if (!is_open) restic.fail("read");
-    for (const std::string& fault : future_snapshots(context, restic.output()))
-        context.warn(fault);
+    const bool exists = co_await restic.open();
+    if (!exists)
+        throw CommandFailed("the off-site address has no repository. restic says:\n" + restic.complaint());
+    const OffsiteSnapshots snapshots = co_await list_snapshots(restic);
+    const OffsiteSnapshot chosen = choose_snapshot(context, snapshots);
+    copy.snapshot = chosen.name();
     const fs::path target = copy.folder.path() / "snapshot";
-    const std::string words = "restore latest --no-lock --tag=" + std::string(snapshot_tag) + " --target";
-    const bool is_fetched = co_await restic.attempt_words(words, target);
-    if (!is_fetched) restic.fail("read");
-    fs::path files;
-    for (auto entry = fs::recursive_directory_iterator(target); entry != end(entry); ++entry) {
-        if (entry->is_regular_file()) copy.backup = entry->path();
-        if (entry->path().filename() != "bookstored-files") continue;
-        files = entry->path();
-        entry.disable_recursion_pending();
-    }
-    if (files.empty() || copy.backup.empty())
-        throw CommandFailed("the newest snapshot of the off-site repository is incomplete");
-    fs::rename(files, copy.files());
-    const fs::path found = std::exchange(copy.backup, copy.folder.path() / copy.backup.filename());
-    fs::rename(found, copy.backup);
-}
+    const bool is_fetched =
+        co_await restic.attempt_words("restore --no-lock " + chosen.id + " --target", target);
+    if (is_fetched) co_return unpack_snapshot(target, copy);
 
-awaitable<void> set_up_offsite(Context& context, fs::path folder, bool starts) {
-    const std::string repository = context.options.setting("offsite").value_or("");
-    const fs::path password = folder / "offsite-password";
-    if (!fs::exists(folder / "bookstored.conf")) throw CommandFailed("first open a shop: bookstorectl setup");
-    std::string text = backup_env_in(folder);
-    if (repository == "none") {
-        write_secret(folder / backup_env, with_env_value(text, "OFFSITE", ""));
-        const auto replicas = co_await find_replicas(context);
-        const bool is_known = co_await report_backup(context, replicas, read_cluster_secret(context.options),
-                                                     "/v1/backup-reports/offsite-ended");
-        if (!is_known) throw CommandFailed("the shop could not be told; repeat this when it runs");
-        co_return;
+    const std::string failure = restic.failure("read the snapshot " + chosen.name() + " from");
+    const std::string complaint = restic.complaint();
+    fs::remove_all(target);
+    const bool is_whole = co_await restic.attempt_words("dump --no-lock " + chosen.id + " /");
+    if (const fs::path folder = copy.folder.path().parent_path(); is_whole)
+        throw CommandFailed(
+            "the off-site backup is whole, but could not be fetched into the temporary folder " +
+            folder.string() + ", which has " +
+            std::to_string(storage::disk_space_at(folder).free_bytes >> 20) +
+            " MiB free. Make room, or name another folder in TMPDIR. restic says:\n" + complaint);
+    const bool has_data = co_await restic.attempt_words(
+        "restore --no-lock " + chosen.id + " --exclude=" + stored_files + " --target", target);
+    if (has_data && context.options.command == "restore" && context.options.has("snapshot")) {
+        context.warn("the snapshot has lost its secret files; run bookstorectl setup --offsite again");
+        co_return unpack_snapshot(target, copy);
     }
-    if (repository.find(':') == std::string::npos && !repository.starts_with('/'))
-        throw UsageError("--offsite: allowed is none, a folder such as /mnt/backups, or an address of restic "
-                         "such as s3:https://s3.example/bucket");
-    Variables variables = own_environment();
-    if (variables.contains("RESTIC_PASSWORD_COMMAND"))
-        throw UsageError(
-            "RESTIC_PASSWORD_COMMAND: allowed with setup is RESTIC_PASSWORD_FILE or RESTIC_PASSWORD");
-    const std::string former = text, former_password = fs::exists(password) ? contents_of_file(password) : "";
-    const bool has_password = fs::exists(password) || std::ranges::any_of(variables_in(text), names_password);
-    ask_for_credentials(context, repository, variables,
-                        has_password ? "Password of the repository [unchanged]"
-                                     : "Password of the repository [a new one]");
-    for (const auto& variable : variables)
-        for (const char* start : {"RESTIC_", "AWS_", "B2_", "AZURE_", "GOOGLE_", "OS_", "ST_", "RCLONE_"})
-            if (variable.first.starts_with(start) && !names_password(variable))
-                text = with_env_value(text, variable.first, variable.second);
-    text = with_password(context, with_env_value(text, "OFFSITE", repository), password, variables);
-    write_secret(folder / backup_env, text);
-    const std::string named = env_value(text, "RESTIC_PASSWORD_FILE");
-    context.err
-        << "Keep the password in " << (named.empty() ? (folder / backup_env).string() : named)
-        << " away from this host, together with the\n"
-        << "repository's address and credentials. Without the password, nobody can restore the shop.\n";
-    const bool replaces = !env_value(former, "OFFSITE").empty();
-    try {
-        if (replaces) co_await try_saved_settings(context, folder);
-        if (starts) co_await take_first_offsite_backup(context);
-    } catch (const CommandFailed& failure) {
-        if (!replaces) throw;
-        variables = {{"RESTIC_PASSWORD", former_password}};
-        if (!former_password.empty()) save_password(context, password, variables);
-        write_secret(folder / backup_env, former);
-        throw CommandFailed(std::string(failure.what()) + "\nThe former off-site settings stay in force.");
-    }
+    const std::string offer = co_await offer_whole_snapshot(restic, snapshots, chosen.id);
+    throw CommandFailed(failure + "\n" + offer +
+                        (has_data ? "\nOnly secret files are lost: restore --snapshot=" + chosen.short_id() +
+                                        " takes the shop's data without them."
+                                  : ""));
 }
 
 } // namespace bookstore::ctl

@@ -1,8 +1,6 @@
 #include <algorithm>
-#include <charconv>
-#include <cstring>
 #include <filesystem>
-#include <list>
+#include <set>
 
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/split.hpp>
@@ -12,19 +10,24 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <bookstore/base/hash.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/description.hpp>
+#include <bookstore/findings/alarm.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/following.hpp>
+#include <bookstore/offline/replacement.hpp>
 #include <bookstore/offline/restore.hpp>
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/protocol/staff_links.hpp>
 #include <bookstore/storage/file.hpp>
 
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
 #include "ctl/admin/offsite.hpp"
 #include "ctl/hosts/plan.hpp"
+#include "ctl/hosts/safe_config.hpp"
 #include "ctl/replicas.hpp"
 
 namespace bookstore::ctl {
@@ -63,32 +66,72 @@ std::string chosen_backup(const Options& options) {
                : offline::choose_backup(argument, restored_until(options)).string();
 }
 
-offline::Restored restore_from(Context& context, const offline::BackupInput& input, const fs::path& directory,
-                               offline::RestoreTarget target) {
+cluster::Description description_in(const offline::BackupInput& input) {
+    try {
+        return cluster::parse_description(offline::description_of(input.file()));
+    } catch (const std::runtime_error& failure) {
+        throw CommandFailed(input.describe(failure));
+    }
+}
+
+struct RestoredGroup : offline::Restored {
+    std::string owner_link{}; ///< empty: there is none
+};
+
+/// The link of a rehearsal must not lead to the real shop.
+std::string owner_link_of(cluster::Config config, const std::string& code, bool rehearsal) {
+    if (rehearsal) config.checkout.url.clear();
+    for (const net::Endpoint& frontend : config.of(cluster::Role::frontend))
+        if (!cluster::is_retired(frontend)) return roles::invitation_link(config, frontend, code);
+    return {};
+}
+
+RestoredGroup restore_from(Context& context, const offline::BackupInput& input, const fs::path& directory,
+                           offline::RestoreTarget target) {
+    const cluster::Config config = read_cluster_config(context.options);
+    if (const std::string saved = description_in(input).one("shop.currency");
+        !saved.empty() && saved != config.currency)
+        throw CommandFailed("the backup's prices are in " + printable(saved) + ", but " +
+                            context.options.config.string() + " has " + config.currency +
+                            "; set [shop] currency there");
+    const std::string code =
+        base::sha256_hex(single_host_files().at("secret")).substr(0, roles::secret_digits);
+    if (!config.admin_secret_file.empty()) target.owner_code = roles::stored_hash_of(code);
     target.rehearsal = context.options.has("rehearsal");
     target.until_damage = context.options.has("until-damage");
     target.until = restored_until(context.options);
-    const std::string currency = read_cluster_config(context.options).currency;
+    RestoredGroup restored;
     try {
-        const std::string saved =
-            cluster::parse_description(offline::description_of(input.file())).one("shop.currency");
-        if (!saved.empty() && saved != currency)
-            throw CommandFailed("the backup's prices are in " + printable(saved) + ", but " +
-                                context.options.config.string() + " has " + currency +
-                                "; set [shop] currency there");
-        offline::Restored restored = offline::restore_backup(input.file(), directory, target);
-        if (restored.set.empty() || target.group != "order") return restored;
-        if (!restored.loss.empty()) context.warn(restored.loss);
-        (context.json() ? context.err : context.out)
-            << restored.set.string() << ": replayed; the last change is of "
-            << base::to_iso8601(restored.last_change) << "\n";
-        return restored;
+        restored = {offline::restore_backup(input.file(), directory, target)};
     } catch (const offline::DamagedLog& damage) {
         throw CommandFailed(std::string(damage.what()) +
                             ". To restore without the later changes, add --until-damage");
     } catch (const std::runtime_error& failure) {
         throw CommandFailed(input.describe(failure));
     }
+    if (restored.has_owner_link) restored.owner_link = owner_link_of(config, code, target.rehearsal);
+    if (restored.keeps_sign_ins)
+        context.warn(
+            "feature-level-max keeps the sign-ins of the backup; remove again whom you removed since");
+    if (restored.set.empty() || target.group != "order") return restored;
+    if (!restored.loss.empty()) context.warn(restored.loss);
+    (context.json() ? context.err : context.out)
+        << restored.set.string() << ": replayed; the last change is of "
+        << base::to_iso8601(restored.last_change) << "\n";
+    return restored;
+}
+
+/// Prints `result` or `text`, with the owner's link if there is one.
+void print_restored(Context& context, boost::json::object result, const std::string& text,
+                    const std::string& owner_link) {
+    if (!owner_link.empty()) result["owner_link"] = owner_link;
+    if (context.json()) return context.print_json(result);
+    context.out << text;
+    if (!owner_link.empty())
+        context.out
+            << "All sign-ins have ended. When the shop serves, this link signs its owner in. It works "
+               "once, within a day:\n\n    "
+            << owner_link << "\n\n";
 }
 
 // A whole host
@@ -141,36 +184,6 @@ void require_no_real_data(const fs::path& directory) {
             ": has the data of a shop, which a rehearsal never replaces; use another host or folder");
 }
 
-/// Moves the former directories away only when the new ones are complete. Returns their new names.
-std::vector<std::string> replace_directories(Context& context, const fs::path& top,
-                                             const std::vector<HostProcess>& processes) {
-    const std::string time = base::to_iso8601(context.scheduler.wall_now());
-    const bool rehearsal = context.options.has("rehearsal");
-    for (const HostProcess& process : processes)
-        if (rehearsal) require_no_real_data(top / process.name);
-    std::list<storage::DataDirectory> locks;
-    for (const HostProcess& process : processes)
-        if (fs::exists(top / process.name / "lock")) locks.emplace_back(top / process.name);
-    std::optional<offline::BackupInput> input;
-    for (const HostProcess& process : processes) {
-        if (!process.target) continue;
-        if (!input) input.emplace(chosen_backup(context.options));
-        fs::remove_all(top / (process.name + ".restoring")); // of a command that has failed
-        restore_from(context, *input, top / (process.name + ".restoring"), *process.target);
-    }
-    std::vector<std::string> moved;
-    for (const HostProcess& process : processes) {
-        const fs::path directory = top / process.name;
-        if (fs::exists(directory)) {
-            moved.push_back(directory.string() + ".before-" + time);
-            storage::rename_durably(directory, moved.back());
-        }
-        if (process.target) storage::rename_durably(top / (process.name + ".restoring"), directory);
-        if (rehearsal) offline::mark_rehearsal(directory);
-    }
-    return moved;
-}
-
 /// systemd gives each data directory to the user of its unit.
 void start_units(const std::vector<HostProcess>& processes) {
     std::vector<std::string> words{"systemctl", "enable", "--now", "--quiet"};
@@ -191,29 +204,45 @@ boost::asio::awaitable<int> restore_host(Context& context, std::string host) {
     const cluster::Config config = read_cluster_config(options);
     const auto all = co_await find_processes(context);
     const std::vector<HostProcess> processes = processes_on(host, config, all);
+    const bool has_units = options.arguments.size() == 1, rehearsal = options.has("rehearsal");
+    const fs::path top = fs::absolute(has_units ? "/var/lib/bookstored" : options.arguments[1]);
     std::vector<std::string> restored, empty;
     for (const HostProcess& process : processes) {
         (process.target ? restored : empty).push_back(process.name);
         if (process.target) co_await require_group_stopped(context, all, process.target->group);
+        if (rehearsal) require_no_real_data(top / process.name);
     }
-    const bool has_units = options.arguments.size() == 1;
-    const fs::path top = fs::absolute(has_units ? "/var/lib/bookstored" : options.arguments[1]);
-    const auto moved = replace_directories(context, top, processes);
+    std::optional<offline::BackupInput> input;
+    std::set<std::string> urls;
+    if (!restored.empty()) {
+        input.emplace(chosen_backup(options));
+        urls = {config.checkout.url, description_in(*input).one("checkout.url")};
+    }
+    for (const std::string& url : urls)
+        co_await require_url_silent(context, url, config.of(cluster::Role::frontend));
+
+    offline::Replacement replacement(base::to_iso8601(context.scheduler.wall_now()));
+    std::string owner_link, text;
+    for (const HostProcess& process : processes) {
+        const fs::path staged = replacement.add(top / process.name);
+        if (process.target && input)
+            owner_link += restore_from(context, *input, staged, *process.target).owner_link;
+        if (rehearsal) offline::mark_rehearsal(staged);
+        text +=
+            process.name + (process.target ? ": restored" : ": empty") + (has_units ? ", started\n" : "\n");
+    }
+    const std::vector<std::string> moved = replacement.commit();
     if (has_units) start_units(processes);
-    if (options.has("rehearsal")) (context.json() ? context.err : context.out) << rehearsal_note;
-    if (context.json()) {
-        context.print_json({{"restored", boost::json::array(restored.begin(), restored.end())},
-                            {"empty", boost::json::array(empty.begin(), empty.end())},
-                            {"moved", boost::json::array(moved.begin(), moved.end())}});
-        co_return 0;
-    }
-    for (const HostProcess& process : processes)
-        context.out << process.name << (process.target ? ": restored" : ": empty")
-                    << (has_units ? ", started\n" : "\n");
+    if (rehearsal) (context.json() ? context.err : context.out) << rehearsal_note;
     for (const std::string& directory : moved)
-        context.out << directory << ": has the former data; remove it when the audit is clean\n";
-    context.out << (has_units ? "" : "Start these processes. ")
-                << "The shop serves when this is done on a majority of its hosts.\n";
+        text += directory + ": has the former data; remove it when the audit is clean\n";
+    text += std::string(has_units ? "" : "Start these processes. ") +
+            "The shop serves when this is done on a majority of its hosts.\n";
+    print_restored(context,
+                   {{"restored", boost::json::array(restored.begin(), restored.end())},
+                    {"empty", boost::json::array(empty.begin(), empty.end())},
+                    {"moved", boost::json::array(moved.begin(), moved.end())}},
+                   text, owner_link);
     co_return 0;
 }
 
@@ -223,7 +252,7 @@ boost::asio::awaitable<int> restore_into_bare_folder(Context& context, std::stri
     const offline::BackupInput input(chosen_backup(options));
     options.arguments[0] = input.file();
     options.config = fs::absolute(options.arguments[1]) / "bookstored.conf";
-    configure_from_backup(context, input.file(), host, options.config.parent_path(), stored);
+    co_await configure_from_backup(context, input.file(), host, options.config.parent_path(), stored);
     options.shop = cluster::read_for_client(options.config);
     Context configured = context.with(options, context.http);
     co_return co_await restore_host(configured, host);
@@ -237,9 +266,10 @@ boost::asio::awaitable<int> restore_file(Context& context, fs::path stored) {
     if ((host || hosts) && (options.has("role") || options.has("id")))
         throw UsageError("--host: allowed without --role and --id, which the configuration gives");
     if (hosts ? host || arguments.size() > 1
-              : options.has("run") || options.has("ssh-user") || options.has("shared-address"))
-        throw UsageError(
-            "--hosts: allowed without --host and DIR; --run, --ssh-user and --shared-address need it");
+              : options.has("run") || options.has("ssh-user") || options.has("shared-address") ||
+                    options.has("no-tls"))
+        throw UsageError("--hosts: allowed without --host and DIR; --run, --ssh-user, --no-tls and "
+                         "--shared-address need it");
     if (host && !options.config.empty()) co_return co_await restore_host(context, *host);
     if (host && arguments.size() > 1) co_return co_await restore_into_bare_folder(context, *host, stored);
     if (host) throw UsageError("--config is missing; on a bare host, use --hosts=localhost --run");
@@ -260,21 +290,20 @@ boost::asio::awaitable<int> restore_file(Context& context, fs::path stored) {
         (context.json() ? context.err : context.out)
             << rehearsal_note << "Its other processes, also frontends, need an empty file "
             << storage::rehearsal_mark << " in their data directories.\n";
-    if (context.json()) {
-        context.print_json({{"group", target.group},
-                            {"node", restored.node},
-                            {"generation", restored.generation},
-                            {"version", restored.version},
-                            {"unrecorded", restored.unrecorded}});
-        co_return 0;
-    }
-    context.out
-        << arguments[1] << ": node " << restored.node << " is the " << target.group << " group, generation "
-        << restored.generation << ", at version " << restored.version << "\n"
-        << restored.unrecorded
-        << " orders are written again when both groups run.\nStart this replica's process. Start every other "
-           "replica of the group on an empty data directory with --first-start=0:\ndo not restore those. "
-           "The group serves when a majority of its replicas has joined.\n";
+    print_restored(
+        context,
+        {{"group", target.group},
+         {"node", restored.node},
+         {"generation", restored.generation},
+         {"version", restored.version},
+         {"unrecorded", restored.unrecorded}},
+        arguments[1] + ": node " + restored.node + " is the " + target.group + " group, generation " +
+            std::to_string(restored.generation) + ", at version " + std::to_string(restored.version) + "\n" +
+            std::to_string(restored.unrecorded) +
+            " orders are written again when both groups run.\nStart this replica's process. Start "
+            "every other replica of the group on an empty data directory with --first-start=0:\ndo "
+            "not restore those. The group serves when a majority of its replicas has joined.\n",
+        restored.owner_link);
     co_return 0;
 }
 
@@ -283,6 +312,7 @@ boost::asio::awaitable<int> restore(Context& context) {
     if (!options.has("offsite")) {
         if (options.arguments.empty())
             throw UsageError("restore: an argument is missing; allowed is FILE, or --offsite=REPOSITORY");
+        if (options.has("snapshot")) throw UsageError("--snapshot: allowed only with --offsite");
         co_return co_await restore_file(context, fs::path());
     }
     if (options.arguments.size() > 1 || options.has("until") ||
@@ -290,7 +320,8 @@ boost::asio::awaitable<int> restore(Context& context) {
         throw UsageError("--offsite: allowed without FILE and --until, and with --hosts, --host or --role");
     OffsiteCopy copy;
     co_await fetch_offsite(context, copy);
-    context.err << "The newest off-site backup is " << printable(copy.backup.filename().string()) << ".\n";
+    context.err << "The off-site backup is " << printable(copy.backup.filename().string())
+                << ", in the snapshot " << printable(copy.snapshot) << ".\n";
     options.arguments.insert(options.arguments.begin(), copy.backup);
     Context with_file = context.with(options, context.http);
     co_return co_await restore_file(with_file, copy.files());
@@ -298,9 +329,11 @@ boost::asio::awaitable<int> restore(Context& context) {
 
 constexpr CommandOption restore_options[] = {
     offsite_source_option,
+    snapshot_option,
     {"hosts", "A,B,C", "Bare hosts for the whole shop."},
     run_option,
     ssh_user_option,
+    no_tls_option,
     {"shared-address", "IP", "With --hosts: another one than the backup's, or none."},
     {"host", "NAME", "This host, as the replica lines name it."},
     {"role", "ROLE", "catalog or order."},
@@ -315,17 +348,27 @@ constexpr CommandOption restore_options[] = {
 std::optional<base::WallTime> restored_until(const Options& options) {
     const auto text = options.setting("until");
     if (!text) return std::nullopt;
-    std::tm parts{};
-    unsigned ms = 0;
-    const char* rest = ::strptime(text->c_str(), "%FT%T", &parts);
-    if (rest != nullptr && *rest == '.' && std::strlen(rest) > 4)
-        rest = std::from_chars(rest + 1, rest + 4, ms).ptr;
-    if (rest != nullptr) rest = ::strptime(rest, "%z", &parts);
-    if (rest == nullptr || *rest != '\0')
+    const auto time = parse_time_with_zone(*text);
+    if (!time)
         throw UsageError("--until=" + *text +
                          ": allowed is a time such as 2026-01-31T12:00:00Z or 2026-01-31T13:00:00+01:00");
-    const std::int64_t offset = parts.tm_gmtoff; // timegm() resets it
-    return base::WallTime{(::timegm(&parts) - offset) * 1'000 + ms};
+    return time;
+}
+
+boost::asio::awaitable<void> require_url_silent(Context& context, std::string url,
+                                                std::vector<net::Endpoint> own_frontends) {
+    if (url.empty() || context.options.has("rehearsal")) co_return;
+    const auto network = outside::make_curl_network(context.scheduler);
+    const findings::Visit visit = co_await findings::visit_shop(*network, url, context.scheduler.now());
+    if (!visit.failure.empty()) co_return;
+    for (const net::Endpoint& frontend : own_frontends) {
+        if (visit.effect == findings::Effect::reachable || cluster::is_retired(frontend)) continue;
+        const auto answer = co_await context.get(frontend, "/healthz", base::seconds(2));
+        if (answer) co_return;
+    }
+    throw CommandFailed("the shop still answers at " + printable(url) +
+                        ", and a second one would mail its customers and refund their payments. To try the "
+                        "backup, add --rehearsal. To replace the shop, first stop it");
 }
 
 const Command restore_command{
@@ -333,7 +376,11 @@ const Command restore_command{
     .synopsis = "FILE [DIR]",
     .summary = "Restores a shop, a host or one replica from a backup.",
     .details =
-        "With --hosts, on any machine: makes a shop of hosts that have only the packages. The configuration\n"
+        "--hosts and --host refuse while the shop answers at its url, unless they make a rehearsal. A "
+        "restored\n"
+        "catalog ends all sign-ins of the staff, and the command prints a new link for the owner.\n"
+        "\nWith --hosts, on any machine: makes a shop of hosts that have only the packages. The "
+        "configuration\n"
         "comes from the backup FILE, the cluster's secrets are new, and other missing ones are named. "
         "Without\n"
         "--run it prints the steps. --host does the same for this host alone, if it has no configuration.\n"

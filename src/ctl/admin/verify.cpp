@@ -116,6 +116,7 @@ awaitable<Verification> verify_offsite(Context& context) {
     co_await fetch_offsite(context, copy);
     Verification verification = verify_backup(copy.backup);
     verification.findings.front().file = copy.backup.filename();
+    verification.findings.front().text += "; snapshot " + copy.snapshot;
     co_return verification;
 }
 
@@ -154,6 +155,8 @@ void print_json(const Verification& verification, Context& context) {
 
 awaitable<int> verify(Context& context) {
     const auto& arguments = context.options.arguments;
+    if (context.options.has("snapshot") && !context.options.has("offsite"))
+        throw UsageError("--snapshot: allowed only with --offsite");
     Verification verification;
     if (context.options.has("offsite"))
         verification = co_await verify_offsite(context);
@@ -167,7 +170,7 @@ awaitable<int> verify(Context& context) {
     co_return verification.damaged() ? 1 : 0;
 }
 
-constexpr CommandOption verify_options[] = {replica_call_options[0], offsite_source_option};
+constexpr CommandOption verify_options[] = {replica_call_options[0], offsite_source_option, snapshot_option};
 
 } // namespace
 

@@ -4,7 +4,6 @@
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/cluster/description.hpp>
-#include <bookstore/net/certificates.hpp>
 #include <bookstore/offline/backup.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/following.hpp>
@@ -15,6 +14,7 @@
 #include "ctl/admin/offsite.hpp"
 #include "ctl/hosts/entrance.hpp"
 #include "ctl/hosts/host_plans.hpp"
+#include "ctl/hosts/safe_config.hpp"
 #include "net/connect.hpp"
 
 namespace bookstore::ctl {
@@ -33,6 +33,10 @@ cluster::Description described_shop(const Options& options, const fs::path& back
     shop = cluster::describe(read_cluster_config(options), options.shop.replicas);
     shop.add_files_beside(options.config);
     return shop;
+}
+
+std::vector<std::string> hosts_described(const cluster::Description& shop) {
+    return hosts_in({shop.lines(Role::catalog), shop.lines(Role::order), shop.lines(Role::frontend)});
 }
 
 /// The files of a restored shop. All new secrets follow from one seed, so a repeated command makes the same.
@@ -56,11 +60,14 @@ private:
     void add_files();
     void add_backup_env();
     bool has_outdated_stripe_key() const;
+    bool has_own_configuration() const;
 
     Context& context_;
     cluster::Description shop_;
     std::vector<std::string> hosts_;
     fs::path folder_, place_, stored_;
+    const bool has_tls_ = shop_.values.contains("tls.cert-file") ||
+                          (gets_tls(hosts_described(shop_), hosts_) && !context_.options.has("no-tls"));
     std::string seed_;
     std::map<fs::path, std::string> added_; ///< the new paths by the former ones
 };
@@ -107,20 +114,20 @@ RestoredFiles::RestoredFiles(Context& context, cluster::Description shop, std::v
         for (const std::string& value : values)
             text += key.substr(dot + 1) + " = " + cluster::quoted_if_needed(value) + "\n";
     }
-    texts["bookstored.conf"] = text;
+    texts["bookstored.conf"] = with_safe_keys(text, place_, has_tls_);
 }
 
 void RestoredFiles::add_files() {
     auto& values = shop_.values;
-    const bool has_tls = values.contains("tls.cert-file");
+    const bool had_tls = values.contains("tls.cert-file");
     for (const auto& [key, name] :
          std::map<std::string, std::string>{{"cluster.secret-file", "secret"},
                                             {"cluster.admin-secret-file", "admin-secret"},
                                             {"tls.cert-file", "cert.pem"},
                                             {"tls.key-file", "key.pem"},
                                             {"tls.trusted-ca-file", "ca.pem"}})
-        if (has_tls || key.starts_with("cluster.")) values[key] = {place_ / name};
-    values["cluster.new-shop-needs-permit"] = {"yes"};
+        if (had_tls || key.starts_with("cluster.")) values[key] = {place_ / name};
+    values.erase("cluster.new-shop-needs-permit"); // with_safe_keys() sets it
     texts = {{"secret", token("secret") + "\n"}, {"admin-secret", "admin: " + token("admin") + "\n"}};
     for (auto& [key, lines] : values)
         for (std::string& line : lines) {
@@ -141,11 +148,18 @@ void RestoredFiles::add_files() {
 
 /// The restored shop goes on with its off-site backups.
 void RestoredFiles::add_backup_env() {
-    if (stored_.empty() || context_.options.has("rehearsal")) return;
-    std::string text = backup_env_in(stored_);
-    if (const std::string file = env_value(text, "RESTIC_PASSWORD_FILE"); !file.empty())
-        text = with_env_value(text, "RESTIC_PASSWORD_FILE", add_file("RESTIC_PASSWORD_FILE", file));
+    if (context_.options.has("rehearsal")) return;
+    std::string text = stored_.empty() ? "" : backup_env_in(stored_);
+    if (text.empty() && has_own_configuration()) text = backup_env_in(context_.options.config.parent_path());
+    for (const auto& [variable, file] : offsite_files(text))
+        text = with_env_value(text, variable, add_file(variable, file));
     if (!text.empty()) texts[backup_env] = text;
+}
+
+/// Whether this machine has the shop's configuration, and so perhaps its files.
+bool RestoredFiles::has_own_configuration() const {
+    const Options& own = context_.options;
+    return !own.config.empty() && own.shop.checkout.url == shop_.one("checkout.url");
 }
 
 /// This machine may have missed the shop's change to live mode, and in test mode anybody can pay with a test
@@ -172,8 +186,7 @@ std::string RestoredFiles::add_file(const std::string& key, const fs::path& form
     const bool is_outdated = key.starts_with("stripe.") && has_outdated_stripe_key();
     if (!stored_.empty() && fs::exists(stored_ / stored_name(former)) && !own.has("rehearsal")) {
         texts[name] = contents_of_file(stored_ / stored_name(former));
-    } else if (!is_outdated && !own.config.empty() && own.shop.checkout.url == shop_.one("checkout.url") &&
-               fs::exists(copy) && !own.has("rehearsal")) {
+    } else if (!is_outdated && has_own_configuration() && fs::exists(copy) && !own.has("rehearsal")) {
         texts[name] = contents_of_file(copy);
     } else if (is_secret) {
         texts[name] = missing_secret(key == "stripe.secret-key-file", token(name));
@@ -192,8 +205,7 @@ std::string RestoredFiles::add_file(const std::string& key, const fs::path& form
 }
 
 void RestoredFiles::write() const {
-    const bool has_tls = shop_.values.contains("tls.cert-file");
-    if (has_tls) net::write_certificates(folder_, hosts_);
+    if (has_tls_) write_host_certificates(folder_, hosts_);
     const auto first = net::parse_endpoint(shop_.one("frontend.public"));
     const net::Endpoint listener = first && net::is_loopback(*first) ? *first : entrance_listener;
     for (const std::string& host : hosts_) {
@@ -201,9 +213,6 @@ void RestoredFiles::write() const {
         if (entrance) write_public_files(folder_ / host, entrance_files(*entrance, host, hosts_, listener));
         for (const auto& [name, text] : texts)
             write_file(folder_ / host / name, text, fs::perms(name == "bookstored.conf" ? 0644 : 0640));
-        if (has_tls)
-            fs::copy_file(folder_ / "ca-key.pem", folder_ / host / "ca-key.pem",
-                          fs::copy_options::overwrite_existing);
     }
 }
 
@@ -226,29 +235,22 @@ boost::asio::awaitable<void> require_shop_gone(Context& context, const cluster::
             throw CommandFailed("a shop still serves at " + to_string(line) +
                                 "; stop it, or add --rehearsal");
     }
-    const std::string former =
-        boost::join(hosts_in({lines, shop.lines(Role::catalog), shop.lines(Role::frontend)}), ", ");
-    context.warn("the shop's former hosts (" + former +
+    context.warn("the shop's former hosts (" + boost::join(hosts_described(shop), ", ") +
                  ") must not boot again with their data: they would be a second "
                  "shop, which takes the address, mails customers and refunds payments. Erase their disks, or "
                  "keep them off the network");
 }
 
-/// A shop that listened only on loopback does so again on one host, and gets TLS on several. Returns the
-/// names of `hosts` for the replica lines.
-std::vector<std::string> keep_private(Context& context, cluster::Description& shop,
+/// The names of `hosts` for the replica lines. A shop that listened only on loopback does so again on one
+/// host.
+std::vector<std::string> keep_private(const cluster::Description& shop,
                                       const std::vector<std::string>& hosts) {
-    const auto former =
-        hosts_in({shop.lines(Role::catalog), shop.lines(Role::order), shop.lines(Role::frontend)});
+    const auto former = hosts_described(shop);
     const auto is_local = [](const std::string& host) { return net::is_loopback({host, 1}); };
-    if (former.empty() || !std::ranges::all_of(former, is_local) || is_local(hosts.front())) return hosts;
-    if (hosts.size() == 1) return {this_machine};
-    if (shop.values.contains("tls.cert-file")) return hosts;
-    context.warn(
-        "the shop listened only on localhost, so its hosts get TLS; let a firewall guard their ports");
-    shop.values["tls.cert-file"] = {"cert.pem"};
-    if (!shop.values.contains("frontend.public-cert-file")) shop.values["frontend.public-tls"] = {"no"};
-    return hosts;
+    if (former.empty() || !std::ranges::all_of(former, is_local) || is_local(hosts.front()) ||
+        hosts.size() > 1)
+        return hosts;
+    return {this_machine};
 }
 
 /// The first host has the first replica of both groups. The others start empty, and join.
@@ -280,8 +282,8 @@ HostPlan plan_of_restore(const RestoredFiles& files, const std::vector<std::stri
     for (std::size_t id = 0; id < hosts.size(); ++id) {
         const std::string& host = hosts[id];
         plan.checks.push_back(
-            {host, "lacks the packages bookstored and bookstorectl of release 0.3.0 or later",
-             "command -v bookstored && command bookstorectl restore --help | grep -e --hosts"});
+            {host, "lacks the packages bookstored and bookstorectl of release 0.6.0 or later",
+             "command -v bookstored && command bookstorectl restore --help | grep -e --snapshot"});
         plan.checks.push_back(
             free_host_check(host, files.texts.at("bookstored.conf"), files.texts.at("secret")));
         plan.checks.back().problem +=
@@ -302,6 +304,11 @@ HostPlan plan_of_restore(const RestoredFiles& files, const std::vector<std::stri
         {first, "waits until all processes serve", "bookstorectl host wait --ready && rm -rf " + spool});
     for (const std::string& host : files.entrance ? hosts : std::vector<std::string>())
         plan.steps.push_back({host, "opens the entrance", std::string(entrance_script) + " on"});
+    // From then on, the repository refuses the backups of the former hosts.
+    if (files.texts.contains(backup_env) && !env_value(files.texts.at(backup_env), "OFFSITE").empty())
+        plan.steps.push_back({first, "takes its first off-site backup",
+                              "systemctl start bookstored-backup || echo 'The shop runs, but its backup has "
+                              "failed; journalctl -u bookstored-backup says why.'"});
     return plan;
 }
 
@@ -315,10 +322,10 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
         throw UsageError("-: allowed with --hosts only together with --run");
     const offline::BackupInput input(options.arguments.front());
     fs::path backup = offline::choose_backup(input.file(), restored_until(options));
-    cluster::Description shop = described_shop(options, backup);
+    const cluster::Description shop = described_shop(options, backup);
+    if (options.has("no-tls") && shop.values.contains("tls.cert-file"))
+        throw UsageError("--no-tls: allowed only for a shop that had no TLS");
     const auto contents = offline::verify_source(backup, options.has("until-damage"));
-    if (!rehearses) co_await require_shop_gone(context, shop, hosts);
-
     std::string passed =
         std::string(rehearses ? " --rehearsal" : "") + (options.has("until-damage") ? " --until-damage" : "");
     if (const auto until = restored_until(options)) passed += " --until=" + base::to_iso8601(*until);
@@ -327,7 +334,11 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
                                  std::to_string(contents.summary.order.digest) + boost::join(hosts, ",") +
                                  passed;
     const fs::path folder = fs::path(top_folder) / ("restore-" + base::sha256_hex(identity).substr(0, 8));
-    const std::vector<std::string> names = keep_private(context, shop, hosts);
+    // In a repetition, the restored shop may answer. The first host asks again before it restores anything.
+    if (!runs || !fs::exists(folder))
+        co_await require_url_silent(context, shop.one("checkout.url"), std::vector<net::Endpoint>());
+    if (!rehearses) co_await require_shop_gone(context, shop, hosts);
+    const std::vector<std::string> names = keep_private(shop, hosts);
     const RestoredFiles files(context, shop, names, folder, "/etc/bookstored", stored);
     files.write();
     if (!stored.empty() && !runs) { // the printed steps outlive the temporary copy
@@ -340,13 +351,14 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
                              "The folder " + folder.string() +
                                  " has the configuration and new secrets of each host.");
     co_await run_plan(context, plan);
+    fs::remove_all(folder); // it has the secrets
     if (context.json())
         co_return context.print_json({{"hosts", boost::json::array(hosts.begin(), hosts.end())}});
     context.out
         << "The shop runs on " << boost::join(hosts, ", ") << ", in " << printable(shop.one("shop.currency"))
-        << ". Check it there with bookstorectl audit --wait=60 and bookstorectl doctor.\nIts secrets "
-           "are new, so a following backup needs a new copy of /etc/bookstored. Remove "
-        << top_folder << "/restore-*, which has them, too.\n"
+        << ". Check it there with bookstorectl audit --wait=60 and bookstorectl doctor.\nAll sign-ins have "
+           "ended. The owner's link is above, and bookstorectl staff add NAME prints another.\nThe shop's "
+           "secrets are new, so a following backup needs a new copy of /etc/bookstored.\n"
         << (names != hosts
                 ? "The shop listens only on localhost again, so that backup needs bookstored-tunnel@" +
                       hosts[0] + ".\n"
@@ -354,10 +366,11 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
         << (files.entrance ? dns_advice(*files.entrance, hosts) + "\n" : "");
 }
 
-void configure_from_backup(Context& context, const fs::path& backup, const std::string& host,
-                           const fs::path& folder, const fs::path& stored) {
-    if (fs::exists(folder / "bookstored.conf")) return;
+boost::asio::awaitable<void> configure_from_backup(Context& context, fs::path backup, std::string host,
+                                                   fs::path folder, fs::path stored) {
+    if (fs::exists(folder / "bookstored.conf")) co_return;
     cluster::Description shop = described_shop(context.options, backup);
+    co_await require_url_silent(context, shop.one("checkout.url"), std::vector<net::Endpoint>());
     fs::create_directories(folder);
     const offline::ScratchFolder scratch(folder);
     RestoredFiles(context, std::move(shop), parse_hosts({host}), scratch.path(), folder, stored).write();
