@@ -79,8 +79,8 @@ struct Posting {
 /// stray payment.
 std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first = true);
 
-/// The names of the changes that the rules of the shop's feature level allow now, such as "ship".
-std::vector<std::string> actions_of(const OrderView& order, std::uint64_t level);
+/// The names of the changes that the order allows now, such as "ship".
+std::vector<std::string> actions_of(const OrderView& order);
 
 /// The step that the action "undo" concerns, or null.
 const StaffStep* last_step(const OrderView& order);

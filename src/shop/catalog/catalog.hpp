@@ -359,9 +359,6 @@ CatalogOutcome decide(Catalog& catalog, const ServeQueues& command);
 
 inline constexpr std::string_view test_series = "TEST-";
 std::string next_invoice_number(Catalog& catalog, base::WallTime local_time, bool is_test);
-/// The figures of the change between two states of an order that have the same rates, as below
-/// level 11.
-Invoice invoice_between(const OrderView& before, const OrderView& after);
 /// The figures that the order's papers lack to show its charges.
 Invoice missing_figures(const OrderView& order);
 /// Adds the day of supply and the state of the payment.

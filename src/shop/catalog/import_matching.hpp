@@ -20,9 +20,6 @@ Book with_defaults(const ImportBooks& import, const record::Patch<ImportedBook>&
 /// `adds_up`: the rows are quantities.
 std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& import, bool adds_up);
 
-/// The rule below level 10, for old logs and during an upgrade.
-RowMatch match_below_level_10(const Inventory& inventory, const Book& row);
-
 /// Whether the row would turn `book`, which it has matched, into another book. `takes_title`: it may rename
 /// it.
 bool names_other_book(const Catalog& catalog, const ImportedBook& row, const Book& book, bool takes_title);

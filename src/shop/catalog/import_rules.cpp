@@ -9,6 +9,7 @@
 
 #include "shop/catalog/book_edits.hpp"
 #include "shop/catalog/import_matching.hpp"
+#include "shop/former/former.hpp"
 
 namespace bookstore::shop {
 namespace {
@@ -125,7 +126,7 @@ public:
     /// Below level 10 each row is published before the next one is decided.
     RowDecision decide_alone(const ImportRow& row) {
         RowDecision decision =
-            decide(row, match_below_level_10(catalog_.inventory, with_defaults(import_, row)), false);
+            decide(row, match_at_level_9(catalog_.inventory, with_defaults(import_, row)), false);
         decision.result.reason.clear();
         decision.result.candidates.clear();
         return decision;

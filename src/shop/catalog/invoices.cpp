@@ -84,26 +84,6 @@ std::string next_invoice_number(Catalog& catalog, base::WallTime local_time, boo
     return series + std::string(digits_min - std::min(count.size(), digits_min), '0') + count;
 }
 
-Invoice invoice_between(const OrderView& before, const OrderView& after) {
-    Invoice invoice;
-    auto former = by_line(before, Basis::charged), present = by_line(after, Basis::charged);
-    for (std::size_t i = 0; i + 1 < present.size(); ++i) {
-        const InvoiceLine line{present[i].item, present[i].copies - former[i].copies,
-                               present[i].gross - former[i].gross, present[i].rate};
-        if (line.quantity != 0 || line.amount != 0) invoice.lines.push_back(line);
-    }
-    invoice.shipping = present.back().gross - former.back().gross;
-    former = by_rate(before, Basis::charged);
-    present = by_rate(after, Basis::charged);
-    for (std::size_t r = 0; r < present.size(); ++r) {
-        const std::int64_t gross = present[r].gross - former[r].gross, tax = present[r].tax - former[r].tax;
-        if (gross != 0 && !present[r].rate.empty())
-            invoice.tax.push_back({present[r].rate, gross - tax, tax, gross});
-        invoice.total += gross;
-    }
-    return invoice;
-}
-
 Invoice missing_figures(const OrderView& order) {
     Invoice missing{.number = "", .tax = missing_tax(order), .total = sum_of(order.charges)};
     missing.place = order.tax_place().value_or("");

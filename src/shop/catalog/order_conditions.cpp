@@ -93,13 +93,12 @@ std::int64_t refund_max(const OrderView& order) {
     return std::max<std::int64_t>(order.refundable() + order.unexplained, 0);
 }
 
-std::vector<std::string> actions_of(const OrderView& order, std::uint64_t level) {
+std::vector<std::string> actions_of(const OrderView& order) {
     using enum OrderAction;
-    const bool totals = level >= 11;
-    if (level >= 10 && order.is_checkout() && !order.has_account()) {
+    if (order.is_checkout() && !order.has_account()) {
         OrderView opened = order;
         open_account(opened);
-        return actions_of(opened, level);
+        return actions_of(opened);
     }
     const bool takes_returns = order.has_account() || !order.is_open();
     std::vector<std::string> actions;
@@ -107,7 +106,7 @@ std::vector<std::string> actions_of(const OrderView& order, std::uint64_t level)
         if (useful && !obstacle_to(action, order)) actions.emplace_back(name);
     };
     offer("pay", pay);
-    if (obstacle_to(pay, order) && !obstacle_to(pay, order, true, totals)) actions.emplace_back("pay_more");
+    if (obstacle_to(pay, order) && !obstacle_to(pay, order, true, true)) actions.emplace_back("pay_more");
     offer("undo_payment", undo_payment);
     offer("ship", ship);
     offer("correct_tracking", correct_tracking, !order.at_counter);
@@ -118,7 +117,6 @@ std::vector<std::string> actions_of(const OrderView& order, std::uint64_t level)
     offer("refund", take_back, takes_returns && refund_max(order) > 0 && has_room_for_refund(order));
     offer("invoice", invoice, order.invoice() == nullptr);
     offer("withdraw", withdraw, !order.withdrawn_at && !order.at_counter);
-    if (!totals) return actions;
     const auto by_staff = [](const Refund& refund) {
         return !refund.method.empty() && refund.method != money_method::stripe;
     };
@@ -127,7 +125,6 @@ std::vector<std::string> actions_of(const OrderView& order, std::uint64_t level)
     offer("undo_refund", undo_refund, std::ranges::any_of(order.refunds, by_staff));
     offer("replace_invoice", replace_invoice, order.invoice() != nullptr);
     offer("undo", OrderAction::undo);
-    if (level < 13) return actions;
     if (keepable_surplus(order) > 0) actions.emplace_back("write_off");
     offer("settle_withdrawal", settle_withdrawal, std::ranges::count(flags_of(order), "withdrawn") > 0);
     offer("correct_tax_class", correct_tax_class,

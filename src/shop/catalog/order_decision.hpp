@@ -115,8 +115,6 @@ private:
     CatalogOutcome correct_tax_class(const ChangeOrder& command);
     /// Publishes tax.changed, and replaces the invoice.
     CatalogOutcome replace_taxation(Taxation taxation, std::uint64_t billing);
-    /// The charges after a return, without OrderView::by_totals.
-    Charges charges_after(const std::vector<ReturnedLine>& returned, std::int64_t refund) const;
 
     // ---- order_entries.cpp ----
 
@@ -124,7 +122,7 @@ private:
     /// The change from the present charges.
     Charges change_to(const Charges& charges) const;
     void book_purposes(Booking& booking, const std::optional<Purposes>& purposes) const;
-    /// Replaces the change of the charges in `booking` by the one of charges.cpp or level11_charges.cpp.
+    /// Replaces the change of the charges in `booking` by the one that the order's rule gives.
     void book_charges(const Entry& made, Booking& booking, OrderView& after);
     /// Sets Booking::owed and `unfunded`, and notes which owed returns a refund pays. Call it when
     /// Booking::charges is final.

@@ -3,6 +3,7 @@
 #include <bookstore/base/money.hpp>
 
 #include "shop/catalog/order_decision.hpp"
+#include "shop/former/former.hpp"
 
 namespace bookstore::shop {
 
@@ -129,8 +130,8 @@ CatalogOutcome OrderDecision::note_refund(const Refund& refund) {
             return Refused{Reason::too_much_money};
         if (!has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
         Booking booking{.unexplained = refund.lost ? refund.amount : 0};
-        if (order_.has_account() && !refund.lost)
-            booking.charges = change_to(charges_after({}, refund.amount));
+        if (order_.has_account() && !refund.lost && !by_purposes())
+            booking.charges = change_to(charges_after_return(order_, {}, refund.amount));
         commit(refund_entry(entry_type::order_refunded, refund.id, refund.amount), std::move(booking));
     }
     const Refund known = *std::ranges::find(order_.refunds, refund.id, &Refund::id);
@@ -241,34 +242,6 @@ CatalogOutcome OrderDecision::replace_taxation(Taxation taxation, std::uint64_t 
                          : invoice_between(before, without_charges(before)));
     invoice_again(billing);
     return done();
-}
-
-/// In a paid order the charges fall by the refund: first those of the returned copies, then the shipping,
-/// then all in proportion. Money that the shop owed already lowers none.
-Charges OrderDecision::charges_after(const std::vector<ReturnedLine>& returned, std::int64_t refund) const {
-    Charges charges = order_.charges, prices(charges.size()), shipping(charges.size());
-    for (std::size_t i = 0; i < order_.lines.size(); ++i)
-        if (const auto back = std::ranges::find(returned, order_.lines[i].item, &ReturnedLine::item);
-            back != returned.end())
-            prices[i] = std::min(back->quantity * order_.lines[i].cost, charges[i]);
-    std::int64_t kept = copies_left(order_);
-    for (const ReturnedLine& back : returned)
-        kept -= back.quantity;
-    // Nothing else could end a debt for the shipping alone.
-    if (order_.is_unpaid())
-        return kept == 0 && !returned.empty() ? Charges(charges.size()) : plus(charges, prices, -1);
-
-    const auto lower = [&](const Charges& limits) {
-        const std::int64_t part = std::min(refund, sum_of(limits));
-        charges = plus(charges, apportion(part, limits), -1);
-        refund -= part;
-    };
-    lower(prices);
-    refund -= std::min(refund, shop_debt(order_));
-    shipping.back() = returned.empty() ? 0 : charges.back();
-    lower(shipping);
-    lower(charges);
-    return charges;
 }
 
 } // namespace bookstore::shop

@@ -6,6 +6,7 @@
 #include <boost/algorithm/string/split.hpp>
 
 #include "shop/catalog/order_decision.hpp"
+#include "shop/former/former.hpp"
 
 namespace bookstore::shop {
 namespace {
@@ -255,7 +256,8 @@ CatalogOutcome OrderDecision::take_back(const Return& wanted, const std::string&
     made.refund = wanted.refund + booking.unexplained;
     if (made.refund > 0) booking.method = method;
     if (made.refund > 0 && !has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
-    if (order_.has_account()) booking.charges = change_to(charges_after(made.returned, wanted.refund));
+    if (order_.has_account() && !by_purposes())
+        booking.charges = change_to(charges_after_return(order_, made.returned, wanted.refund));
     return commit_refund(std::move(made), std::move(booking), unavailable);
 }
 

@@ -1,9 +1,9 @@
 // The charges at level 11, for its logs and its stored orders. They are a function of the order's
-// totals, and no refund has a purpose. charges.cpp has the present rule.
+// totals, and no refund has a purpose. money/charges.cpp has the present rule.
 
 #include <bookstore/base/mutant.hpp>
 
-#include "shop/money/arithmetic.hpp"
+#include "shop/former/former.hpp"
 
 namespace bookstore::shop {
 namespace {

@@ -30,19 +30,6 @@ inline Charges part_of(std::int64_t amount, const Charges& limits) {
     return apportion(std::max<std::int64_t>(std::min(amount, sum_of(limits)), 0), limits);
 }
 
-// ---- level11_charges.cpp ----
-
-/// The charges that follow from the order's totals, in whatever order its entries came.
-Charges charges_by_totals(const OrderView& order);
-/// Whether an order from below level 11 can follow its totals from now on, and keep its sums.
-bool agrees_with_totals(const OrderView& order);
-/// The amount by which refunds have lowered those charges.
-std::int64_t reduction_by_totals(const OrderView& order);
-/// The charges for returned copies, before any refund.
-Charges returned_by_totals(const OrderView& order);
-/// The charges without those for returned copies.
-Charges rest_by_totals(const OrderView& order);
-
 // ---- charges.cpp ----
 
 std::int64_t granted_refunds(const OrderView& order);
@@ -53,7 +40,9 @@ Charges billed_prices(const OrderView& order);
 Charges adjusted_bill(const OrderView& order);
 /// Refunded money without a purpose lowers the shipping if copies came back, and then all charges.
 Charges after_goodwill(const OrderView& order, Charges charges, std::int64_t goodwill);
-/// OrderView::purposes, or those that explain the charges of an order with only OrderView::by_totals.
+/// No refund, return or adjustment has changed the order's charges yet.
+bool is_as_placed(const OrderView& order);
+/// OrderView::purposes, or those that explain the charges of an order that has none yet.
 Purposes purposes_of(const OrderView& order);
 /// `entry` leads from `before` to `after`. Below level 13, a return calls this once for each method of its
 /// refund, so `returned` carries the unrefunded price of its copies from one call to the next.

@@ -4,6 +4,7 @@
 
 #include <bookstore/base/mutant.hpp>
 
+#include "shop/former/former.hpp"
 #include "shop/money/purposes.hpp"
 
 namespace bookstore::shop {
@@ -293,8 +294,15 @@ Charges after_goodwill(const OrderView& order, Charges charges, std::int64_t goo
     return plus(charges, part_of(goodwill - for_shipping, charges), -1);
 }
 
+bool is_as_placed(const OrderView& order) {
+    return order.refunds.empty() && granted_refunds(order) == 0 && order.adjustments.empty() &&
+           sum_of(returned_copies(order)) == 0 && order.charges == billed_prices(order) &&
+           order.charges == ordered_prices(order);
+}
+
 Purposes purposes_of(const OrderView& order) {
     if (order.purposes) return *order.purposes;
+    if (const Charges none(order.lines.size() + 1); is_as_placed(order)) return {none, none};
     Purposes purposes{lesser(named_adjustments(order), shown_prices_of_rest(order)),
                       returned_by_totals(order)};
     const std::int64_t reduction = std::max<std::int64_t>(reduction_by_totals(order), 0);
@@ -393,7 +401,7 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::
 }
 
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level) {
-    payment.reduced = order.purposes ? 0 : reduction_by_totals(order);
+    payment.reduced = order.purposes || is_as_placed(order) ? 0 : reduction_by_totals(order);
     // A payment takes a write-off back, so it pays in full only if it covers the forgiven debt, too.
     const std::int64_t due = balance_of(order) + (level >= 13 ? forgiven_debt(order).value_or(0) : 0);
     if (!order.is_cancelled() && !was_paid_in_full(order) && payment.amount >= due)
@@ -422,13 +430,17 @@ std::int64_t suggested_refund(OrderView order, const std::vector<ReturnedLine>& 
     for (std::size_t i = 0; i < copies.size(); ++i)
         if (OrderLine& line = order.lines[i]; copies[i] > 0)
             line.returned = std::min(line.returned.value_or(0) + copies[i], line.quantity);
-    Charges fair = rest_by_totals(order);
+    Charges fair;
     if (order.purposes || (level >= 12 && order.by_totals)) {
         Entry entry;
         entry.returned = returned;
         Charges kept;
         const Purposes after = purposes_after(before, order, entry, kept);
         fair = lesser(charges_by_purposes(order, after), agreed_prices(order, after));
+    } else if (order.is_checkout()) {
+        fair = rest_by_totals(order);
+    } else { // a plain purchase has no account
+        fair = prices_of_rest(order);
     }
     if (order.withdrawn_at && !has_copies(order)) fair.back() = 0;
     const std::int64_t for_others =

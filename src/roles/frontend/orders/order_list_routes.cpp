@@ -243,7 +243,7 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
     if (order.is_checkout()) papers::describe_delivery(settings, order);
     order.written_off = shop::forgiven_debt(order);
     if (!staff) return;
-    auto actions = shop::actions_of(order, context.levels.of_both());
+    auto actions = shop::actions_of(order);
     if (order.customer != 0 && !order.person) std::erase(actions, "undo");
     if (const shop::StaffStep* step = shop::last_step(order);
         step != nullptr && std::ranges::count(actions, "undo") > 0)
