@@ -22,7 +22,7 @@ include(Layers)
 # The largest part comes first, so that it starts first. It should take no longer than the others together.
 # The rules change most often, so they are a part of their own.
 bookstore_part(service protocol papers findings
-               roles/group roles/link roles/catalog roles/compat roles/order roles/frontend server)
+               roles/group roles/link roles/catalog roles/order roles/frontend server)
 bookstore_part(platform base verify consensus storage net http rpc cluster replication import outside)
 bookstore_part(rules record shop)
 bookstore_part(commands offline legacy ctl lab)
@@ -56,9 +56,8 @@ set(below_roles protocol outside cluster replication consensus storage rpc http 
 bookstore_layer(roles/group    NEEDS ${below_roles})
 bookstore_layer(roles/link     NEEDS roles/group ${below_roles})
 bookstore_layer(roles/catalog  NEEDS roles/link roles/group ${below_roles})
-bookstore_layer(roles/compat   NEEDS roles/link roles/group ${below_roles})
-bookstore_layer(roles/order    NEEDS roles/compat roles/link roles/group papers ${below_roles})
-bookstore_layer(roles/frontend NEEDS roles/compat roles/link roles/group findings papers ${below_roles} LIBRARIES ZLIB::ZLIB)
+bookstore_layer(roles/order    NEEDS roles/link roles/group papers ${below_roles})
+bookstore_layer(roles/frontend NEEDS roles/link roles/group findings papers ${below_roles} LIBRARIES ZLIB::ZLIB)
 bookstore_embed(roles/frontend docs/openapi.json roles::frontend::openapi_json)
 bookstore_embed_folder(roles/frontend src/web/dist/bookstored roles::frontend::web_files)
 bookstore_layer(server NEEDS roles/frontend roles/order roles/catalog roles/group findings ${below_roles} LIBRARIES PkgConfig::systemd)

@@ -4,6 +4,7 @@
 #include <array>
 #include <deque>
 
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
 
@@ -42,7 +43,6 @@ void ReplicaHealth::answered(const Heartbeat& heartbeat, base::WallTime at) {
     view_.last = heartbeat;
     view_.last.checkout = checkout;
     view_.last.group_feature_level = level;
-    if (knows_level && heartbeat.leader) view_.level_asked_at = heartbeat.asked_at;
     view_.last_seen = at;
     view_.unresponsive = false;
     missed_ = 0;
@@ -150,7 +150,9 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
         const ReplicaView before = replica.health.view();
         if (answer) {
             Heartbeat heartbeat = *answer;
-            heartbeat.asked_at = started;
+            // Only a program of an earlier release is ready below the floor.
+            if (const auto level = heartbeat.group_feature_level; level != 0 && level < base::feature_floor)
+                heartbeat.ready = false;
             heartbeat.round_trip = scheduler.now() - started;
             replica.health.answered(heartbeat, scheduler.wall_now());
         } else if (answer.error() == base::Errc::unreachable || answer.error() == base::Errc::connection_lost)
@@ -242,12 +244,6 @@ void HealthMonitor::report_refused(Role role, unsigned id) {
     replica.health.refused();
     impl_->report_change(before, replica.health.view());
     impl_->poll(replica);
-}
-
-void HealthMonitor::refresh() const {
-    for (const Role role : {Role::catalog, Role::order})
-        for (auto& replica : impl_->of(role))
-            if (replica.health.view().state != ReplicaState::down) impl_->poll(replica);
 }
 
 base::TimePoint HealthMonitor::awaited_until(Role role) const {

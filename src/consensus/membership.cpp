@@ -137,10 +137,16 @@ Configuration Core::changed_by(const Change& change) const {
 
 std::uint64_t Core::common_feature_level() const {
     auto level = options.feature_level;
-    for (const auto& peer : leadership->peers)
-        if (configuration().contains(peer.node) && !MUTANT("ignores-old-programs"))
-            level = std::min(level, answers(peer) ? peer.feature_level : 0);
-    return level;
+    std::size_t voters_at_floor = is_voter(options.self) ? 1 : 0;
+    for (const auto& peer : leadership->peers) {
+        if (!configuration().contains(peer.node) || MUTANT("ignores-old-programs")) continue;
+        const std::uint64_t supported = answers(peer) ? peer.feature_level : 0;
+        level = std::min(level, supported);
+        if (is_voter(peer.node) && supported >= options.feature_floor) ++voters_at_floor;
+    }
+    // A group below the floor does not serve, so it must not wait for a dead host.
+    const bool reaches_floor = voters_at_floor >= majority_of(configuration().voters.size());
+    return reaches_floor ? std::max(level, options.feature_floor) : level;
 }
 
 void Core::on(const ChangeRequested& request) {

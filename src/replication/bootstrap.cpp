@@ -540,7 +540,7 @@ void Bootstrap::found_group(std::vector<consensus::NodeId> initial_members, std:
     next.initial_members = std::move(initial_members);
     next.generation = generation;
     if (std::ranges::count(next.initial_members, next.node) > 0)
-        next.configuration = {next.initial_members, {}};
+        next.configuration = {next.initial_members, {}, node_.options.feature_floor};
     else
         next.provisional = generation > 0;
     node_.log.write_metadata(encode(next), [this, next] {

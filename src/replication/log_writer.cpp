@@ -78,7 +78,6 @@ struct LogWriter::Job {
 struct LogWriter::Metrics {
     prometheus::Histogram& seconds;
     prometheus::Counter& updates;
-    prometheus::Counter& updates_obsolete;
 };
 
 LogWriter::LogWriter(const std::string& group, storage::LogStore& store, base::Worker& worker,
@@ -93,8 +92,6 @@ LogWriter::LogWriter(const std::string& group, storage::LogStore& store, base::W
                             {{"group", group}}),
           metrics.counter("bookstored_log_requests_total",
                           "Writes requested from the log; several share one write to the disk",
-                          {{"group", group}}),
-          metrics.counter("bookstored_log_steps_total", "Obsolete; use bookstored_log_requests_total",
                           {{"group", group}})})),
       latency_(latency),
       client_(client) {}
@@ -104,7 +101,6 @@ LogWriter::~LogWriter() = default;
 void LogWriter::persist(const consensus::Persist& update, std::optional<std::string> metadata) {
     if (halted_) return;
     metrics_->updates.Increment();
-    metrics_->updates_obsolete.Increment();
     const auto bytes = payload_bytes(update);
     if (!metadata && !queue_.empty() && queue_.back()->accepts(update, bytes)) {
         add_to(queue_.back()->write, update);

@@ -68,6 +68,7 @@ struct Node final : std::enable_shared_from_this<Node>, Applier::Client {
     /// the group may use commands that this program does not know.
     bool require_feature_level(const consensus::Configuration& configuration);
     std::uint64_t feature_level() const { return feature_level_; } ///< of the group
+    bool is_below_floor() const { return feature_level_ < options.feature_floor; }
     /// The log on disk does not fit the group's. Renames the log and ends the process; the next start finds
     /// no log and joins anew.
     void give_up_log(const std::string& cause);
@@ -184,6 +185,7 @@ private:
     Phase logged_phase_ = Phase::forming;
     bool served_before_ = false;      ///< since the process started
     std::uint64_t feature_level_ = 1; ///< of the group
+    base::TimePoint floor_warning_at_{};
     std::string roster_bytes_, committed_roster_bytes_;
     struct Sent {
         consensus::Term term{};

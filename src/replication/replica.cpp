@@ -28,9 +28,19 @@ boost::asio::awaitable<void> wait_until(Self self, base::TimePoint deadline,
         co_await net::sleep_until(scheduler, scheduler.now() + poll_interval);
 }
 
+/// A majority of upgraded replicas reaches the floor sooner.
+constexpr base::Duration floor_patience = base::seconds(5);
+
+std::string floor_refusal(std::uint64_t used, std::uint64_t floor) {
+    return "its group uses feature level " + std::to_string(used) + ", and this release serves from level " +
+           std::to_string(floor) +
+           " on: stop all processes, install this release on every host, and start them";
+}
+
 Node::Call<BatchResult> propose_here(Self self, PackedStrings commands, base::TimePoint deadline) {
     if (const auto refusal = self->refusal()) co_return *refusal;
     if (!self->driver.next_index()) co_return base::Errc::not_leader;
+    if (self->is_below_floor()) co_return base::Errc::not_ready;
     if (const auto refusal = self->health.write_refusal()) co_return *refusal;
     for (const std::string_view command : commands) {
         const auto level = self->machine.feature_level_of(command);
@@ -350,8 +360,10 @@ void Node::start_raft() {
     core.drift_margin = options.drift_margin;
     core.tie_breaker = options.members[options.slot].tie_breaker || options.frontend_slot;
     core.feature_level = options.feature_level;
+    core.feature_floor = options.feature_floor;
     restored_.configuration = identity.configuration;
     feature_level_ = identity.configuration.feature_level;
+    floor_warning_at_ = env.scheduler.now() + floor_patience;
     driver.start(core, std::move(restored_));
 }
 
@@ -417,6 +429,11 @@ void Node::update_feature_level() {
     const auto now = raft()->configuration_at(raft()->commit_index()).feature_level;
     if (std::exchange(feature_level_, now) != now)
         base::log::info("the group uses a new feature level", {{"group", options.group}, {"level", now}});
+    if (is_below_floor() && voter() && leader_slot() && env.scheduler.now() >= floor_warning_at_) {
+        floor_warning_at_ = base::TimePoint::max();
+        base::log::error("not serving",
+                         {{"group", options.group}, {"reason", floor_refusal(now, options.feature_floor)}});
+    }
 }
 
 void Node::check_leadership() {
@@ -528,7 +545,7 @@ Phase Node::phase() const {
         return options.first_start.value_or(true) && !identity.must_join ? Phase::forming : Phase::joining;
     if (contents.quarantined()) return Phase::resyncing;
     const bool ready = !health.readiness.not_ready_reason(applier.applied(), env.scheduler.now());
-    if (ready && contents.confirmed()) return Phase::serving;
+    if (ready && contents.confirmed() && !is_below_floor()) return Phase::serving;
     return !voter() && !served_before_ ? Phase::joining : Phase::resyncing;
 }
 
@@ -540,6 +557,7 @@ std::string Node::reason() const {
     const auto not_ready = health.readiness.not_ready_reason(applier.applied(), env.scheduler.now());
     if (!contents.confirmed() && (leader_ready() || !not_ready))
         return "its contents are being compared with the group's";
+    if (!not_ready && is_below_floor()) return floor_refusal(feature_level_, options.feature_floor);
     if (!not_ready) return "";
     const auto progress = snapshots.status_text();
     return progress.empty() ? *not_ready : *not_ready + "; " + progress;

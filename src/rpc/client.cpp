@@ -84,7 +84,7 @@ Client::Client(std::shared_ptr<TransportContext> context, net::Endpoint peer, bo
       back_off_(context_->limits.reconnect_min) {}
 
 void Client::notify(Method method, std::string_view message) {
-    if (!send({.method = method, .payload = message})) context_->metrics.count_dropped_message();
+    if (!send({.method = method, .payload = message})) context_->metrics.messages_dropped.Increment();
 }
 
 void Client::call(Method method, std::string_view request, base::TimePoint deadline,

@@ -25,11 +25,9 @@ namespace bookstore::rpc {
 
 struct TransportMetrics {
     explicit TransportMetrics(base::Metrics& metrics);
-    void count_dropped_message() const;
 
     prometheus::Gauge& streams;
     prometheus::Counter& messages_dropped;
-    prometheus::Counter& messages_dropped_obsolete;
     prometheus::Counter& calls_refused;
     prometheus::Counter& streams_refused;
     prometheus::Counter& streams_broken;

@@ -22,19 +22,12 @@ TransportMetrics::TransportMetrics(base::Metrics& metrics)
       messages_dropped(
           metrics.counter("bookstored_peer_messages_dropped_total",
                           "One-way messages not sent: the peer was unreachable or its queue full.")),
-      messages_dropped_obsolete(metrics.counter("bookstored_peer_notices_dropped_total",
-                                                "Obsolete; use bookstored_peer_messages_dropped_total.")),
       calls_refused(metrics.counter("bookstored_peer_calls_refused_total",
                                     "Calls of peers refused: too many of one peer in flight.")),
       streams_refused(metrics.counter("bookstored_peer_streams_refused_total",
                                       "Peer streams refused: too many are open.")),
       streams_broken(metrics.counter("bookstored_peer_streams_broken_total",
                                      "Peer streams closed because the peer violated the protocol.")) {}
-
-void TransportMetrics::count_dropped_message() const {
-    messages_dropped.Increment();
-    messages_dropped_obsolete.Increment();
-}
 
 // The accepting side
 
@@ -302,7 +295,7 @@ void TcpTransport::disconnect(const net::Endpoint& peer) {
 
 void TcpTransport::notify(const net::Endpoint& to, Method method, std::string message) {
     if (impl_->closed) return;
-    if (!fits_frame(message.size())) return impl_->context->metrics.count_dropped_message();
+    if (!fits_frame(message.size())) return impl_->context->metrics.messages_dropped.Increment();
     impl_->client(to, method).notify(method, message);
 }
 

@@ -40,7 +40,6 @@ private:
         for (std::size_t id = 0; id < frontends.size(); ++id) {
             if (cluster::is_retired(frontends[id])) continue;
             const auto report = co_await ask(cluster::Role::frontend, id);
-            if (roles::lacks_method(report)) co_return true;
             if (!report) continue;
             seen_until_ = context_.scheduler.now() + 3 * Watcher::interval;
             findings::Process frontend;

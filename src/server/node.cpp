@@ -38,9 +38,7 @@ void pass_on_to_other_leader(const NodeContext& context, Role from, std::string 
     net::spawn(context.executor, "announcement", std::move(task));
 }
 
-/// Below the level of rosters, a process answers like the releases that do not know the method.
 void answer_announcements(const NodeContext& context) {
-    if (supported_feature_level(context.config) < 9) return;
     auto handler = [context](std::string request,
                              base::TimePoint) -> boost::asio::awaitable<base::result<std::string>> {
         auto announcement = decode_announcement(request);

@@ -197,6 +197,22 @@ TEST_CASE("a group uses the highest feature level that all members support", "[c
     CHECK(group.check_change(1, Kind::raise_level, 0) == ChangeError::no_effect);
 }
 
+TEST_CASE("a majority that supports the floor raises the group to it", "[change]") {
+    const bool has_majority = GENERATE(true, false);
+    Group group(3, [=](Options& options) {
+        const bool is_upgraded = has_majority || options.self == id(1);
+        options.feature_level = is_upgraded ? 3 : 1;
+        options.feature_floor = is_upgraded ? 2 : 1;
+    });
+    group.isolate(3);
+    group.elect(1);
+    group.advance(heartbeat_interval);
+    if (has_majority) group.change(1, Kind::raise_level, 0);
+    group.advance(heartbeat_interval);
+    CHECK(group.raft(2).configuration().feature_level == (has_majority ? 2 : 1));
+    CHECK(group.check_change(1, Kind::raise_level, 0) == ChangeError::no_effect);
+}
+
 TEST_CASE("a new node replaces a member that lost its disk", "[change]") {
     Group group(3, {}, 1);
     group.elect(1);

@@ -154,16 +154,6 @@ class Pages(unittest.TestCase):
                 for wrong in ('after=x', 'limit=0', 'limit=1001'):
                     self.assertEqual(400, p.get(f'/v1/journal?{wrong}').status, wrong)
 
-    def test_a_shop_without_a_journal(self):
-        with Shop(catalogs=1, orders=1, frontends=1, settings='[consensus]\nfeature-level-max = 5\n') as shop:
-            shop.start()
-            shop.bought((3, 2))
-            status, said = audit(shop)
-            self.assertEqual(0, status, said)
-            self.assertIn('1 orders, 2 copies on order', said['summary'])
-            self.assertNotIn('journal', said['summary'])
-            self.assertEqual(503, shop['order', 0].get('/v1/journal', repeat=False).status)
-
     def test_a_catalogue_of_many_pages(self):
         books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 5, 'stock': 10} for i in range(1, 20_002)]
         with Shop(catalogs=2, orders=1, frontends=1, books=books) as shop:

@@ -46,18 +46,6 @@ class CatalogFile(unittest.TestCase):
             shop.wait_ready()
             self.assertEqual(list(range(2, 3001)), [book['id'] for book in shop.wait_agreement()])
 
-    def test_details_of_books_wait_for_their_feature_level(self):
-        book = {**BOOK, 'authors': ['Jane Austen'], 'description': 'A novel.'}
-        with Shop(catalogs=2, orders=1, frontends=1, books=[book]) as shop:
-            for p in shop.processes.values():
-                p.start(*(['--consensus.feature-level-max=6'] if p is shop.frontend() else []))
-            wait_until(lambda: any('need feature level 7' in p.readiness() for p in shop.of('catalog')),
-                       what='the reason in /readyz')
-            shop.frontend().stop()
-            shop.restart('frontend', 0)
-            wait_until(lambda: shop.get('/v1/books/1').status == 200, what='the book')
-            self.assertLessEqual(book.keys(), shop.get('/v1/books/1').json().keys())
-
 
 if __name__ == '__main__':
     unittest.main()

@@ -46,6 +46,10 @@ def without_version(books):
     return [{name: value for name, value in book.items() if name != 'version'} for book in books]
 
 
+def levels_of(shop):
+    return [group['feature_level'] for group in shop.get('/v1/status').json()['groups']]
+
+
 class ReleaseTest(unittest.TestCase):
     as_released = staticmethod(without_additions)
 
@@ -100,20 +104,6 @@ class Ce5ceac(ReleaseTest):
                                       settings=QUICK_ELECTIONS + releases.SETTINGS[self.release]))
         return shop, releases.unpack(self.release, name, shop.folder)
 
-    def check_digests(self, shop, shown):
-        """One group at a time: together they would record the order of the last sale."""
-        for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
-            # At a higher level the catalog would change its rules for keys or invoices, and with them its digest.
-            level = {'ce5ceac': 4, 'level11': 11, 'level12': 12, 'level13': 13}.get(self.release, 10)
-            for process in processes:
-                process.start(f'--consensus.feature-level-max={level}')
-            for process in shop.of(role):
-                wait_until(process.ready, what=f'{process.name} being ready')
-                wait_until(lambda: process.get('/heartbeat').json()['version'] > shown[role]['version'])
-                self.assertEqual(shown[role]['digest'], process.get('/heartbeat').json()['digest'], process.name)
-            for process in processes:
-                process.kill()
-
     def check_shop(self, shop, shown, later_keys=()):
         for change in shown['changes']:
             answer = shop.frontend().request(change['method'], change['target'], change['body'],
@@ -127,9 +117,38 @@ class Ce5ceac(ReleaseTest):
 
     def test_a_killed_shop_continues(self):
         shop, shown = self.unpacked('killed')
-        self.check_digests(shop, shown)
         shop.start()
         self.check_shop(shop, shown, [UNANSWERED])
+
+    def test_it_opens_without_a_dead_host(self):
+        """The host has a catalog server and an order server. The higher levels wait for it."""
+        for name, later_keys in (('killed', [UNANSWERED]), ('stopped', [])):
+            shop, shown = self.unpacked(name)
+            dead = [shop['catalog', 1], shop['order', 1]]
+            for process in shop.processes.values():
+                if process not in dead:
+                    process.start()
+            wait_until(shop.frontend().ready, what='the frontend')
+            self.assertEqual(without_version(shown['books']), without_version(books_of(shop)))
+            for former in shown['orders']:
+                self.assertEqual(former['total'], read(shop, f'/v1/orders/{former["order"]}')['total'])
+            self.assertEqual([13, 13], levels_of(shop))
+            for process in dead:
+                process.start()
+            shop.wait_settled()
+            self.check_shop(shop, shown, later_keys)
+
+    def test_its_catalog_answers_alone(self):
+        for name in ('killed', 'stopped'):
+            shop, shown = self.unpacked(name)
+            catalogs, book = shop.of('catalog'), shown['books'][0]
+            for process in catalogs:
+                process.start()
+            wait_until(lambda: all(process.ready() for process in catalogs), what='the catalog')
+            updated = catalogs[0].request('POST', f'/update?item={book["id"]}', {'cost': book['cost'] + 1})
+            self.assertEqual(200, updated.status, updated.text)
+            found, = catalogs[1].get(f'/query?item={book["id"]}').json()['books']
+            self.assertEqual((book['stock'], book['cost'] + 1), (found['stock'], found['cost']))
 
     def test_every_kind_of_command_in_its_logs_has_the_same_effect(self):
         shop, shown = self.unpacked('killed')
@@ -138,7 +157,8 @@ class Ce5ceac(ReleaseTest):
             self.assertEqual(releases.COMMANDS[self.release][role], kinds)
         for file in list(shop.folder.rglob('state.db*')):
             file.unlink()
-        self.check_digests(shop, shown)
+        shop.start()
+        self.check_shop(shop, shown, [UNANSWERED])
 
     def test_a_stopped_shop_continues(self):
         shop, shown = self.unpacked('stopped')

@@ -1,15 +1,12 @@
 """Planned restarts of every process, one after the other: a client that knows two frontends sees no failure."""
 import http.client
-import os
 import signal
 import socket
 import time
 import unittest
-from pathlib import Path
 
-from support.entries import all_orders, explained_journal, read, types
 from support.http import split
-from support.shop import BIN, TEST_ALL, TIMEOUT_S, Shop, wait_read, wait_until
+from support.shop import TEST_ALL, TIMEOUT_S, Shop, wait_read, wait_until
 from support.clients import Clients
 from support.promises import bookstorectl
 
@@ -45,77 +42,24 @@ class Rolling(unittest.TestCase):
 
 class Upgrade(unittest.TestCase):
     def test_the_last_member_that_is_upgraded_raises_the_feature_level(self):
-        former = '--consensus.feature-level-max=1'
+        former = '--consensus.feature-level-max=13'
         with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS) as shop:
             def levels():
                 return [group['feature_level'] for group in shop.get('/v1/status').json()['groups']]
             shop.start(former)
             for role, id_ in shop.processes:
                 shop.wait_settled()
-                self.assertEqual([1, 1], levels())
-                self.assertEqual(503, shop.get('/v1/topics', repeat=False).status)
+                self.assertEqual([13, 13], levels())
+                shop.bought((1, 1))
                 self.assertEqual(0, shop[role, id_].stop())
                 shop.restart(role, id_)
-            wait_until(lambda: levels() == [13, 13], what='the new feature level')
-            self.assertEqual(['ds'], shop.get('/v1/topics').json()['topics'])
+            wait_until(lambda: levels() == [14, 14], what='the new feature level')
 
             catalog = shop['catalog', 1]
             catalog.stop()
             catalog.start(former)
             self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
-            self.assertIn('its group uses feature level 13, and this process supports 1', catalog.log_tail())
-
-    def test_orders_change_once_both_groups_have_level_8(self):
-        """LEVEL7_BIN: a folder with the bookstored of 53cc2c1. Without it, this program acts as one of that level."""
-        lines = {'lines': [{'item': 1, 'quantity': 2}]}
-        with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS) as shop:
-            for process in shop.processes.values():
-                process.programs = Path(os.environ.get('LEVEL7_BIN', BIN))
-            shop.start('--consensus.feature-level-max=7')
-            order = shop.bought((1, 3))['order']
-            for process in reversed(shop.processes.values()):
-                self.assertEqual(0, process.stop(), process.log_tail())
-                process.programs = BIN
-                shop.restart(process.role, process.id)
-                shop.wait_settled()
-                self.assertEqual('completed', read(shop, f'/v1/orders/{order}')['status'])
-                if process is shop['order', 0]:     # the order group is complete, the catalog is not
-                    self.assertEqual(503, shop.post(f'/v1/orders/{order}/returns', lines).status)
-                    self.assertEqual(503, shop.get('/v1/reports/sales?from=2026-01-01&to=2026-01-01', repeat=False).status)
-                    audit = bookstorectl('audit', f'--config={shop.config}', f'--wait={TIMEOUT_S}')
-                    self.assertEqual(0, audit.returncode, audit.stdout + audit.stderr)
-            key = {'Idempotency-Key': 'the-return'}
-            wait_until(lambda: shop.post(f'/v1/orders/{order}/returns', lines, headers=key).status == 201,
-                       what='the return of an earlier order')
-            self.assertEqual([2], [o['lines'][0]['returned'] for o in read(shop, '/v1/orders')['orders']])
-            explained_journal(self, shop)
-
-    def test_a_shop_without_a_journal_gets_one_under_load(self):
-        """FORMER_BIN: a folder with the bookstored of ce5ceac. Without it, this program acts as one of that level."""
-        former = os.environ.get('FORMER_BIN')
-        with Shop(catalogs=3, orders=3, frontends=2, books=BOOKS) as shop:
-            for process in shop.processes.values():
-                process.programs = Path(former or BIN)
-            shop.start('--consensus.feature-level-max=4')
-            with Clients(shop, buyers=4, readers=1, items=(1, 2), pace=PACE) as clients:
-                for host in range(3):
-                    clients.wait_for(20)
-                    self.assertFalse(any('Bookstore-Journal' in p.get('/resync').headers for p in shop.of('catalog')))
-                    processes = [p for p in shop.processes.values() if p.id == host]
-                    for process in processes:
-                        self.assertEqual(0, process.stop(), process.log_tail())
-                    for process in processes:
-                        process.programs = BIN
-                        process.start()
-                    shop.wait_settled()
-                clients.wait_for(20)
-            self.assertEqual(([], []), (clients.failed, clients.wrong))
-            self.assertEqual(clients.orders, {order['key']: order['order'] for order in all_orders(shop)})
-            self.assertEqual(list(range(1, len(clients.orders) + 1)), sorted(clients.orders.values()))
-            entries = explained_journal(self, shop)
-            self.assertEqual(['stock.opened'] * 3 + ['order.placed'] * (len(entries) - 3), types(entries))
-            audit = bookstorectl('audit', f'--config={shop.config}', f'--wait={TIMEOUT_S}')
-            self.assertEqual(0, audit.returncode, audit.stdout + audit.stderr)
+            self.assertIn('its group uses feature level 14, and this process supports 13', catalog.log_tail())
 
 
 class PlannedStop(unittest.TestCase):

@@ -1,13 +1,11 @@
 """A shop tells its own data directories, backups, webhooks and payments from those of another shop."""
-import http.server
 import shutil
 import subprocess
-import threading
 import unittest
 import uuid
 from typing import Any
 
-from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Process, Shop, free_ports, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Process, Shop, wait_until
 from support.stripe import StripeStandIn, events_of
 
 CHECKOUT = '[shop]\ncurrency = EUR\n[checkout]\npayment = later\nurl = https://books.example\ndelivery = pickup 0\n'
@@ -156,39 +154,6 @@ class ShopId(unittest.TestCase):
         self.assertIn('order 2 is open', lost)
         self.ask(shop, 'POST', '/v1/orders/2/cancellation')
         self.ctl(shop, 'audit')
-
-    def test_only_entries_after_the_upgrade_have_the_id_in_their_webhooks(self) -> None:
-        ids: list[str] = []
-        upgraded = threading.Event()
-
-        class Receiver(http.server.BaseHTTPRequestHandler):
-            def do_POST(self) -> None:
-                self.rfile.read(int(self.headers['Content-Length']))
-                ids.append(self.headers['webhook-id'])
-                self.send_response(204 if upgraded.is_set() else 503)
-                self.end_headers()
-
-            def log_message(self, *_: Any) -> None:
-                pass
-
-        receiver = self.enterContext(http.server.HTTPServer(('127.0.0.1', free_ports(1)[0]), Receiver))
-        threading.Thread(target=receiver.serve_forever, args=(0.05,)).start()
-        self.addCleanup(receiver.shutdown)
-        shop = self.shop()
-        secret = shop.folder / 'webhook-secret'
-        secret.touch(mode=0o600)
-        secret.write_text('whsec_' + 32 * 'A')
-        shop.arguments.append(f'--webhook.endpoint=http://127.0.0.1:{receiver.server_port}/ {secret}')
-        shop.start('--consensus.feature-level-max=9')
-        wait_until(lambda: ids, what='the first attempt')
-        self.assertNotIn('shop_id', shop.get('/v1/status').json())
-        stop(shop)
-        shop.start()
-        new = f'entry_8_{id_of(shop)}'
-        upgraded.set()
-        shop.bought((1, 1))
-        wait_until(lambda: new in ids, what='the webhook of the purchase')
-        self.assertEqual({new, *(f'entry_{number}' for number in range(1, 8))}, set(ids))
 
     def test_a_payment_counts_after_a_change_of_the_domain_and_after_the_loss_of_the_shop(self) -> None:
         shop = self.shop(settings=CHECKOUT.replace('later', 'stripe'))

@@ -66,10 +66,6 @@ class Time(unittest.TestCase):
         shop.wait_ready()
         key = {'Idempotency-Key': str(uuid.uuid4())}
         before = shop.bought((1, 1))['at']
-        if former.get('/heartbeat').json()['program'].startswith('0.1.'):      # it takes no part in the vote
-            refused = former.request('POST', '/v1/reservations', {'lines': CART['lines']}, key, repeat=False)
-            self.assertEqual(503, refused.status)
-            (shop.folder / 'ahead').unlink()
         made = former.request('POST', '/v1/reservations', {'lines': CART['lines']}, key)
         self.assertEqual(201, made.status, made.text)
         self.assertGreater(made.json()['expires_at'], before)

@@ -2,7 +2,7 @@
 import unittest
 
 from support.following import ctl
-from support.shop import Shop, wait_until
+from support.shop import Shop
 
 ROW = {'title': 'Never Ordered', 'topic': 'sea', 'cost': 1070, 'stock': 3}
 
@@ -27,17 +27,6 @@ class UndoneImport(unittest.TestCase):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:
             shop.start()
             self.check_state(shop, self.add_and_undo(shop))
-
-    def test_the_rise_to_level_12_mends_the_state_of_level_11(self) -> None:
-        with Shop(catalogs=1, orders=1, frontends=1) as shop:
-            shop.start('--consensus.feature-level-max=11')
-            item = self.add_and_undo(shop)
-            for process in shop.processes.values():
-                process.stop()
-            shop.start()
-            damage = {'take_from_orders': True, 'changes': [{'item': 1, 'delta': -1}]}
-            wait_until(lambda: shop.post('/v1/stock-changes', damage).status == 200, what='the rules of level 12')
-            self.check_state(shop, item)
 
 
 if __name__ == '__main__':

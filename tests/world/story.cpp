@@ -25,11 +25,6 @@ std::string catalogue_of(const Reality& reality) {
     return books;
 }
 
-std::string settings_for(const Stage& stage) {
-    return checkout_settings +
-           (stage.level < 13 ? filled("[consensus]\nfeature-level-max = $\n", stage.level) : "");
-}
-
 std::string one_line(std::size_t title, std::int64_t copies) {
     return filled(R"([{"item": $, "quantity": $}])", title + 1, copies);
 }
@@ -39,7 +34,7 @@ std::string one_line(std::size_t title, std::int64_t copies) {
 Story::Story(const Stage& stage)
     : stage_(stage),
       reality_(stage.reality),
-      shop_({.settings = settings_for(stage), .books = catalogue_of(reality_)}),
+      shop_({.settings = checkout_settings, .books = catalogue_of(reality_)}),
       text_(catalogue_of(reality_)) {
     send("PATCH", "/v1/settings",
          filled(R"({"prices": $, "invoices": $, "deliveries": [{"name": "pickup", "price": 0}, )"
@@ -48,7 +43,7 @@ Story::Story(const Stage& stage)
                 stage.invoices_all ? "always" : "on-request", stage.shipping));
     for (std::size_t item = 1; item <= title_count; ++item)
         accepted(shop_.staff.patch(filled("/v1/books/$", item), R"({"orderable": 1000})"));
-    if (stage.level >= 13) open_counter();
+    open_counter();
     check();
 }
 
@@ -73,8 +68,8 @@ bool Story::check() {
     reality_.sort_shelves();
     std::ranges::for_each(reality_.customers, &Customer::check_purse);
     inspector_.inspect_counter();
-    if (stage_.level >= 12) inspector_.inspect_accounts();
-    if (stage_.level >= 13) inspector_.inspect_supplies();
+    inspector_.inspect_accounts();
+    inspector_.inspect_supplies();
     return true;
 }
 
@@ -287,8 +282,7 @@ bool Story::transfer(std::size_t who, std::int64_t amount) {
     Customer& customer = reality_.customers.at(who);
     if (amount <= 0 || customer.charged_back > 0) return false;
     // The staff knows that this is further money, which pays for no copy that has come back.
-    const std::string member = stage_.level >= 13 ? R"(, "for_returns": false})" : "}";
-    post(customer, "payment", filled(R"({"amount": $)", amount) + member);
+    post(customer, "payment", filled(R"({"amount": $, "for_returns": false})", amount));
     if (amount > inspector_.balance(customer)) customer.end_promises();
     customer.pay("bank", amount);
     return check();

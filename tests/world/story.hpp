@@ -11,7 +11,6 @@ struct Stage {
     Reality reality;
     std::int64_t shipping = 390;
     bool invoices_all = false;
-    int level = 13; ///< of the shop's features. Below 13 it has no counter, and below 12 no prepayments.
 };
 
 /// A sale at the counter, as the clerk types it.

@@ -27,13 +27,8 @@ constexpr std::size_t book = 0, map = 1, novel = 2;
 const Stage bookshop{.reality = {.titles = {{1070, 7, 30}, {1190, 19, 5}, {2140, 7, 0}}},
                      .invoices_all = true};
 
-/// A shop at a lower feature level has the rules of an earlier release, in which the comparison must find
-/// `fault`.
-void check_mended(const std::string& fault, const std::function<void(Story&)>& plot, int level = 11) {
+void check_story(const std::function<void(Story&)>& plot) {
     CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
-    Stage released = bookshop;
-    released.level = level;
-    CHECK_THAT(disagreement_in(released, plot), Catch::StartsWith(fault));
 }
 
 void order_three_novels(Story& story) {
@@ -42,7 +37,7 @@ void order_three_novels(Story& story) {
 }
 
 TEST_CASE("an undone delivery takes its copies from the orders that it has served", "[world]") {
-    check_mended("book 3, awaited: 0 in the shop, but really 3", [](Story& story) {
+    check_story([](Story& story) {
         order_three_novels(story);
         story.mistaken_delivery(novel, 12);
         story.deliver(novel, 10);
@@ -61,7 +56,7 @@ TEST_CASE("a delivery is corrected after some of its copies have left", "[world]
 }
 
 TEST_CASE("returned copies take their part of a discount along", "[world]") {
-    check_mended("order 1, balance: 18190 in the shop, but really 19260", [](Story& story) {
+    check_story([](Story& story) {
         story.order({30, 0, 0});
         story.lower(0, book, 3210);
         story.ship(0);
@@ -70,7 +65,7 @@ TEST_CASE("returned copies take their part of a discount along", "[world]") {
 }
 
 TEST_CASE("the refund of a returned copy does not pay for a later discount", "[world]") {
-    check_mended("order 1, balance: 0 in the shop, but really -300", [](Story& story) {
+    check_story([](Story& story) {
         story.order({1, 1, 0});
         story.pay(0);
         story.ship(0);
@@ -92,7 +87,7 @@ TEST_CASE("a lost dispute is an expense, also after the refund of a second payme
 }
 
 TEST_CASE("money that comes after a write-off pays for the books", "[world]") {
-    check_mended("order 1, balance: -1070 in the shop, but really 0", [](Story& story) {
+    check_story([](Story& story) {
         story.order({1, 0, 0});
         story.ship(0);
         story.write_off(0);
@@ -109,7 +104,7 @@ TEST_CASE("a part payment after a write-off does not settle the shipping", "[wor
         REQUIRE(story.bring_back(0, book, 3, Money::in_two_steps));
         story.transfer(0, 5000);
     };
-    check_mended("order 1, balance: -4668 in the shop, but really -5000", plot, 12);
+    check_story(plot);
 }
 
 TEST_CASE("the shop owes nothing for a dispute that it loses after a write-off", "[world]") {
@@ -134,7 +129,7 @@ TEST_CASE("a suggested refund leaves out the money that was kept for another cop
         REQUIRE(story.bring_back(0, book, 1, Money::refunded, 300));
         story.bring_back(0, map, 1);
     };
-    check_mended("order 1, refund for 1 of book 2: 1490 in the shop, but really 1190", plot, 12);
+    check_story(plot);
 }
 
 TEST_CASE("Stripe does not send the money of an exchanged copy unasked", "[world]") {
@@ -143,7 +138,7 @@ TEST_CASE("Stripe does not send the money of an exchanged copy unasked", "[world
         REQUIRE(story.bring_back(0, map, 1, Money::kept));
         story.go_out_of_print(novel);
     };
-    check_mended("order 1, money left at Stripe: 0 in the shop, but really 1190", plot, 12);
+    check_story(plot);
 }
 
 TEST_CASE("a mistaken payment can be taken back after the shop has kept an earlier surplus", "[world]") {

@@ -39,8 +39,7 @@ struct Heartbeat {
     std::uint64_t group_feature_level = 0;    ///< that its group uses; 0: unknown
     std::optional<base::Duration> takeover{}; ///< how long its group had no leader before this one
     base::Duration round_trip{};              ///< of the heartbeat; HealthMonitor sets it
-    bool checkout = false;      ///< its configuration has a delivery, or its data has had a customer
-    base::TimePoint asked_at{}; ///< HealthMonitor sets it
+    bool checkout = false; ///< its configuration has a delivery, or its data has had a customer
 };
 
 enum class ReplicaState { down, resyncing, up };
@@ -57,8 +56,6 @@ struct ReplicaView {
     bool unresponsive = false; ///< does not answer; false before the first heartbeat has ended
     /// The least and the second greatest round trip of the last heartbeats, once there are enough of them.
     base::Duration quickest{}, usually_within = base::Duration::max();
-    /// Heartbeat::asked_at of the last heartbeat in which it led its group and told the feature level.
-    base::TimePoint level_asked_at = base::TimePoint::min();
 
     /// Distance delays every heartbeat, and a busy machine only some. So replicas on one machine are equal.
     bool is_nearer_than(const ReplicaView& other) const;
@@ -106,8 +103,6 @@ public:
     void on_change(std::function<void(const ReplicaView&)> handler);
     /// A request met a refused or reset connection: counts at once, and the replica is polled again at once.
     void report_refused(Role role, unsigned id);
-    /// Polls the catalog and order replicas at once, except those that are down or have a pending heartbeat.
-    void refresh() const;
 
     /// Requests wait until this time for a replica of `role`: the last one that was up has just gone, and
     /// another may be starting. Meanwhile the replicas are polled ten times as often.

@@ -178,6 +178,8 @@ struct Options {
     bool tie_breaker = false;
     /// The highest that this node supports. The caller stops when configuration() has a higher one.
     std::uint64_t feature_level = 1;
+    /// A majority suffices to raise the group to this level. Higher ones need every member.
+    std::uint64_t feature_floor = 1;
 };
 
 /// The contents of the disk when the process started.

@@ -120,10 +120,10 @@ struct StripeAnswer {
 /// Encoded commands, or their answers in the same order.
 using Encoded = std::vector<std::string>;
 
-/// Every call can be repeated. The header of a request names the feature level that it needs.
+/// Every call can be repeated. The previous release answers protocol_error to a method that it lacks.
 namespace method {
 inline constexpr Method<Query, QueryAnswer> query{0x1000, Callee::catalog};
-inline constexpr Method<UnconfirmedRequest, UnconfirmedAnswer> unconfirmed{0x1001, Callee::catalog};
+// Releases up to 0.5.0 have 0x1001.
 inline constexpr Method<LeaseRequest, LeaseAnswer> lease{0x1002, Callee::catalog};
 inline constexpr Method<Invalidation, InvalidationAnswer> invalidate{0x1003, Callee::process};
 /// One-way, from the catalog's leader to a frontend: NewLeader.
@@ -136,18 +136,15 @@ inline constexpr Method<FindReservations, FoundReservations> find_reservations{0
 inline constexpr Method<QuoteRequest, shop::CatalogOutcome> quote{0x1008, Callee::catalog};
 inline constexpr Method<FindStrayPayments, FoundStrayPayments> find_stray_payments{0x1009, Callee::catalog};
 /// Takes checkouts without a customer (shop::Reserve), and commits nothing. An empty answer means that only
-/// the log can decide; any other is CustomerNeeded. Needs level 11.
+/// the log can decide; any other is CustomerNeeded.
 inline constexpr Method<Encoded, Encoded> try_checkouts{0x100a, Callee::catalog};
-/// These two need level 13. The first answers shop::Quoted or a refusal.
+/// Answers shop::Quoted or a refusal.
 inline constexpr Method<shop::SellAtCounter, shop::CatalogOutcome> quote_sale{0x100b, Callee::catalog};
 inline constexpr Method<FindSupplies, ReorderPage> find_supplies{0x100c, Callee::catalog};
-/// Release 0.1.0 lacks it.
 inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Callee::catalog};
-/// Releases before 0.3.0 lack it.
 inline constexpr Method<FindPerson, FoundPerson> find_person{0x1011, Callee::catalog};
 inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
 inline constexpr Method<FindDescriptions, FoundDescriptions> find_descriptions{0x1031, Callee::catalog};
-/// These two need level 10.
 inline constexpr Method<ReadPages, FoundPages> read_pages{0x1040, Callee::catalog};
 inline constexpr Method<FindUsedImages, UsedImages> find_used_images{0x1041, Callee::catalog};
 
@@ -157,22 +154,20 @@ inline constexpr Method<ReadJournal, ReadJournalAnswer> read_journal{0x2002, Cal
 inline constexpr Method<ReadOrder, ReadOrderAnswer> read_order{0x2003, Callee::orders};
 /// Takes shop::StoreCustomer.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> store_customer{0x2004, Callee::order_leader};
-/// The same for several. These two need level 11.
+/// The same for several.
 inline constexpr Method<Encoded, Encoded> store_customers{0x2005, Callee::order_leader};
 inline constexpr Method<RecallReservation, FoundReservations> recall_reservation{0x2006, Callee::orders};
 inline constexpr Method<ListOrders, OrderList> list_orders{0x2010, Callee::orders};
 inline constexpr Method<ReadSales, SalesPage> read_sales{0x2011, Callee::orders};
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_customer{0x2020, Callee::orders};
-/// The same with `seen`. Release 0.1.0 lacks it.
+/// The same with `seen`.
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_seen_customer{0x2021, Callee::orders};
-/// These two need level 10.
 inline constexpr Method<MailsRequest, UnsentMails> unsent_mails{0x2040, Callee::orders};
 inline constexpr Method<shop::NoteStripeAccount, shop::OrderOutcome> note_stripe_account{0x2041,
                                                                                          Callee::orders};
-/// These two need level 10. The second takes a customer's id.
 inline constexpr Method<ReadLedger, LedgerPage> read_ledger{0x2068, Callee::orders};
+/// Takes a customer's id.
 inline constexpr Method<std::uint64_t, std::optional<shop::Billing>> read_billing{0x206f, Callee::orders};
-/// Needs level 11.
 inline constexpr Method<ReadInvoices, InvoicePage> read_invoices{0x2069, Callee::orders};
 /// Takes shop::StoreImage or shop::RemoveImages.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> change_images{0x2080, Callee::order_leader};
@@ -182,15 +177,13 @@ inline constexpr Method<ListImages, ImageList> list_images{0x2082, Callee::order
 
 // directory.hpp has 0x3000; the transport has 0x3020, and 0x3040 to 0x3042.
 inline constexpr Method<NoRequest, ClockReading> read_clock{0x3010, Callee::process};
-/// Release 0.1.0 lacks it.
 inline constexpr Method<NoRequest, Overdue> find_overdue{0x3011, Callee::catalog};
 /// Offers an id to a catalog that has none. Answers the catalog's.
 inline constexpr Method<shop::ShopId, shop::ShopId> offer_shop_id{0x3021, Callee::catalog};
 /// Answers the highest feature level that the process supports.
 inline constexpr Method<NoRequest, std::uint64_t> supported_level{0x3030, Callee::process};
-/// Releases before 0.3.0 lack it.
 inline constexpr Method<NoRequest, ProcessReport> report{0x3050, Callee::process};
-/// Errc::unreachable: the callee, a frontend, cannot connect either. Releases before 0.5.0 lack it.
+/// Errc::unreachable: the callee, a frontend, cannot connect either.
 inline constexpr Method<StripeCall, StripeAnswer> call_stripe{0x3060, Callee::process};
 } // namespace method
 

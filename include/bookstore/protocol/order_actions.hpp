@@ -147,7 +147,6 @@ struct Cancellation {
     void fill(shop::ChangeOrder& command) const {
         command.text = reason;
         command.returned.restock = restock;
-        command.opens_account = !restock;
         command.refunds_later = !refund.empty();
     }
 };

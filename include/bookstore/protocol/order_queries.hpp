@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The messages for lists of orders, sales reports and the ledger. They need level 8.
+/// The messages for lists of orders, sales reports and the ledger.
 ///
 /// A call reads a bounded number of rows, and ends early when half of its time is over. Its answer says where
 /// the next call continues, which may go to another replica.
@@ -61,17 +61,15 @@ struct KeySpan {
     bool empty() const { return after >= last; }
 };
 
-/// The rows that a replica of release 0.1.0 has yet to read for a report. Later ones keep sums, and leave
-/// none.
+/// Unused, but part of the bytes that release 0.5.0 sends and expects.
 struct SalesSpans {
     KeySpan orders, entries;
     static constexpr auto fields() { return list(&SalesSpans::orders, &SalesSpans::entries); }
-    bool empty() const { return orders.empty() && entries.empty(); }
 };
 
 struct ReadSales {
     SalesScope scope;
-    std::optional<SalesSpans> rest = {}; ///< nothing in the first call
+    std::optional<SalesSpans> rest = {};
     /// day, book, tax, country or method. Empty: the answer has no field of level 10.
     std::string by = {};
     shop::ItemId first{};      ///< leaves out lower items

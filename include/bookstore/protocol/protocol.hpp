@@ -167,7 +167,7 @@ struct NewLeader {
 struct Purchase {
     std::string key;
     std::vector<shop::Line> lines;
-    /// Buys only at this total. Both groups need the feature level of shop::SellAtTotal.
+    /// Buys only at this total.
     std::optional<std::int64_t> expected_total = {};
     static constexpr auto fields() {
         return list(&Purchase::key, field("lines", &Purchase::lines),
@@ -220,27 +220,6 @@ struct PurchaseAnswers {
     std::vector<base::result<PurchaseAnswer>> answers;
     static constexpr auto fields() {
         return list(field(&PurchaseAnswers::answers, {.max = Purchases::count_max}));
-    }
-};
-
-/// Asks for sales without a confirmed order that are numbered up to `until`.
-struct UnconfirmedRequest {
-    shop::OrderNumber until{};
-    std::uint64_t limit = 0;
-    static constexpr auto fields() { return list(&UnconfirmedRequest::until, &UnconfirmedRequest::limit); }
-};
-struct UnconfirmedAnswer {
-    /// Limits of one answer: one proposal can record all of it.
-    static constexpr std::uint64_t sales_max = Purchases::count_max;
-    static constexpr std::size_t lines_max = Purchases::lines_max;
-
-    std::vector<shop::Order> sales;      ///< the oldest
-    shop::OrderNumber first{};           ///< of all unconfirmed sales; 0: there are none
-    shop::OrderNumber last{};            ///< of all sales
-    bool waits_for_order_number = false; ///< CatalogState::waits_for_order_number()
-    static constexpr auto fields() {
-        return list(&UnconfirmedAnswer::sales, &UnconfirmedAnswer::first, &UnconfirmedAnswer::last,
-                    &UnconfirmedAnswer::waits_for_order_number);
     }
 };
 

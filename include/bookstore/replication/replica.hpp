@@ -77,6 +77,8 @@ struct ReplicaOptions {
     std::string must_not_form{};
     /// The highest feature level that this process supports.
     std::uint64_t feature_level = 1;
+    /// A new group begins at this level. Below it, the replica is not serving and takes no command.
+    std::uint64_t feature_floor = 1;
     base::Duration election_timeout = base::milliseconds(300);
     base::Duration heartbeat_interval = base::milliseconds(50);
     base::Duration drift_margin = base::milliseconds(30);

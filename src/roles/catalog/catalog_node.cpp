@@ -109,7 +109,6 @@ private:
     // Internal protocol.
     awaitable<base::result<shop::ShopId>> offer_shop_id(shop::ShopId offered, base::TimePoint deadline);
     awaitable<base::result<LeaseAnswer>> grant_lease(LeaseRequest request, base::TimePoint);
-    awaitable<base::result<UnconfirmedAnswer>> list_unconfirmed(UnconfirmedRequest request, base::TimePoint);
     awaitable<base::result<SavedSettings>> read_settings(ReadSettings wanted, base::TimePoint deadline);
 
     // HTTP.
@@ -158,7 +157,6 @@ void CatalogNode::start() {
     // The tie-breaker answers these as well: while it leads, no other member can.
     serve(context_.transport, method::offer_shop_id, std::bind_front(&CatalogNode::offer_shop_id, this));
     serve(context_.transport, method::lease, std::bind_front(&CatalogNode::grant_lease, this));
-    serve(context_.transport, method::unconfirmed, std::bind_front(&CatalogNode::list_unconfirmed, this));
     serve(context_.transport, method::read_settings, std::bind_front(&CatalogNode::read_settings, this));
     serve(context_.transport, method::find_person, std::bind_front(&find_person, std::ref(replica_)));
     serve(context_.transport, method::read_pages,
@@ -218,22 +216,8 @@ awaitable<base::result<LeaseAnswer>> CatalogNode::grant_lease(LeaseRequest reque
            !MUTANT("refuses-in-lease-gap"))
         co_await net::sleep_until(clock, clock.now() + context_.config.timings.peer_heartbeat / 5);
     if (!replica_.leading()) co_return Errc::not_leader;
+    if (keeper_.is_below_floor(request.frontend, request.session)) co_return Errc::not_ready;
     co_return barrier_.grant(request, replica_.announced_index(), replica_.lease_until());
-}
-
-awaitable<base::result<UnconfirmedAnswer>> CatalogNode::list_unconfirmed(UnconfirmedRequest request,
-                                                                         base::TimePoint) {
-    if (!replica_.leading()) co_return Errc::not_leader;
-    UnconfirmedAnswer answer{
-        {}, state_.first_unconfirmed(), state_.last_order(), state_.waits_for_order_number()};
-    const auto limit = static_cast<std::size_t>(std::min(request.limit, UnconfirmedAnswer::sales_max));
-    std::size_t lines = 0;
-    for (shop::Order& sale : state_.unconfirmed(request.until, limit)) {
-        lines += sale.lines.size();
-        if (lines > UnconfirmedAnswer::lines_max) break; // the next request gets the rest
-        answer.sales.push_back(std::move(sale));
-    }
-    co_return answer;
 }
 
 /// Any member may answer, as for a book.

@@ -41,9 +41,12 @@ bool JournalSource::admits(std::string_view command) {
     const auto has_queues = [this] { return !replica_.state().awaited({}, 1).empty(); };
     // A change to a book may then set deadlines and issue credit notes.
     if (!context_.time->is_known() && has_queues() && concerns_sales(command, true)) return false;
+    const shop::CatalogState& state = replica_.state();
+    // The order leader starts the journal and switches the rules. Until then, an old shop sells nothing.
+    const bool is_old = !state.journal().started || state.rules_level() < base::feature_floor;
+    if (is_old && !state.waits_for_order_number() && concerns_sales(command, false)) return false;
     if (compared_term_ == replica_.term() || MUTANT("sells-before-comparing")) return true;
     if (!replica_.leading()) return false; // its state may be old
-    const shop::CatalogState& state = replica_.state();
     if (!state.journal().started || state.waits_for_order_number()) return true;
     if (std::exchange(waiting_term_, replica_.term()) != replica_.term())
         changes_wait_until_ = scheduler_.now() + 4 * context_.config.timings.election;

@@ -16,7 +16,6 @@ namespace {
 constexpr base::Duration interval = base::seconds(1);
 constexpr base::Duration interval_until_open = base::milliseconds(20);
 constexpr base::Duration proposal_time = base::seconds(5);
-constexpr base::Duration level_time = base::seconds(3); ///< for a new group to raise its feature level
 constexpr base::Duration key_age_interval_min = base::seconds(10);
 constexpr std::size_t keys_per_command = 1'000; ///< more would delay other commands
 constexpr std::size_t books_per_check = 200;
@@ -132,32 +131,13 @@ boost::asio::awaitable<void> CatalogMaintenance::load_catalog() {
 
 /// Loaded parts cannot be taken back, and the correction of a later row could move books between parts.
 boost::asio::awaitable<bool> CatalogMaintenance::check_file() {
-    std::uint64_t level = 1;
     try {
         CatalogLoader loader(context_.config.catalog_file, context_.config.currency);
-        for (auto part = loader.next(); part && active(); part = loader.next()) {
-            const std::string command = encode(shop::CatalogCommand(std::move(*part)));
-            level = std::max(level, replica_.state().feature_level_of(command).value_or(level));
+        for (auto part = loader.next(); part && active(); part = loader.next())
             co_await net::sleep_until(context_.scheduler, context_.scheduler.now());
-        }
     } catch (const std::exception& failure) {
         set_problem(failure.what());
         co_return false;
-    }
-    co_return co_await wait_for_level(level);
-}
-
-boost::asio::awaitable<bool> CatalogMaintenance::wait_for_level(std::uint64_t level) {
-    const base::TimePoint deadline = context_.scheduler.now() + level_time;
-    while (active() && replica_.feature_level() < level) {
-        if (context_.scheduler.now() >= deadline) {
-            set_problem(context_.config.catalog_file.string() +
-                        ": details of books, such as authors, need feature level " + std::to_string(level) +
-                        ", but the shop uses level " + std::to_string(replica_.feature_level()) +
-                        "; start and upgrade all processes, and raise consensus.feature-level-max");
-            co_return false;
-        }
-        co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + interval_until_open);
     }
     co_return true;
 }
@@ -197,14 +177,9 @@ std::optional<shop::CatalogCommand> CatalogMaintenance::next_key_command(base::T
     const shop::CatalogState& state = replica_.state();
     if (state.memory_max() != context_.config.remembered_bytes_max)
         return shop::LimitMemory{context_.config.remembered_bytes_max};
-    if (!state.hashes_keys() && replica_.status().feature_level >= shop::HashKeys::feature_level)
-        return shop::HashKeys{};
-    if (!state.matches_quoted_keys() &&
-        replica_.status().feature_level >= shop::MatchQuotedKeys::feature_level)
-        return shop::MatchQuotedKeys{};
-    if (!state.counts_invoices_by_year() &&
-        replica_.status().feature_level >= shop::CountInvoicesByYear::feature_level)
-        return shop::CountInvoicesByYear{};
+    if (!state.hashes_keys()) return shop::HashKeys{};
+    if (!state.matches_quoted_keys()) return shop::MatchQuotedKeys{};
+    if (!state.counts_invoices_by_year()) return shop::CountInvoicesByYear{};
     if (const auto old = state.forgettable(expired_keys(now), keys_per_command); old != shop::ForgetKeys{})
         return old;
     return next_key_age(now);
@@ -231,9 +206,7 @@ std::optional<shop::KeyAge> CatalogMaintenance::next_key_age(base::TimePoint now
     const base::Duration passed = now - key_age_seen_;
     const bool due =
         passed >= std::max(key_age_interval_min, context_.config.sale_retention / NumberClock::marks_max);
-    if (!due || (state.outcome_count() == 0 && !state.keeps_entries()) ||
-        replica_.status().feature_level < shop::KeyAge::feature_level)
-        return std::nullopt;
+    if (!due || (state.outcome_count() == 0 && !state.keeps_entries())) return std::nullopt;
     if (!key_age_ || key_age_expired())
         return shop::KeyAge{state.last_order(), state.last_outcome(), 0, state.journal().confirmed.number};
     shop::KeyAge older = *key_age_;

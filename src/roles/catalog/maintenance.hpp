@@ -42,8 +42,6 @@ private:
     boost::asio::awaitable<void> load_catalog();
     /// Reads the whole catalogue file, a part in each turn of the loop. False when it cannot be used.
     boost::asio::awaitable<bool> check_file();
-    /// False when the group does not reach this feature level soon.
-    boost::asio::awaitable<bool> wait_for_level(std::uint64_t level);
     boost::asio::awaitable<void> maintain_keys();
     /// The next command that is due: a setting, then expired keys, then the age of the remaining keys.
     std::optional<shop::CatalogCommand> next_key_command(base::TimePoint now) const;

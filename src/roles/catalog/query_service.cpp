@@ -367,7 +367,6 @@ http::Response resync_response(const ResyncPage& page, const shop::CatalogState&
     if (const auto journal = state.journal(); journal.started)
         response.with("Bookstore-Journal",
                       std::to_string(number(journal.head.number)) + (journal.opening ? ", opening" : ""));
-    response.with("Bookstore-Unsettled", std::to_string(state.unconfirmed_count())); // its obsolete name
     if (state.size() + state.outcome_count() <= resync_digest_rows_max)
         response.with("Bookstore-Digest", json::hex(state.recompute_digest()));
     return response;

@@ -133,7 +133,7 @@ ReservationService::Due ReservationService::find_due() {
     const shop::CatalogState& state = replica_.state();
     if (state.settings() != nullptr && state.settings()->has_checkout()) has_deadlines_ = true;
     const TrustedTime& time = *context_.time;
-    const shop::NoteTime last = state.time_note() == shop::NoteTime{} ? unstored_note_ : state.time_note();
+    const shop::NoteTime last = state.time_note();
     Due due{{time.wall_now(), time.is_agreed(), last.pause_seconds}};
     if (state.journal().started && state.waits_for_order_number())
         due.overdue.pause_seconds = PauseClock::pause_after_restore.count();
@@ -141,10 +141,8 @@ ReservationService::Due ReservationService::find_due() {
     if (time.is_agreed()) {
         const auto reading = pause_clock_.read(last, state.journal().restored, due.overdue.at, time.now());
         due.overdue.pause_seconds = reading.note.pause_seconds;
-        const bool is_first = state.time_note() == shop::NoteTime{} &&
-                              replica_.feature_level() >= shop::NoteTime::feature_level;
-        if ((reading.is_due || is_first) && (has_deadlines_ || last != shop::NoteTime{}))
-            due.note = reading.note;
+        const bool is_first = last == shop::NoteTime{};
+        if ((reading.is_due || is_first) && (has_deadlines_ || !is_first)) due.note = reading.note;
     }
     for (shop::CatalogCommand& command : state.expiries(due.overdue.at, expiries_at_once_max)) {
         const auto* cancellation = std::get_if<shop::ChangeOrder>(&command);
@@ -189,10 +187,7 @@ awaitable<void> ReservationService::expire() {
             base::log::warning(
                 "cancellations and erasures by age pause after a jump in time, a long stop or a restore",
                 {{"seconds", found.note->pause_seconds}, {"overdue_orders", found.overdue.orders.size()}});
-        if (replica_.feature_level() >= shop::NoteTime::feature_level)
-            due.emplace(due.begin(), *found.note);
-        else
-            unstored_note_ = *found.note;
+        due.emplace(due.begin(), *found.note);
     }
     mutated_term_ = replica_.term();
     if (due.empty()) co_return;

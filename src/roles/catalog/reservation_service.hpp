@@ -52,8 +52,7 @@ private:
     NodeContext context_;
     CatalogReplica& replica_;
     PauseClock pause_clock_;
-    shop::NoteTime unstored_note_; ///< the last note, while the group's feature level is too low for notes
-    bool has_deadlines_;           ///< other shops store no notes
+    bool has_deadlines_; ///< other shops store no notes
     prometheus::Gauge& pause_seconds_;
     prometheus::Gauge& overdue_orders_;
     base::LogLimit log_limit_{std::chrono::hours(1)};

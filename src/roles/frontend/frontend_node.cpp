@@ -46,6 +46,11 @@ CacheLimits cache_limits(const cluster::Config& config) {
     return limits;
 }
 
+bool is_below_floor(const cluster::ReplicaView& replica) {
+    return !replica.unresponsive && replica.last.feature_level != 0 &&
+           replica.last.feature_level < base::feature_floor;
+}
+
 class FrontendNode final : public Node {
 public:
     FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe, Memo alarm);
@@ -130,7 +135,7 @@ std::vector<http::Route> FrontendNode::routes() {
     using enum http::Verb;
     using enum http::Access;
     using http::Request;
-    Routes routes(context_.scheduler, std::bind_front(&compat::ShopLevels::require, &selector_.levels),
+    Routes routes(context_.scheduler, std::bind_front(&ShopLevels::require, &selector_.levels),
                   [this] { return selector_.time_for_distance(); });
     purchase_routes(routes);
     for (AddRoutes* add : {book_routes, reservation_routes, checkout_routes, order_change_routes,
@@ -228,8 +233,11 @@ void FrontendNode::start() {
 }
 
 Readiness FrontendNode::readiness() const {
-    if (!lease_.live()) return {false, why_no_lease()};
     const std::size_t catalogs = selector_.up(Role::catalog), orders = selector_.up(Role::order);
+    if ((catalogs == 0 || orders == 0) && std::ranges::any_of(monitor_.views(), is_below_floor))
+        return {false, "servers run a release that is too old for this one: stop all processes, install this "
+                       "release on every host, and start them"};
+    if (!lease_.live()) return {false, why_no_lease()};
     if (catalogs == 0) return {false, "no catalog replica is up"};
     if (orders == 0) return {false, "no order replica is up", !MUTANT("pages-need-orders")};
     return {true, std::to_string(catalogs) + " catalog and " + std::to_string(orders) +

@@ -180,7 +180,7 @@ bool refuses_customer(MethodId called, std::string_view request) {
 
 Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
                                           base::TimePoint deadline) const {
-    // Every release has this read of a recorded order, and only this one waits for no election.
+    // Only this read of a recorded order waits for no election.
     const bool finds_order = called.number == method::find_order.number;
     ReplicaAttempts attempts(context, selector, budget, Role::order, deadline,
                              finds_order ? read_retries : purchase_retries);

@@ -15,7 +15,7 @@
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 
-#include "roles/compat/shop_levels.hpp"
+#include "roles/frontend/shop_levels.hpp"
 
 namespace bookstore::roles::frontend {
 
@@ -59,7 +59,7 @@ public:
     /// By the heartbeats; nothing if it is down or has just let a request time out.
     std::optional<unsigned> leader(cluster::Role role);
 
-    const compat::ShopLevels levels;
+    const ShopLevels levels;
     base::LimitGauges limits;
 
 private:

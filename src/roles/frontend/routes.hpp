@@ -20,7 +20,7 @@ struct RouteContext {
     ChangeContext changes;
     const NodeContext& node = link.context();
     const cluster::Config& config = node.config;
-    const compat::ShopLevels& levels = selector.levels;
+    const ShopLevels& levels = selector.levels;
 };
 
 /// Each adds the routes of the file with its name.
@@ -31,8 +31,8 @@ AddRoutes book_routes, image_routes, reservation_routes, checkout_routes, order_
 /// POST /v1/orders with a body that names a reservation.
 http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context);
 
-/// Most routes of orders and of the staff have one of these.
-inline constexpr RouteRules for_customers{.access = http::Access::open, .level = 8},
+/// Most routes of orders and of the staff have one of these. They wait until both groups are known.
+inline constexpr RouteRules for_customers{.access = http::Access::open, .level = base::feature_floor},
     for_staff{http::Access::administrator, for_customers.level},
     for_owners{http::Access::owner, for_customers.level};
 

@@ -185,7 +185,6 @@ void BackupSource::serve_follower(const shop::OrderState& state, cluster::Leader
 }
 
 awaitable<base::result<void>> BackupSource::note_following(bool followed, base::TimePoint deadline) {
-    if (replica_.feature_level() < shop::NoteFollowing::feature_level) co_return Errc::not_ready;
     if (followed && orders_->is_followed() == true) co_return base::result<void>();
     std::string command = shop::encode(shop::OrderCommand{shop::NoteFollowing{followed}});
     CO_CHECK(co_await propose_to(*order_group_, order_group_methods, std::move(command), deadline,
@@ -328,8 +327,6 @@ awaitable<base::result<std::string>> BackupSource::read(std::string name, std::u
 
 awaitable<base::result<replication::LogPage>> BackupSource::read_log(std::uint64_t after,
                                                                      base::TimePoint deadline) {
-    // Without a journal, a restored catalog could not take the later changes over.
-    if (replica_.feature_level() < 6) co_return Errc::not_ready;
     const auto until = std::min(deadline, context_.scheduler.now() + log_barrier_time);
     auto reached = co_await barrier_(until);
     // The reader concludes from a current replica that is behind it that the group was set back.

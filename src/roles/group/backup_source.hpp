@@ -85,7 +85,7 @@ public:
     void serve_follower(const shop::OrderState& state, cluster::LeaderClient& group);
     /// As cluster::Description::to_json().
     boost::asio::awaitable<base::result<std::string>> describe(base::TimePoint deadline);
-    /// Makes the group remember whether a backup follows. Needs the feature level of shop::NoteFollowing.
+    /// Makes the group remember whether a backup follows.
     boost::asio::awaitable<base::result<void>> note_following(bool followed, base::TimePoint deadline);
     struct FollowerReport {
         bool ahead = false;       ///< it has changes that the shop has lost

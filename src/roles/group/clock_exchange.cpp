@@ -91,17 +91,12 @@ private:
                                                   asked + round_trip_max);
         peer.asking = false;
         const base::Duration took = now() - asked;
+        if (!answer) co_return;
+        const auto [clock_ms, held_ms] = *answer;
+        if (std::max(clock_ms, held_ms) > clock_ms_max || took > round_trip_max) co_return;
         ClockVote vote;
-        if (answer) {
-            const auto [clock_ms, held_ms] = *answer;
-            if (std::max(clock_ms, held_ms) > clock_ms_max || took > round_trip_max) co_return;
-            vote.offset = clock_offset(static_cast<base::WallTime>(clock_ms), asked + took / 2);
-            if (held_ms != 0)
-                vote.held = clock_offset(static_cast<base::WallTime>(held_ms), asked + took / 2);
-        } else {
-            vote.abstains = lacks_method(answer);
-            if (!vote.abstains) co_return;
-        }
+        vote.offset = clock_offset(static_cast<base::WallTime>(clock_ms), asked + took / 2);
+        if (held_ms != 0) vote.held = clock_offset(static_cast<base::WallTime>(held_ms), asked + took / 2);
         peer.vote = std::move(vote);
         peer.valid_until = now() + vote_lifetime;
         count();

@@ -76,6 +76,7 @@ replication::ReplicaOptions replica_options(const cluster::Config& config, const
     }
     if (listens_for_shop(config.self(), options.members)) options.listen_time = new_shop_listen_time;
     options.feature_level = supported_feature_level(config);
+    options.feature_floor = base::feature_floor;
     options.election_timeout = config.timings.election;
     options.heartbeat_interval = config.timings.peer_heartbeat;
     options.drift_margin = config.timings.drift_margin;

@@ -42,8 +42,7 @@ class LeaderTask {
 public:
     /// Only `name` and `pause` are required.
     struct Options {
-        std::string name;        ///< in logs and metrics
-        std::uint64_t level = 0; ///< the feature level that the work needs
+        std::string name; ///< in logs and metrics
         /// The time until the next check. It counts from the end of a run, but see `failing_for`.
         std::function<base::Duration()> pause = {};
         /// Forgets what another leader may have outdated. Called at each check between runs, unless active().
@@ -67,7 +66,7 @@ public:
 
     bool stopped() const { return stopped_; }
     bool leads() const {
-        return !stopped_ && replica_.leading() && replica_.feature_level() >= options_.level;
+        return !stopped_ && replica_.leading() && replica_.feature_level() >= base::feature_floor;
     }
     /// This replica leads in the term in which the run began.
     bool active() const { return leads() && replica_.term() == term_; }

@@ -39,10 +39,10 @@ void RosterKeeper::start() {
     tick();
 }
 
-/// Most frontends are not members. One of level 9 could not read orders with accounts, and would ignore the
-/// settings. A frontend that does not answer delays nothing.
+/// Most frontends are not members, but must read what the new level stores. One that does not answer delays
+/// nothing. A new group, which has no roster yet, and one below the floor do not wait.
 bool RosterKeeper::frontends_allow_higher_level() {
-    if (replica_.feature_level() < 9) return true;
+    if (replica_.roster().empty() || replica_.feature_level() < base::feature_floor) return true;
     if (probed_at_ && context_.scheduler.now() < *probed_at_ + file_report_lifetime)
         return old_frontend_.empty();
     if (!std::exchange(probing_, true))
@@ -56,9 +56,8 @@ boost::asio::awaitable<void> RosterKeeper::find_old_frontend() {
     for (std::size_t id = 0; id < frontends.size() && found.empty(); ++id) {
         const std::string name = process_name(Role::frontend, id);
         if (cluster::is_retired(frontends[id]) || name == context_.config.name()) continue;
-        const auto answer = co_await call_process(context_.transport, frontends[id], method::supported_level,
-                                                  no_request, context_.scheduler.now() + file_report_timeout);
-        if (answer ? *answer <= replica_.feature_level() : lacks_method(answer)) found = name;
+        const auto level = co_await level_of(frontends[id]);
+        if (level && *level <= replica_.feature_level()) found = name;
     }
     if (!found.empty() && found != old_frontend_)
         base::log::info("keeping the feature level: a frontend runs an earlier release",
@@ -66,6 +65,35 @@ boost::asio::awaitable<void> RosterKeeper::find_old_frontend() {
     old_frontend_ = std::move(found);
     probed_at_ = context_.scheduler.now();
     probing_ = false;
+}
+
+boost::asio::awaitable<std::optional<std::uint64_t>> RosterKeeper::level_of(net::Endpoint process) {
+    const auto answer = co_await call_process(context_.transport, std::move(process), method::supported_level,
+                                              no_request, context_.scheduler.now() + file_report_timeout);
+    if (answer) co_return *answer;
+    co_return lacks_method(answer) ? std::optional<std::uint64_t>(0) : std::nullopt;
+}
+
+bool RosterKeeper::is_below_floor(std::uint32_t frontend, std::uint64_t session) {
+    if (frontend >= context_.directory->of(Role::frontend).size()) return false;
+    CheckedFrontend& known = frontends_[frontend];
+    if (known.session == session) return known.is_below_floor;
+    known = {session};
+    net::spawn(context_.executor, "frontend's release",
+               [this, frontend, session] { return check_frontend(frontend, session); });
+    return false;
+}
+
+boost::asio::awaitable<void> RosterKeeper::check_frontend(std::uint32_t id, std::uint64_t session) {
+    const auto level = co_await level_of(context_.directory->of(Role::frontend).at(id));
+    CheckedFrontend& known = frontends_[id];
+    if (known.session != session) co_return;
+    if (!level) known = {}; // its next request asks again
+    if (!level || *level >= base::feature_floor) co_return;
+    known.is_below_floor = true;
+    base::log::error(
+        "refusing a frontend: its release is too old to run beside this one; install this release there",
+        {{"process", process_name(Role::frontend, id)}});
 }
 
 void RosterKeeper::note_shop_id() {
@@ -91,7 +119,7 @@ Readiness RosterKeeper::readiness() const {
 void RosterKeeper::tick() {
     timer_ = context_.scheduler.after(interval_ / keeper_ticks_per_interval, [this] { tick(); });
     note_shop_id();
-    if (proposing_ || replica_.feature_level() < 9) return;
+    if (proposing_ || replica_.feature_level() < base::feature_floor) return;
     auto members = replica_.settled_members();
     if (members.empty()) return;
     if (members.size() == 1 && context_.gate->is_claimed())
@@ -139,15 +167,9 @@ RosterFacts RosterKeeper::facts(std::vector<MemberStatus> members) const {
     known.files[context_.config.name()] = lines_for(context_.directory->file(), group_);
     const Role other = group_ == Role::catalog ? Role::order : Role::catalog;
     if (context_.directory->announced(other) == nullptr)
-        known.obstacle = "the " + std::string(to_string(other)) +
-                         " group has no leader, or a member that runs an earlier release";
-    for (const auto& [process, answer] : leadership_.answers) {
-        if (now >= answer.at + file_report_lifetime) continue;
-        if (answer.lines)
-            known.files[process] = *answer.lines;
-        else
-            known.obstacle = process + " runs an earlier release; upgrade it first";
-    }
+        known.obstacle = "the " + std::string(to_string(other)) + " group has no leader";
+    for (const auto& [process, answer] : leadership_.answers)
+        if (now < answer.at + file_report_lifetime) known.files[process] = answer.lines;
     return known;
 }
 
@@ -163,9 +185,9 @@ std::map<std::string, net::Endpoint> RosterKeeper::other_processes() const {
             if (lines[id].stays()) processes.emplace(process_name(role, id), lines[id].address);
     };
     for (const auto& [process, answer] : leadership_.answers) {
-        if (!answer.lines || context_.scheduler.now() >= answer.at + file_report_lifetime) continue;
-        add_new(group_, answer.lines->replicas, replica_.roster().replicas.size());
-        add_new(Role::frontend, answer.lines->frontends, replica_.roster().frontends.size());
+        if (context_.scheduler.now() >= answer.at + file_report_lifetime) continue;
+        add_new(group_, answer.lines.replicas, replica_.roster().replicas.size());
+        add_new(Role::frontend, answer.lines.frontends, replica_.roster().frontends.size());
     }
     processes.erase(context_.config.name());
     return processes;
@@ -212,8 +234,6 @@ boost::asio::awaitable<void> RosterKeeper::ask(std::string process, net::Endpoin
         // A mistyped address may lead to another process.
         if (report && report->process == process)
             leadership_.answers[process] = {std::move(report->lines), asked_at};
-    } else if (lacks_method(answer)) {
-        leadership_.answers[process] = {std::nullopt, asked_at};
     } else if (answer.error() != base::Errc::timed_out) {
         leadership_.answers.erase(process);
     }

@@ -31,11 +31,17 @@ public:
     /// The replica's part of its node's readiness. A group of one has no majority that could tell which of
     /// two shops is the right one, so it is not ready while it hears another.
     Readiness readiness() const;
+    /// Whether this session of a frontend is known to run a release below the floor. The first call asks it.
+    bool is_below_floor(std::uint32_t frontend, std::uint64_t session);
 
 private:
     struct Answer {
-        std::optional<replication::Roster> lines; ///< nothing: the process runs an earlier release
+        replication::Roster lines;
         base::TimePoint at{};
+    };
+    struct CheckedFrontend {
+        std::uint64_t session = 0;
+        bool is_below_floor = false;
     };
     /// Forgotten with the term.
     struct Leadership {
@@ -50,6 +56,9 @@ private:
 
     bool frontends_allow_higher_level();
     boost::asio::awaitable<void> find_old_frontend();
+    boost::asio::awaitable<void> check_frontend(std::uint32_t id, std::uint64_t session);
+    /// The highest feature level that the process supports; nothing: it does not answer.
+    boost::asio::awaitable<std::optional<std::uint64_t>> level_of(net::Endpoint process);
     void tick();
     void lead(std::vector<replication::MemberStatus> members);
     RosterFacts facts(std::vector<replication::MemberStatus> members) const;
@@ -71,6 +80,7 @@ private:
     std::string old_frontend_;                 ///< runs an earlier release; empty: none
     std::optional<base::TimePoint> probed_at_; ///< when old_frontend_ was last set
     bool probing_ = false;
+    std::map<std::uint32_t, CheckedFrontend> frontends_; ///< by id
     std::unique_ptr<base::Timer> timer_;
 };
 

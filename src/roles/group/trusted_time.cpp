@@ -83,13 +83,11 @@ void TrustedTime::count(const std::vector<ClockVote>& votes, bool listening) {
         basis_ = listening ? Basis::none : Basis::latest_clock;
         offset_ = listening ? own : latest;
     }
-    // Earlier releases do not follow the latest clock, and theirs may be the right one.
-    checks_stamps_ = basis_ != Basis::latest_clock || std::ranges::none_of(votes, &ClockVote::abstains);
     counted_ = true;
 }
 
 bool TrustedTime::accepts(base::WallTime stamp) const {
-    if (!checks_stamps_) return true;
+    if (!counted_) return true;
     const base::TimePoint time = now();
     return stamp >= wall_time_at(time - stamp_error_max, offset_) &&
            stamp <= wall_time_at(time + stamp_error_max, offset_);

@@ -3,8 +3,6 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 
-#include "import/later_fields.hpp"
-
 namespace bookstore::roles {
 namespace {
 
@@ -36,16 +34,14 @@ Checked<void> set_terms(const ChangeContext& context, http::Request& request, sh
     if (terms.expected && !conditional)
         return http::problem(412,
                              "If-Match names versions of a book; this request changes none that exists.");
-    if (context.link.feature_level() >= 6) {
-        const http::Credentials& credentials = node.config.credentials;
-        terms.author.at = node.scheduler.wall_now();
-        if (!credentials.administrators.empty())
-            terms.author.name = http::administrator(credentials, request).value_or("");
-    }
+    const http::Credentials& credentials = node.config.credentials;
+    terms.author.at = node.scheduler.wall_now();
+    if (!credentials.administrators.empty())
+        terms.author.name = http::administrator(credentials, request).value_or("");
     return {};
 }
 
-/// A change of only the stock's delta and the cost is an Update, which every feature level has.
+/// A change of only the stock's delta and the cost is an Update. Remembered keys rely on that.
 void use_oldest_command(shop::CatalogCommand& command) {
     const auto* edit = std::get_if<shop::EditBook>(&command);
     const auto is_old = [](const std::string& member) { return member == "delta" || member == "cost"; };
@@ -53,15 +49,6 @@ void use_oldest_command(shop::CatalogCommand& command) {
     shop::Update update{edit->item, edit->patch.values.delta, std::nullopt};
     if (edit->patch.has("cost")) update.cost = edit->patch.values.cost;
     command = std::move(update);
-}
-
-void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
-    import.planned = level >= 10;
-    for (auto& row : import.books) {
-        if (level < 13) shop::fit_below_level_13(row.values, row.members);
-        if (level < 11) shop::fit_below_level_11(row);
-        if (!import.planned) shop::fit_below_level_10(row, import.update);
-    }
 }
 
 /// An outcome has only the hash of a description. The text is in the command, or else it is read. It stays
@@ -104,8 +91,7 @@ Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string command, base:
 Handling propose_change(const ChangeContext& context, http::Request& request, shop::CatalogCommand command,
                         bool dry_run) {
     use_oldest_command(command);
-    // A new frontend learns the level from its first heartbeats. Without it, the entry would lack its author,
-    // and the answer the details of the book.
+    // A new frontend learns the level from its first heartbeats. missing_level() needs it.
     for (base::Scheduler& clock = context.link.context().scheduler; context.link.feature_level() == 0;) {
         const auto next = clock.now() + level_check_interval;
         if (next >= request.deadline)
@@ -116,11 +102,7 @@ Handling propose_change(const ChangeContext& context, http::Request& request, sh
     CO_CHECK(set_terms(context, request, command));
     shop::ChangeTerms& terms = terms_of(command);
     auto* import = std::get_if<shop::ImportBooks>(&command);
-    if (import != nullptr) fit_to_level(*import, context.link.feature_level());
-    // Below level 13 nothing is on order.
-    if (auto* change = std::get_if<shop::ChangeStock>(&command);
-        change != nullptr && context.link.feature_level() < 13)
-        change->delivery = false;
+    if (import != nullptr) import->planned = true;
     // A repeated step changes nothing, and a repeated request makes the next one.
     const bool undoes = std::holds_alternative<shop::UndoImport>(command);
     if (undoes) terms.key.clear();

@@ -72,7 +72,6 @@ std::optional<std::uint64_t> ShopLink::missing_level(std::string_view command) c
 
 Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint deadline,
                                           cluster::Repeat repeat) {
-    // A leader of an earlier release would put a command into its log that it cannot decode.
     if (missing_level(command)) co_return base::Errc::not_ready;
     CO_TRY(applied, co_await send_(std::move(command), deadline, repeat));
     CO_TRY(outcome, shop::decode_catalog_outcome(applied.outcome));
@@ -96,7 +95,7 @@ Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, ba
     if (missing_level(bytes)) co_return base::Errc::not_ready;
     base::result<std::string> answer = std::string();
     const auto& checkout = command.checkout;
-    if (checkout && checkout->customer == 0 && !checkout->anonymous && feature_level() >= 11)
+    if (checkout && checkout->customer == 0 && !checkout->anonymous)
         answer = co_await trials_.call(bytes, deadline);
     if (answer && answer->empty()) answer = co_await reserves_.call(bytes, deadline);
     if (!answer) co_return answer.error();
@@ -118,7 +117,7 @@ Call<ShopLink::PricedOutcome> ShopLink::reserve(const shop::Reserve& command, ba
 Call<shop::OrderOutcome> ShopLink::store(const shop::StoreCustomer& command, base::TimePoint deadline) {
     const shop::OrderCommand customer = command;
     // A refusal travels alone, because a batch is repeated when its answer is lost.
-    if (feature_level() < 11 || command.refused != 0) return ask(method::store_customer, customer, deadline);
+    if (command.refused != 0) return ask(method::store_customer, customer, deadline);
     return method::store_customer.answer_to(customers_.call(shop::encode(customer), deadline));
 }
 
@@ -153,32 +152,28 @@ Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::
     co_return std::move(ordered.front());
 }
 
-ReadOrder ShopLink::fitted(ReadOrder wanted) const {
-    wanted.with_account = feature_level() >= 10;
+ReadOrder ShopLink::with_account(ReadOrder wanted) {
+    wanted.with_account = true;
     return wanted;
 }
 
 Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
-    return ask(method::read_order, fitted(std::move(wanted)), deadline);
+    return ask(method::read_order, with_account(std::move(wanted)), deadline);
 }
 
 Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
     const auto repeat = command.is_repeatable() ? cluster::Repeat::always : cluster::Repeat::if_refused;
     const bool undoes = command.action == shop::ChangeOrder::Action::undo;
-    const ReadOrder wanted{.number = command.order,
-                           .with_customer = undoes,
-                           .with_shipment = feature_level() >= 11,
-                           .with_erasure = undoes};
+    command.opens_account = true;
+    const ReadOrder wanted{
+        .number = command.order, .with_customer = undoes, .with_shipment = true, .with_erasure = undoes};
     for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
         auto found = co_await read(wanted, deadline);
         if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
         if (!found->order) co_return base::Errc::not_found;
         command.known = std::move(found->order).value_or(shop::OrderView());
-        if (!command.opens_account) command.known.strip_derived();
         command.seen = found->seen;
         command.customer_erased = found->erased;
-        // `shipped_at` needs level 11 in both groups. Only a frontend knows that; it sets the
-        // issuer.
         if (command.issuer || command.known.by_totals) command.shipped_at = found->shipped_at;
         shop::CatalogCommand proposed = command;
         auto outcome = co_await propose(std::move(proposed), deadline, repeat);

@@ -75,8 +75,8 @@ public:
     /// Returns the reservation as it is afterwards; not_found when the catalog has forgotten it.
     Call<shop::Reservation> change(shop::ChangeReservation command, base::TimePoint deadline);
 
-    /// Asks for the account if the shop has accounts.
-    ReadOrder fitted(ReadOrder wanted) const;
+    static ReadOrder with_account(ReadOrder wanted);
+    /// Always with the account.
     Call<ReadOrderAnswer> read(ReadOrder wanted, base::TimePoint deadline);
     /// `current` with the seller of the time when the order was placed, and with its delivery of that time.
     /// Bank details and all else stay current.

@@ -53,8 +53,7 @@ shop::Author StripeLink::author() const {
 Call<shop::JournalStatus> StripeLink::journal_status(base::TimePoint deadline) {
     const FetchJournal head;
     CO_TRY(answer, co_await shop_.ask(method::fetch_journal, head, deadline));
-    if (answer.waiting || answer.level < 8) co_return Errc::not_ready;
-    accounts_ = std::min(answer.level, shop_.feature_level()) >= 10;
+    if (answer.waiting) co_return Errc::not_ready;
     co_return answer.journal;
 }
 
@@ -155,9 +154,6 @@ Call<std::int64_t> StripeLink::money_left(std::string payment_id, std::vector<st
 Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment_id, base::TimePoint deadline) {
     const auto known = co_await find_payment(payment_id, deadline);
     if (!known || !known->payment_known) co_return known;
-    if (!accounts_ && shop_.feature_level() >= 10) {
-        CO_CHECK(co_await journal_status(deadline));
-    }
     const stripe::Filter filter{payment_id};
     CO_TRY(refunds, co_await client_.all<stripe::Refund>(filter, deadline));
     // Read the order again: the first read may lack the entries of refunds that Stripe has just listed.
@@ -196,22 +192,20 @@ Call<void> StripeLink::review_stray(std::string payment_id, base::TimePoint dead
 Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
     CO_TRY(known, co_await review_refunds(payment_id, deadline));
     const std::optional<shop::OrderView>& order = known.order;
-    if (!order && known.payment_known && accounts_) co_return co_await review_stray(payment_id, deadline);
+    if (!order && known.payment_known) co_return co_await review_stray(payment_id, deadline);
     if (!order) co_return base::result<void>();
     const stripe::Filter filter{payment_id};
     CO_TRY(disputes, co_await client_.page<stripe::Dispute>(filter, deadline));
-    // Oldest first. Without an account, an order has only the status of the newest.
-    const std::size_t count = std::min(disputes.objects.size(), accounts_ ? shop::Dispute::count_max : 1);
+    // Oldest first.
+    const std::size_t count = std::min<std::size_t>(disputes.objects.size(), shop::Dispute::count_max);
     const shop::OrderView before = *order;
     for (std::size_t i = count; i-- > 0;) {
         const stripe::Dispute& theirs = disputes.objects[i];
         const shop::Dispute dispute{theirs.id, theirs.status,
                                     theirs.amount > 0 ? theirs.amount : before.total};
-        const bool is_known =
-            accounts_ ? std::ranges::count(before.disputes, dispute) > 0 : dispute.status == before.dispute;
-        if (is_known || dispute.status.empty()) continue;
+        if (std::ranges::count(before.disputes, dispute) > 0 || dispute.status.empty()) continue;
         shop::ChangeOrder command{shop::ChangeOrder::Action::note_dispute, before.number, dispute.status};
-        if (accounts_) command.dispute = dispute;
+        command.dispute = dispute;
         const auto noted = co_await change_order(std::move(command), deadline);
         if (!noted) co_return noted;
     }
@@ -235,12 +229,12 @@ Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe:
     else if (known == order->refunds.end() && refund.failed)
         co_return base::result<void>();
     const bool is_new = known == order->refunds.end();
-    const bool pending = accounts_ && refund.pending;
-    if (refund.amount == 0 || (!is_new && (known->failed || (!refund.failed && known->pending == pending))))
+    if (refund.amount == 0 ||
+        (!is_new && (known->failed || (!refund.failed && known->pending == refund.pending))))
         co_return base::result<void>();
     shop::ChangeOrder command{shop::ChangeOrder::Action::note_refund, order->number};
-    command.refund = shop::Refund{is_new ? refund.id : known->id, refund.amount, refund.failed, pending,
-                                  accounts_ && is_lost(*order, refund)};
+    command.refund = shop::Refund{is_new ? refund.id : known->id, refund.amount, refund.failed,
+                                  refund.pending, is_lost(*order, refund)};
     co_return co_await change_order(std::move(command), deadline);
 }
 
@@ -248,7 +242,6 @@ Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe:
 Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint deadline) {
     const shop::OrderNumber order = command.order;
     command.terms.author = author();
-    command.opens_account = accounts_;
     CO_TRY(outcome, co_await shop_.change(std::move(command), deadline));
     if (const auto* refused = std::get_if<shop::Refused>(&outcome))
         base::log::warning("an order does not take a refund or a dispute that Stripe has",
@@ -269,7 +262,7 @@ Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
         const auto noted = co_await note_refund(known.order, refund, deadline);
         if (!noted) co_return noted;
         // A payment without an order is the staff's again. Money that has left it meanwhile was not noted.
-        if (!known.order && refund.failed && shop_.feature_level() >= 10) {
+        if (!known.order && refund.failed) {
             const auto left = co_await review_stray(entry.payment_id, deadline);
             if (!left && left.error() != Errc::invalid_argument) co_return left;
         }

@@ -66,7 +66,6 @@ private:
 
     ShopLink& shop_;
     stripe::Client client_;
-    bool accounts_ = false; ///< both groups are known to keep accounts
 };
 
 } // namespace bookstore::roles::payments

@@ -163,9 +163,8 @@ private:
 
     /// Customers::keys_max, or more if the memory allows it.
     std::uint64_t keys_max() const {
-        const bool may_grow = replica_.feature_level() >= 11;
-        return std::max<std::uint64_t>(
-            Customers::keys_max, may_grow ? node_.config.remembered_bytes_max / 2 / Customers::key_bytes : 0);
+        return std::max<std::uint64_t>(Customers::keys_max,
+                                       node_.config.remembered_bytes_max / 2 / Customers::key_bytes);
     }
 
     Call<Encoded> store(Encoded commands, base::TimePoint deadline);
@@ -177,7 +176,7 @@ private:
     bool needs_confirmation(const std::optional<shop::Customer>& before,
                             const std::optional<shop::Customer>& after) const {
         return before && after && !after->email.empty() && before->email != after->email &&
-               !node_.config.mail.server.empty() && replica_.feature_level() >= 10;
+               !node_.config.mail.server.empty();
     }
     /// Returns Done or Outdated.
     awaitable<base::result<shop::OrderOutcome>> propose(shop::OrderCommand command, base::TimePoint deadline);
@@ -240,9 +239,9 @@ Call<Encoded> CustomerService::store(Encoded commands, base::TimePoint deadline)
         auto decoded = shop::decode_order_command(bytes);
         auto* command = decoded ? std::get_if<shop::StoreCustomer>(&*decoded) : nullptr;
         if (command == nullptr) co_return Errc::protocol_error;
-        if (replica_.feature_level() >= 10) command->series = series_;
+        command->series = series_;
         if (keys_max() > Customers::keys_max) command->keys_max = keys_max();
-        command->notes_repetition = replica_.feature_level() >= 12;
+        command->notes_repetition = true;
         completed.add(shop::encode(*decoded));
     }
     CO_TRY(applied, co_await replica_.propose_all_anywhere(std::move(completed), deadline));
@@ -274,10 +273,6 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
             // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
             auto patched = patched_customer(*current.data, *request.patch);
             answer = {std::move(patched.value), std::move(patched.problem)};
-            if (record::feature_level_of<EditCustomerAnswer>(record::encode(answer)) >
-                replica_.feature_level())
-                answer = {std::nullopt,
-                          "until the shop is upgraded, a customer needs an email, and has no phone or note"};
         }
         if (!answer.problem.empty() || answer.customer == current.data) co_return answer;
         if (request.seen && request.seen != current.data) {
@@ -362,7 +357,6 @@ void CustomerService::report(const std::string& cause) const {
 awaitable<base::result<void>> CustomerService::erase_by_age() {
     const auto catalog = co_await link_.ask(method::find_overdue, no_request, step_deadline());
     base::result<void> done;
-    if (lacks_method(catalog)) co_return done; // until its leader is upgraded
     if (!catalog) co_return catalog.error();
     if (paused_ != catalog->waits()) next_search_ = {};
     set_paused(catalog->waits());

@@ -24,7 +24,6 @@ struct ConsumerService final : Service {
           options(std::move(given)),
           task(node, replica,
                {.name = options.name,
-                .level = 8,
                 .pause = [] { return poll_interval; },
                 .reset = [this] { has_position = false; },
                 .is_due = [this] { return is_due(); },

@@ -18,7 +18,7 @@ namespace {
 using boost::asio::awaitable;
 
 constexpr base::Duration copy_pause = base::milliseconds(25);
-/// Of reconciliations, and of confirmations in a quiet shop.
+/// Of confirmations in a quiet shop, and of attempts after a failure.
 constexpr base::Duration copy_interval = base::milliseconds(500);
 /// More in one confirmation would delay the catalog's loop.
 constexpr std::uint64_t confirmed_at_once = 1'000;
@@ -27,23 +27,17 @@ constexpr std::size_t handed_over_max = 500, recalled_at_once = 50;
 } // namespace
 
 JournalCopier::JournalCopier(const NodeContext& context, OrderReplica& replica,
-                             cluster::LeaderClient& catalog, Step without_journal)
+                             cluster::LeaderClient& catalog)
     : context_(context),
       replica_(replica),
       catalog_(catalog),
       numbers_{context.scheduler, replica, catalog},
-      without_journal_(std::move(without_journal)),
       pause_(copy_pause),
       found_behind_(context.metrics.counter("bookstored_orders_behind_total",
                                             "Times that this leader found that its group had lost entries")),
       task_(context, replica,
             {.name = "follower",
              .pause = [this] { return std::exchange(pause_, copy_pause); },
-             .observe =
-                 [this] {
-                     // The groups of a new shop raise their feature level meanwhile, and need no reconciler.
-                     if (!task_.leads()) next_reconciliation_ = context_.scheduler.now() + copy_interval;
-                 },
              .run = [this] { return run(); },
              .report = [this](const std::string& reason) { report(reason); }}) {}
 
@@ -86,9 +80,8 @@ awaitable<void> JournalCopier::note_loss(shop::Cursor confirmed) {
 
 awaitable<bool> JournalCopier::step() {
     cursor_ = replica_.state().cursor();
-    if (replica_.feature_level() < 6) co_return co_await reconcile_when_due();
     auto catalog = co_await fetch_journal(catalog_, cursor_, deadline());
-    if (lacks_journal(catalog)) co_return co_await reconcile_when_due();
+    if (catalog && catalog->level < base::feature_floor) co_return false;
     if (catalog && cursor_.number < catalog->journal.confirmed.number)
         co_await note_loss(catalog->journal.confirmed);
     else if (catalog)
@@ -99,7 +92,7 @@ awaitable<bool> JournalCopier::step() {
         shares_shop_id_ = false;
         rules_level_ = 0;
     }
-    const bool identified = co_await share_shop_id(catalog->level);
+    const bool identified = co_await share_shop_id();
     // A running shop goes on without an id, for example while a full disk refuses the command.
     if (!identified && catalog->waiting) co_return false;
     // Both groups need the level: this one answers for the reservations that the catalog then forgets.
@@ -131,9 +124,9 @@ awaitable<bool> JournalCopier::step() {
 
 awaitable<void> JournalCopier::set_rules(std::uint64_t level, bool catalog_waits) {
     const bool is_new = level > rules_level_, recalls = !is_new && recalled_ && !catalog_waits;
-    if (level < shop::SwitchRules::feature_level || (!is_new && !recalls)) co_return;
-    shop::SwitchRules change{shop::tariff_at_counter(context_.config.settings), level >= 12};
-    change.level_13 = level >= 13;
+    if (!is_new && !recalls) co_return;
+    shop::SwitchRules change{shop::tariff_at_counter(context_.config.settings)};
+    change.level_12 = change.level_13 = true;
     change.level_14 = level >= 14;
     std::vector<shop::OrderNumber> orders;
     if (recalls)
@@ -162,9 +155,8 @@ awaitable<void> JournalCopier::set_rules(std::uint64_t level, bool catalog_waits
     if (wants_more) recalled_ = orders.empty() ? shop::OrderNumber{} : orders.back();
 }
 
-awaitable<bool> JournalCopier::share_shop_id(std::uint64_t catalog_level) {
-    if (shares_shop_id_ || std::min(catalog_level, replica_.feature_level()) < shop::SetShopId::feature_level)
-        co_return true;
+awaitable<bool> JournalCopier::share_shop_id() {
+    if (shares_shop_id_) co_return true;
     shop::ShopId offer = replica_.state().shop_id();
     // The lineage is random, and all leaders have the same. So late and repeated offers agree.
     if (offer.value == 0)
@@ -177,14 +169,6 @@ awaitable<bool> JournalCopier::share_shop_id(std::uint64_t catalog_level) {
     }
     shares_shop_id_ = replica_.state().shop_id().value == agreed->value;
     co_return shares_shop_id_;
-}
-
-awaitable<bool> JournalCopier::reconcile_when_due() {
-    // A catalog that is behind this group's journal must take it over before it sells.
-    if (cursor_ != shop::Cursor{} || context_.scheduler.now() < next_reconciliation_) co_return false;
-    const bool more = co_await without_journal_();
-    if (!more) next_reconciliation_ = context_.scheduler.now() + copy_interval;
-    co_return more;
 }
 
 awaitable<bool> JournalCopier::keep_up(FetchJournalAnswer catalog) {

@@ -15,11 +15,8 @@ namespace bookstore::roles::order {
 /// Thread: the loop. Every member of the group has one; it acts while its replica leads.
 class JournalCopier {
 public:
-    using Step = std::function<boost::asio::awaitable<bool>()>; ///< true: the next one may follow at once
-
-    /// References outlive this, and this its executor's handlers. `without_journal` runs until there is one.
-    JournalCopier(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
-                  Step without_journal);
+    /// References outlive this, and this its executor's handlers.
+    JournalCopier(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog);
 
     void start() { task_.start(); }
     void stop() { task_.stop(); }
@@ -31,9 +28,8 @@ private:
 
     // These return false when something failed or nothing is left to do. The copier pauses then.
     boost::asio::awaitable<bool> step();
-    boost::asio::awaitable<bool> reconcile_when_due();
-    /// Gives both groups the same shop id, unless they are known to have it or lack its feature level.
-    boost::asio::awaitable<bool> share_shop_id(std::uint64_t catalog_level);
+    /// Gives both groups the same shop id, unless they are known to have it.
+    boost::asio::awaitable<bool> share_shop_id();
     /// Copies the page, confirms the stored entries, and lets the catalog open more books.
     boost::asio::awaitable<bool> keep_up(FetchJournalAnswer catalog);
     boost::asio::awaitable<bool> start_journal(FetchJournalAnswer catalog);
@@ -59,7 +55,6 @@ private:
     OrderReplica& replica_;
     cluster::LeaderClient& catalog_;
     OrderNumbers numbers_;
-    Step without_journal_;
     base::Duration pause_; ///< before the next run
     prometheus::Counter& found_behind_;
     bool is_behind_ = false; ///< and that has been reported
@@ -69,7 +64,7 @@ private:
     std::uint64_t rules_level_ = 0;             ///< of the last shop::SwitchRules
     std::optional<shop::OrderNumber> recalled_; ///< the catalog wants the open orders after this one
     shop::Cursor cursor_;                       ///< of the group, when the step began
-    base::TimePoint next_reconciliation_{}, next_confirmation_{};
+    base::TimePoint next_confirmation_{};
     LeaderTask task_;
 };
 

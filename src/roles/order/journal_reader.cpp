@@ -19,10 +19,6 @@ fetch_journal(cluster::LeaderClient& catalog, std::optional<shop::Cursor> after,
     return call_leader(catalog, method::fetch_journal, {after}, deadline);
 }
 
-bool lacks_journal(const base::result<FetchJournalAnswer>& answer) {
-    return answer ? answer->level < 6 : lacks_method(answer);
-}
-
 bool is_next(const shop::Entry& entry, shop::EntryNumber before) {
     return entry.kept ? *entry.kept == before : number(entry.number) == number(before) + 1;
 }
@@ -50,16 +46,15 @@ awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::
 
 awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint deadline) {
     const auto has_journal = [this] { return replica_.state().cursor() != shop::Cursor{}; };
-    if (!has_journal()) { // purchases may still record their orders themselves
+    if (!has_journal()) { // an old shop has orders from before its journal
         CO_CHECK(co_await replica_.read_barrier(deadline));
     }
     shop::EntryNumber head{};
-    if (replica_.feature_level() >= 6 && !MUTANT("reads-without-waiting")) {
-        const auto catalog = co_await fetch_journal(catalog_, std::nullopt, deadline);
-        if (!lacks_journal(catalog) && !catalog) co_return catalog.error();
-        if (catalog) head = catalog->journal.head.number;
-        if (catalog && catalog->journal.started && !catalog->journal.opening) opened_ = true;
-        const bool may_be_behind = !catalog || !catalog->journal.started || catalog->waiting;
+    if (!MUTANT("reads-without-waiting")) {
+        CO_TRY(catalog, co_await fetch_journal(catalog_, std::nullopt, deadline));
+        head = catalog.journal.head.number;
+        if (catalog.journal.started && !catalog.journal.opening) opened_ = true;
+        const bool may_be_behind = !catalog.journal.started || catalog.waiting;
         if (may_be_behind && (has_journal() || head != shop::EntryNumber{})) co_return Errc::not_ready;
     }
     co_return co_await wait_for(head, deadline);

@@ -11,9 +11,6 @@ namespace bookstore::roles::order {
 boost::asio::awaitable<base::result<FetchJournalAnswer>>
 fetch_journal(cluster::LeaderClient& catalog, std::optional<shop::Cursor> after, base::TimePoint deadline);
 
-/// The catalog group is below the journal's feature level. An earlier release does not know the method.
-bool lacks_journal(const base::result<FetchJournalAnswer>& answer);
-
 /// Whether `entry` comes directly after the entry `before`. If two stored ones do not, the disk has lost
 /// rows.
 bool is_next(const shop::Entry& entry, shop::EntryNumber before);

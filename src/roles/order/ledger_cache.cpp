@@ -67,7 +67,6 @@ base::TimePoint LedgerCache::read_deadline() const {
 
 Call<SalesPage> LedgerCache::sales(ReadSales wanted, base::TimePoint deadline) {
     if (!wanted.scope.is_valid()) co_return Errc::invalid_argument;
-    if (wanted.rest) co_return Errc::not_ready; // only the release that began this report can finish it
     CO_CHECK(co_await context_.journal.catch_up(deadline));
     const auto page = std::make_shared<base::result<SalesPage>>(Errc::not_ready);
     const Job read = [page, wanted](LedgerStore& store) { *page = store.sales(wanted); };

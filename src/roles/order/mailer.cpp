@@ -55,11 +55,11 @@ public:
         return time.is_agreed() && shop::later_by(mail.since, seconds) < time.wall_now();
     }
 
-    /// A mail that nobody needs any more counts as sent. One that is not in the outbox never expires, because
-    /// the staff would not learn of that. With a `hold`, a mail that is needed fails for that reason.
-    awaitable<Attempt> send(UnsentMail mail, bool is_in_outbox, std::string hold) {
+    /// A mail that nobody needs any more counts as sent. With a `hold`, a mail that is needed fails for that
+    /// reason.
+    awaitable<Attempt> send(UnsentMail mail, std::string hold) {
         EditCustomer former;
-        const Attempt attempt = co_await deliver(std::move(mail), is_in_outbox, std::move(hold), former.id);
+        const Attempt attempt = co_await deliver(std::move(mail), std::move(hold), former.id);
         const base::TimePoint deadline = context_.node.scheduler.now() + JournalConsumer::handle_time;
         if (former.id != 0 && attempt.result == MailResult::sent) // or else ForgetCustomers erases it
             static_cast<void>(co_await context_.link.ask(method::edit_customer, former, deadline));
@@ -68,7 +68,7 @@ public:
 
 private:
     /// A notice to a former e-mail address sets `former` to the id of that address.
-    awaitable<Attempt> deliver(UnsentMail mail, bool is_in_outbox, std::string hold, std::uint64_t& former) {
+    awaitable<Attempt> deliver(UnsentMail mail, std::string hold, std::uint64_t& former) {
         const NodeContext& node = context_.node;
         auto written = co_await write(mail, former, node.scheduler.now() + JournalConsumer::handle_time);
         if (!written && written.error() == base::Errc::not_found)
@@ -80,11 +80,11 @@ private:
         // No such domain can exist (RFC 6761, 6.4).
         if (written->to.empty() || base::lower_ascii(written->to).ends_with(".invalid"))
             co_return Attempt{MailResult::sent};
-        if (is_in_outbox && is_older(mail, age_seconds_max)) {
+        if (is_older(mail, age_seconds_max)) {
             const std::string cause = mail.reason.empty() ? "" : ": " + mail.reason;
             co_return Attempt{MailResult::refused, "not sent within a week" + cause, "expired"};
         }
-        if (is_in_outbox && shop::later_by(mail.since, age_seconds_max) < node.time->wall_now())
+        if (shop::later_by(mail.since, age_seconds_max) < node.time->wall_now())
             co_return Attempt{MailResult::deferred,
                               "seems older than a week, but the hosts disagree on the time"};
         if (!hold.empty()) co_return Attempt{.reason = std::move(hold), .is_held = true};
@@ -130,7 +130,7 @@ private:
         if (is_second) entry.at = mail.since;
         ReadOrderAnswer found;
         if (entry.order != shop::OrderNumber{}) {
-            const ReadOrder wanted = context_.link.fitted(
+            const ReadOrder wanted = ShopLink::with_account(
                 {entry.order, "", is_second ? shop::EntryNumber{} : entry.number, !mail.is_for_staff()});
             const base::TimePoint now = context_.node.scheduler.now();
             auto read = co_await orders_.read(wanted, now + (deadline - now) / 2);
@@ -171,14 +171,12 @@ private:
     /// A confirmation has the legal texts themselves, because a linked page can change.
     Call<FoundPages> enclosures_of(const shop::Entry& entry, base::TimePoint deadline) {
         const FoundPages none;
-        if (entry.type != shop::entry_type::order_placed || context_.link.feature_level() < 10)
-            co_return none;
+        if (entry.type != shop::entry_type::order_placed) co_return none;
         if (entry.number <= enclosures_read_at_ && context_.node.scheduler.now() < enclosures_expire_at_)
             co_return enclosures_;
         static const ReadPages wanted{std::vector<std::string>{"withdrawal", "terms"}};
         const shop::EntryNumber cursor = context_.replica.state().cursor().number;
         auto answer = co_await context_.link.ask(method::read_pages, wanted, deadline);
-        if (lacks_method(answer)) co_return none;
         if (!answer) co_return answer;
         enclosures_ = *answer;
         enclosures_read_at_ = cursor;
@@ -253,8 +251,6 @@ private:
     static constexpr std::size_t lane_mails_max = outside::mails_at_once_max / 2;
     /// After this many different mails have failed in a row, new ones wait for `server_`, too.
     static constexpr unsigned new_failures_max = 3;
-    /// Below level 10 a deferred mail fails after this time, because it holds up all others.
-    static constexpr std::int64_t blocking_seconds_max = 900;
     /// Sent mails leave the outbox together. A crash repeats those that have not left yet.
     static constexpr base::Duration removal_pause = base::milliseconds(50);
     static constexpr std::size_t unremoved_max = 32; ///< the next leader may send these again
@@ -300,8 +296,6 @@ private:
 
     awaitable<Failure> take(shop::Entry entry, base::TimePoint) {
         shop::ChangeMails command{Action::add, mails_of(entry)};
-        std::erase_if(command.mails, [this](const UnsentMail& mail) { return mail.id <= sent_directly_; });
-        if (replica_.feature_level() < 10) co_return co_await send_directly(command.mails);
         if (outbox().is_full()) co_return "the outbox is full";
         taken_[entry.number] = shop::encode(command);
         co_return std::nullopt;
@@ -320,27 +314,6 @@ private:
         for (const std::string_view outcome : applied->outcomes)
             if (outcome != done) co_return "the outbox is full";
         taken_.clear();
-        co_return std::nullopt;
-    }
-
-    /// During the upgrade from a release without an outbox.
-    awaitable<Failure> send_directly(std::vector<UnsentMail> mails) {
-        for (const UnsentMail& mail : mails) {
-            Attempt attempt = co_await sender_.send(mail, false, std::string());
-            const bool is_own_fault =
-                attempt.result == MailResult::deferred || (attempt.has_message && attempt.status >= 500);
-            // The time of day alone could give a mail up at once, after a jump of the clocks.
-            const bool is_old = sender_.is_older(mail, blocking_seconds_max);
-            if (is_own_fault)
-                blocked_since_ = blocked_since_.value_or(now());
-            else if (!is_old)
-                blocked_since_.reset();
-            if (is_own_fault && is_old && blocked_since_ < now() - base::seconds(blocking_seconds_max))
-                attempt.result = MailResult::refused;
-            if (!attempt.is_last()) co_return attempt.reason;
-            report(mail, attempt);
-            sent_directly_ = mail.id;
-        }
         co_return std::nullopt;
     }
 
@@ -417,7 +390,7 @@ private:
             const std::string hold = !repeated && new_failures_ >= new_failures_max ? server_reason_ : "";
             Attempt attempt;
             try {
-                attempt = co_await sender_.send(mail, true, hold);
+                attempt = co_await sender_.send(mail, hold);
             } catch (const std::exception& error) {
                 attempt.reason = std::string("cannot write the mail: ") + error.what();
             }
@@ -569,8 +542,6 @@ private:
     LeaderTask task_;       ///< it has no run, because mails are sent side by side
     Conditions conditions_; ///< at the last look
     base::TimePoint next_look_{};
-    std::uint64_t sent_directly_ = 0;              ///< the id of the last such mail
-    std::optional<base::TimePoint> blocked_since_; ///< a deferred one has held up the others
     std::uint64_t applied_term_ = 0; ///< in which this replica has applied all of earlier leaders
     std::map<shop::EntryNumber, std::string> taken_; ///< the commands that add the mails of these entries
     std::map<std::uint64_t, std::string> sent_;      ///< the commands that remove the mails with these ids

@@ -101,7 +101,6 @@ private:
     OrderReplica replica_;
     order::WatchedNetwork outside_{context_, replica_};
     cluster::LeaderClient catalog_;
-    order::Reconciler reconciler_{{context_.scheduler, replica_, catalog_}};
     order::JournalCopier copier_;
     order::JournalReader journal_{context_, replica_, catalog_};
     std::unique_ptr<Serving> serving_;
@@ -118,7 +117,7 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
       replica_(replica_options(context, cluster::Role::order, order_group_methods),
                environment_of(context, disk_), state_),
       catalog_(context.transport, context.scheduler, context.directory->group(cluster::Role::catalog)),
-      copier_(context, replica_, catalog_, [this] { return reconciler_.reconcile(); }),
+      copier_(context, replica_, catalog_),
       own_group_(context.transport, context.scheduler, context.directory->group(cluster::Role::order)),
       link_(
           context_, catalog_,
@@ -225,7 +224,6 @@ std::vector<http::Route> OrderNode::routes() {
 Handling OrderNode::purchase(const http::Request& request, Purchase wanted,
                              http::Response (*to_response)(const base::result<PurchaseAnswer>&)) {
     if (auto refusal = set_key(wanted, request, context_.random)) co_return std::move(*refusal);
-    // Only frontends know the feature level of the catalog group.
     if (wanted.expected_total)
         co_return http::problem(400, "Only frontends take \"expected_total\"; send the purchase to one.");
     const auto answer = co_await serving_->orders.purchase(std::move(wanted), request.deadline);
@@ -270,9 +268,6 @@ Handling OrderNode::list_orders(const http::Request& request, OrdersAfter page) 
 
 /// As list_orders().
 Handling OrderNode::list_entries(const http::Request& request, EntriesAfter wanted) {
-    if (replica_.feature_level() < 6)
-        co_return replica_.phase() == replication::Phase::serving ? feature_level_response(6)
-                                                                  : http::problem_from(base::Errc::not_ready);
     CO_TRY(found, co_await journal_.read(wanted, request.deadline));
     co_return read_at(journal_page(found), context_.config.id, replica_.applied());
 }

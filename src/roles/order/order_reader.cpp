@@ -128,15 +128,12 @@ Call<FoundReservations> OrderReader::recall(RecallReservation wanted, base::Time
     co_return found;
 }
 
-/// Below level 8 an order never changes, so one that is here can be read without the catalog.
 Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::TimePoint deadline) {
-    const auto never_changes = [this] { return replica_.feature_level() < 8; };
     base::result<std::uint64_t> reached = 0;
     const bool has_entries =
         wanted.until != EntryNumber{} && wanted.until <= replica_.state().cursor().number;
-    if (never_changes() || (has_entries && wanted.with_customer))
-        reached = co_await replica_.read_barrier(deadline);
-    if (reached && !has_entries && !(never_changes() && replica_.state().is_recorded(wanted.number))) {
+    if (has_entries && wanted.with_customer) reached = co_await replica_.read_barrier(deadline);
+    if (!has_entries) {
         auto wait =
             wanted.with_customer ? journal_.catch_up_with_customers(deadline) : journal_.catch_up(deadline);
         reached = co_await std::move(wait);

@@ -134,34 +134,16 @@ awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
             batch.answers[i] = sale.error();
         co_return;
     }
-    std::vector<std::size_t> sold;
-    std::vector<shop::RecordOrder> records;
     for (std::size_t n = 0; n < batch.admitted.size(); ++n) {
         const std::size_t i = batch.admitted[n];
-        auto* sale_of = std::get_if<shop::Sold>(&sale->outcomes[n]);
-        if (sale_of == nullptr) {
-            batch.answers[i] = std::visit(NotSold{}, sale->outcomes[n]);
-            continue;
-        }
-        auto order = shop::Order::of(sale_of->number, std::move(batch.purchases[i].key), sale_of->at,
-                                     std::move(sale_of->lines), sale_of->total);
-        if (sale_of->entry != shop::EntryNumber{}) {
-            batch.answers[i] = bought(std::move(order));
-        } else { // below level 6 there is no journal, so this server records the order itself
-            sold.push_back(i);
-            records.push_back({std::move(order)});
-        }
+        Answer& answer = batch.answers[i];
+        if (auto* sold = std::get_if<shop::Sold>(&sale->outcomes[n]))
+            answer = bought(shop::Order::of(sold->number, std::move(batch.purchases[i].key), sold->at,
+                                            std::move(sold->lines), sold->total));
+        else
+            answer = std::visit(NotSold{}, sale->outcomes[n]);
+        if (answer) answer->times.catalog = sale->took;
     }
-    if (!sold.empty()) {
-        auto shared = std::make_shared<const std::vector<shop::RecordOrder>>(std::move(records));
-        const RecordAttempt attempt = std::bind_front(&PurchaseBackends::record, &backends_, shared);
-        const bool recorded = co_await record_until(scheduler_, attempt, deadline);
-        // The copies are taken: a failure is an unknown outcome, never a refusal.
-        for (std::size_t n = 0; n < sold.size(); ++n)
-            batch.answers[sold[n]] = recorded ? Answer(bought((*shared)[n].order)) : Errc::outcome_unknown;
-    }
-    for (const std::size_t i : batch.admitted)
-        if (batch.answers[i]) batch.answers[i]->times.catalog = sale->took;
 }
 
 OrderService::OrderService(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
@@ -244,10 +226,6 @@ awaitable<base::result<SaleOutcomes>> OrderService::sell(std::vector<shop::Catal
         sold.outcomes.push_back(std::move(outcome));
     }
     co_return sold;
-}
-
-awaitable<base::result<void>> OrderService::record(Records records, base::TimePoint deadline) {
-    return record_at(replica_, std::move(records), deadline);
 }
 
 } // namespace bookstore::roles::order

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// Purchases, exactly once each (docs/design/purchase.md): the catalog group takes the copies from stock,
-/// and the order group gets the order from the journal. Until there is one, each purchase records its order.
+/// and the order group gets the order from the journal.
 
 #include <algorithm>
 #include <array>
@@ -18,7 +18,6 @@
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/shop/commands.hpp>
 
-#include "roles/compat/reconciler.hpp"
 #include "roles/order/journal_reader.hpp"
 
 namespace bookstore::roles::order {
@@ -60,15 +59,13 @@ struct SaleOutcomes {
     base::Duration took{};
 };
 
-/// The two groups, as purchases need them. sell() and record() may be repeated with the same keys.
+/// The catalog group, as purchases need it. sell() may be repeated with the same keys.
 class PurchaseBackends {
 public:
     virtual ~PurchaseBackends() = default;
     /// Gives one outcome for each Sell or SellAtTotal, in order, or fails for all.
     virtual boost::asio::awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::CatalogCommand> sales,
                                                                     base::TimePoint deadline) = 0;
-    /// Records all orders or fails.
-    virtual boost::asio::awaitable<base::result<void>> record(Records records, base::TimePoint deadline) = 0;
 };
 
 /// Executes batches of purchases. Thread: the loop. References outlive this, and this its calls.
@@ -126,7 +123,6 @@ public:
 private:
     boost::asio::awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::CatalogCommand> sales,
                                                             base::TimePoint deadline) override;
-    boost::asio::awaitable<base::result<void>> record(Records records, base::TimePoint deadline) override;
 
     base::Scheduler& scheduler_;
     OrderReplica& replica_;

@@ -93,7 +93,6 @@ private:
 
     /// Adds what the three tasks have in common.
     LeaderTask make_task(LeaderTask::Options options) const {
-        options.level = 8;
         options.pause = [this] { return interval(base::seconds(1)) / 2; };
         options.report = [](const std::string& reason) {
             base::log::warning("cannot check payments; will try again", {{"reason", reason}});
@@ -230,7 +229,7 @@ private:
     Call<void> review_undecided() {
         const auto waits = [](const shop::Refund& refund) { return refund.pending && !refund.failed; };
         ListOrders wanted{.flagged = true, .limit = 100};
-        for (bool more = replica_.feature_level() >= 10; more && sweeper_.active();) {
+        for (bool more = true; more && sweeper_.active();) {
             CO_TRY(page, co_await shop_.ask(method::list_orders, wanted, deadline()));
             for (const ShownOrder& order : page.orders) {
                 const bool is_decided =

@@ -255,7 +255,7 @@ private:
     }
 
     bool allows_adjustment(const Ledger::Order& order, const Ledger::OrderState& state) const {
-        if (sent_.body.contains("write_off") && state.by_totals && state.balance() < 0 && !seen_.has_upgrade)
+        if (sent_.body.contains("write_off") && state.by_totals && state.balance() < 0)
             return state.unexplained == 0 && state.unsent == 0; // the shop keeps the surplus
         if (!state.by_totals || state.status == "cancelled") return false;
         if (sent_.body.contains("write_off")) return state.balance() > state.unexplained && state.charged > 0;

@@ -141,7 +141,7 @@ private:
         if (history == nullptr || (sent.status / 100 != 2 && !(corrects && sent.status == 409))) return;
         if (corrects && sent.status == 200 && sent.answer.at("customer").at("email") != sent.body.at("email"))
             throw sim::Failure("a correction is not in its answer: " + describe(sent));
-        if (corrects && sent.status == 200 && !seen_.has_upgrade && !seen_.may_be_lost(sent.call) &&
+        if (corrects && sent.status == 200 && !seen_.may_be_lost(sent.call) &&
             ++corrections_[sent.id] > ledger_.orders.at(sent.id).states.last().corrections)
             throw sim::Failure("a correction is not in the journal: " + describe(sent));
         history->add_answer(sent, sent.answer.if_contains("customer"));

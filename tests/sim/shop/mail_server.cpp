@@ -87,15 +87,6 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
     if (first == fates_.end() || seen.orders_recovered || seen.catalog_recovered) return std::nullopt;
     const Ledger ledger(entries);
     const std::set<shop::OrderNumber> with_customer = orders_with_customer(entries, seen);
-    // Level 9 has no outbox. It only logs a mail that is refused.
-    // The first checkout with an account proves level 10.
-    const auto with_account = std::ranges::find_if(
-        entries, [](const auto& one) { return one.second.checkout && one.second.checkout->sale; });
-    const auto may_lack_outbox = [&](std::uint64_t id) {
-        return seen.has_upgrade && (with_account == entries.end() || id < with_account->first);
-    };
-    for (const auto& [key, fate] : fates_)
-        if (fate == Fate::refused && may_lack_outbox(key.first)) known.insert(key);
     for (const shop::Entry& entry : entries | std::views::values) {
         const std::uint64_t id = number(entry.number);
         if (id < first->first.first || dismissed_.contains(number(entry.order))) continue;

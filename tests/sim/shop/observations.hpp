@@ -190,7 +190,6 @@ struct Observations {
     std::vector<JournalRead> journal_reads;
     std::vector<SentRequest> read_back; ///< successful changes with a checked read at another process
     std::optional<verify::Instant> journal_started; ///< when the order group was seen to have an entry
-    bool catalog_upgraded = false;                  ///< every catalog host has today's feature level
     /// When a group was recovered from one replica.
     std::optional<verify::Instant> catalog_recovered, orders_recovered;
     bool short_retention = false; ///< see Scenario
@@ -215,7 +214,6 @@ struct Observations {
     std::set<std::uint64_t> payable; ///< checkouts whose payment page a customer has got
     bool short_keys = false;         ///< see Payments
     bool day_passed = false;         ///< or a night; see Payments::Stops
-    bool has_upgrade = false;        ///< the shop begins below the highest feature level
     bool clocks_jump = false;
     bool tax_on_top = false;
     std::optional<unsigned> wrong_host; ///< only the processes with this id have a wrong clock

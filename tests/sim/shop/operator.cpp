@@ -36,13 +36,13 @@ void Simulation::choose_former_hosts() {
     if (!scenario_.upgrade) return;
     for (const auto& host : hosts_) {
         if (!host->in_use || !scenario_.upgrade->roles.contains(host->config().role)) continue;
-        host->install(scenario_.upgrade->from_level);
+        host->install(base::feature_floor);
         const auto place = static_cast<std::ptrdiff_t>(random_.below(former_hosts_.size() + 1));
         former_hosts_.insert(former_hosts_.begin() + place, host.get());
     }
 }
 
-/// The hosts take about a third of the time of the faults, so the journal starts among faults, too.
+/// The hosts take about a third of the time of the faults, so the level rises among faults, too.
 void Simulation::schedule_upgrades() {
     if (!scenario_.upgrade) return;
     const auto turn = static_cast<std::uint64_t>(options_.fault_time.count()) * 2 / 3 / former_hosts_.size();
@@ -58,18 +58,11 @@ void Simulation::upgrade_next_host() {
     former_hosts_.pop_back();
     trace("upgrade " + host.name());
     host.install(shop::feature_level);
-    note_upgrades();
     if (!host.running()) return; // a fault has ended its process, and will start the next one
     const auto restart = [this, &host] { start(host); };
     if (!host.process()->stopping() && !one_in(3)) return host.stop(restart);
     host.crash(false);
     restart();
-}
-
-void Simulation::note_upgrades() {
-    seen_.catalog_upgraded = std::ranges::none_of(former_hosts_, [this](const Host* host) {
-        return host->config().role == Role::catalog && scenario_.upgrade->from_level < 7;
-    });
 }
 
 // ---- Recovery ----

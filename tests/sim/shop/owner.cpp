@@ -89,7 +89,7 @@ awaitable<void> Owner::hire() {
     namespace type = shop::entry_type;
     const std::string name = name_ = "packer-" + std::to_string(number_) + "-" + std::to_string(++keys_);
     token_.clear();
-    const bool by_mail = mail_ != nullptr && !context_.scenario.upgrade && sim::one_in(context_.random, 2);
+    const bool by_mail = mail_ != nullptr && sim::one_in(context_.random, 2);
     const std::string email = name + "@staff.example";
     http::Request next = make_request(http::Verb::post, "/v1/staff", {},
                                       R"({"role":"staff","name":")" + name +

@@ -131,7 +131,7 @@ public:
         if (entry.type == type::order_returned && number(entry.number) > last_refund_) check_return(entry);
         if (entry.undone) request_of(entry, Kind::undo);
         // The ledger allows the rules of earlier levels until an entry shows those of today.
-        if (entry.type == type::order_disputed && !seen_.has_upgrade)
+        if (entry.type == type::order_disputed)
             require(entry.booking->charges.empty(), entry, "changes the charges");
         if (entry.type == type::refund_undone && !was_sent(Kind::undo, entry.key))
             require(request_of(entry, Kind::undo_refund).refund == entry.refund_id, entry,
@@ -168,8 +168,7 @@ private:
         const Exchange& request = *first->second;
         require(request.id == 0 || request.id == number(entry.order), entry, "changes another order");
         if (kind == Kind::ship || kind == Kind::cancel || kind == Kind::take_back || kind == Kind::adjust)
-            require(entry.step || (seen_.has_upgrade && number(entry.number) < ledger_.level_12_from), entry,
-                    "cannot be undone");
+            require(entry.step.has_value(), entry, "cannot be undone");
         if (seen_.may_forget_keys()) return request;
         require(used_keys_.insert(entry.key).second, entry, "uses a key again");
         for (auto sent = first; sent != last; ++sent) {

@@ -24,7 +24,6 @@ void Simulation::add_stripe() {
     seen_.has_checkout = true;
     seen_.short_keys = scenario_.payments->short_keys;
     seen_.clocks_jump = scenario_.every(Fault::clock_jump) != base::Duration{};
-    seen_.has_upgrade = scenario_.upgrade.has_value();
     seen_.tax_on_top = scenario_.config.settings.adds_tax();
     seen_.has_quota = scenario_.config.settings.open_per_client_max > 0;
 }

@@ -257,7 +257,7 @@ private:
 };
 
 /// An order that has never been complete is no income, and one that is complete is no prepayment.
-void check_prepayments(const Entries& entries, const Ledger& ledger, const Observations& seen) {
+void check_prepayments(const Entries& entries, const Ledger& ledger) {
     struct Account {
         shop::OrderView view;
         std::int64_t earned = 0, prepaid = 0, surplus = 0;
@@ -268,9 +268,8 @@ void check_prepayments(const Entries& entries, const Ledger& ledger, const Obser
         if (entry.order == shop::OrderNumber{}) continue;
         const Ledger::OrderState& state = *ledger.orders.at(number(entry.order)).states.at(id);
         Account& account = accounts[entry.order];
-        if (entry.type == shop::entry_type::order_placed) // a checkout of an earlier level counts as complete
-            account = {.view = shop::OrderView::of(entry.placed()),
-                       .was_complete = seen.has_upgrade && number(entry.reservation) < ledger.level_12_from};
+        if (entry.type == shop::entry_type::order_placed)
+            account = {.view = shop::OrderView::of(entry.placed())};
         for (const shop::Posting& posting : shop::postings(account.view, entry, false)) {
             if (posting.account == "income:surplus")
                 account.surplus -= posting.amount;
@@ -322,14 +321,12 @@ void Simulation::start_preorder_clients() {
     const auto finish = [this] {
         run_until([this] { return clients_running_ == 0; }, base::seconds(60), "the first pre-orders");
     };
-    if (scenario_.begins_with(11)) { // a queue that takes several steps
-        start_client([](PreorderClient& client) { return client.announce(); });
-        finish();
-        for (int i = 0; i < 32; ++i)
-            start_client(
-                [](PreorderClient& client) { return client.check_out(R"({"item":1,"wait":true})", false); });
-        finish();
-    }
+    start_client([](PreorderClient& client) { return client.announce(); });
+    finish();
+    for (int i = 0; i < 32; ++i) // a queue that takes several steps
+        start_client(
+            [](PreorderClient& client) { return client.check_out(R"({"item":1,"wait":true})", false); });
+    finish();
     for (const bool is_staff : {true, true, true, false, false, false, false})
         start_client(
             [this, is_staff](PreorderClient& client) { return client.run(clients_stopped_, is_staff); });
@@ -354,8 +351,8 @@ Stats Simulation::check_preorders() {
         const Entries entries = replica_checker_.entries();
         const Ledger ledger(entries);
         check_shelves(entries, ledger, seen_, replica_checker_.books());
-        check_prepayments(entries, ledger, seen_);
-        if (!seen_.has_upgrade && !seen_.may_forget()) check_unasked_refunds(entries, ledger);
+        check_prepayments(entries, ledger);
+        if (!seen_.may_forget()) check_unasked_refunds(entries, ledger);
         replica_checker_.compare_copies(ledger);
         stats.count_steps(entries);
         replica_checker_.audit(stripe_.get());

@@ -80,7 +80,6 @@ void set_repeated_registrations(Scenario& s) {
 Upgrade draw_upgrade(base::Random& random) {
     using enum cluster::Role;
     Upgrade upgrade;
-    upgrade.from_level = pick<std::uint64_t>(random, {3, 4, 5, 5, 6, 6, 11});
     upgrade.roles =
         pick<std::set<cluster::Role>>(random, {{catalog}, {order}, {catalog, order}, {catalog, order}});
     if (one_in(random, 2)) upgrade.roles.insert(frontend);
@@ -137,9 +136,8 @@ void set_payments(Scenario& s, base::Random& random) {
     if (payments.short_keys) s.config.sale_retention = base::seconds(1);
     if (!payments.short_keys) s.config.sale_retention = base::seconds(86'400);
     s.short_retention = false; // nobody can tell what became of the payments in a gap of the journal
-    if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7, 9, 9, 10, 11, 11, 11, 11});
     if (s.upgrade) s.upgrade->stalls = false;
-    if (s.begins_with(11) && one_in(random, 3)) s.config.settings.prices = "without-tax";
+    if (one_in(random, 3)) s.config.settings.prices = "without-tax";
     // The other clients change prices and stock, and read the books.
     s.clients = 3;
     s.readers = std::min(s.readers, 1u);

@@ -61,9 +61,8 @@ inline constexpr std::array<std::string_view, 17> lasting_faults{
     "narrow-link",    "older-disk",    "no-order-majority", "small-mtu",  "lost-packets", "no-calls-out",
     "no-outside",     "distant-hosts", "slow-link",         "lossy-link", "two-troubles"};
 
-/// Hosts begin at an earlier feature level, and are upgraded one by one.
+/// Hosts begin at the floor of the feature levels, and are upgraded one by one.
 struct Upgrade {
-    std::uint64_t from_level = 0;
     std::set<cluster::Role> roles; ///< the hosts of other roles are upgraded already
     bool stalls = false;           ///< the last host waits until the faults have ended
 };
@@ -136,8 +135,6 @@ struct Scenario {
     unsigned machine_of(cluster::Role role, unsigned id) const {
         return (id + (role == cluster::Role::frontend ? first_frontend_at : 0)) % machines;
     }
-    /// Whether all hosts have this feature level from the start.
-    bool begins_with(std::uint64_t level) const { return !upgrade || upgrade->from_level >= level; }
     /// Ends all faults and makes network and disks fast.
     void end_faults();
 

@@ -40,18 +40,15 @@ Scenario counter_scenario(base::Random& random) {
     s.payments = Payments{};
     s.config.sale_retention = seconds(86'400);
     s.config.settings.open_per_client_max = s.config.settings.unpaid_per_client_max = 0;
-    if (s.upgrade) s.upgrade->from_level = 12;
     return s;
 }
 
 Scenario scenario_for(const Options& options, base::Random& random) {
     if (options.lasting_fault) return Scenario::with(*options.lasting_fault, random);
     if (has_counter(options)) return counter_scenario(random);
-    Scenario s = Scenario::draw(
+    return Scenario::draw(
         random, options.preorders || options.payments || options.wrong_clock || options.seed % 5 == 0,
         !options.wrong_clock && (options.resizing || options.seed % 10 == 9));
-    if (s.upgrade && s.upgrade->from_level == 11 && options.seed % 2 == 0) s.upgrade->from_level = 12;
-    return s;
 }
 
 } // namespace
@@ -128,7 +125,6 @@ Simulation::Simulation(const Options& options)
     add_hosts();
     if (seen_.wrong_host && one_in(2)) set_wrong_clock();
     choose_former_hosts();
-    note_upgrades();
     seen_.short_retention = scenario_.short_retention;
     add_clients();
 }

@@ -172,7 +172,6 @@ private:
     void choose_former_hosts();
     void schedule_upgrades();
     void upgrade_next_host();
-    void note_upgrades();
     void schedule_recovery(Role role);
     void recover(Role role, Host& survivor);
 

@@ -94,7 +94,7 @@ awaitable<void> Client::random_correction() {
     const std::string key = new_change_key();
     const auto kind = context_.seen.journal_started ? context_.random.below(10) : 0;
     SentChange change = kind < 5 ? random_edit() : kind < 8 ? random_stock_change() : random_import(key);
-    if (kind == 7 && !context_.scenario.upgrade) change = random_quantities(key);
+    if (kind == 7) change = random_quantities(key);
     const bool may_lack_copies = change.kind == SentChange::Kind::stock ||
                                  (change.body.contains("purpose") && change.body.at("purpose") == "count");
     // The regular customers beside a lasting fault need their copies.
@@ -119,8 +119,7 @@ SentChange Client::random_edit() {
     if (kind >= 4 && kind < 8) change.item = 1 + change.item % 5;
     if (kind < 2) {
         body["title"] = random_of(title_pool) + (" " + std::to_string(change.item));
-        if (context_.seen.journal_started && !context_.scenario.upgrade && kind == 0)
-            body["sku"] = "s" + std::to_string(keys_ % 2);
+        if (context_.seen.journal_started && kind == 0) body["sku"] = "s" + std::to_string(keys_ % 2);
     } else if (kind < 4) {
         body["topic"] = random_of(topic_pool);
     } else if (kind < 5) {
@@ -147,8 +146,7 @@ SentChange Client::random_stock_change() {
         json::object line;
         if (one_in(random, 3)) {
             line["item"] = random_item();
-            if (!context_.scenario.upgrade && keys_ % 3 == 0)
-                line = {{"sku", "s" + std::to_string(keys_ % 2)}};
+            if (keys_ % 3 == 0) line = {{"sku", "s" + std::to_string(keys_ % 2)}};
         } else {
             line["isbn"] = random_of(isbn_pool);
             if (one_in(random, 8)) line["variant"] = "signed";
@@ -232,8 +230,6 @@ awaitable<void> Client::correct(SentChange change) {
         ++seen.unknown;
         co_return;
     }
-    if (!seen.catalog_upgraded)
-        context_.fail("the change " + change.key + " was decided before the catalog was upgraded");
     if (change.status == 200) ++seen.corrections;
     if (const json::value* import = change.answer.if_contains("import")) {
         undoing_ = SentChange{.kind = SentChange::Kind::undo, .item = import->to_number<std::uint64_t>()};
@@ -273,12 +269,6 @@ awaitable<std::vector<Client::ShownBook>> Client::send_change(SentChange& change
         if (change.status == success && change.kind != SentChange::Kind::import &&
             change.kind != SentChange::Kind::undo)
             books = parse_books(*response, change.answer);
-        // A frontend that still works below the journal's level changes stock and cost as an earlier release
-        // does, and gets only the original members. Such an answer is recorded like one of /lookup.
-        const auto& upgrade = context_.scenario.upgrade;
-        if (upgrade && upgrade->from_level < 6 && change.in_history && change.status == 200 &&
-            change.answer.size() == bookstore::record::original_count<shop::Book>)
-            change.answer = json::object{{"books", json::array(1, change.answer)}};
         break;
     }
     context_.seen.changes.push_back(change);

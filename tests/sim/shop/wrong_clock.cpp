@@ -46,7 +46,7 @@ void Simulation::jump_clocks() {
     later(base::milliseconds(1'000 + random_.below(2'000)), [set_all] { set_all({}); });
 }
 
-/// The simulated shops are in UTC. Until an upgrade is complete, numbers never go back to an earlier year.
+/// The simulated shops are in UTC.
 void Simulation::check_invoice_years(const Entries& entries) const {
     using namespace std::chrono;
     for (const shop::Entry& entry : entries | std::views::values) {
@@ -55,7 +55,7 @@ void Simulation::check_invoice_years(const Entries& entries) const {
         const std::string& number = entry.invoice->number;
         const year dated = year_month_day(day).year(),
                    numbered(std::stoi(number.substr(number.starts_with("TEST-") ? 5 : 0)));
-        require(numbered == dated || (scenario_.upgrade && numbered > dated), entry,
+        require(numbered == dated, entry,
                 "has the invoice " + entry.invoice->number + " with a date in another year");
     }
 }

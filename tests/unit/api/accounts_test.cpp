@@ -249,8 +249,7 @@ TEST_CASE_METHOD(Counter, "invoices have one series a year, and outlast changes 
 }
 
 TEST_CASE("after a clock was a year ahead, invoices have the year of their date", "[api][accounts]") {
-    const bool is_upgraded_later = GENERATE(false, true);
-    Counter counter(is_upgraded_later ? "[consensus]\nfeature-level-max = 10\n" : "");
+    Counter counter;
     const auto next_number = [&] {
         counter.place("{}");
         return counter.post("invoices").expect(201).text("/number");
@@ -259,13 +258,8 @@ TEST_CASE("after a clock was a year ahead, invoices have the year of their date"
     counter.shop.skip(std::chrono::days(365));
     CHECK(next_number() == "2027-0001");
     counter.shop.skip(-std::chrono::days(365));
-    if (is_upgraded_later) {
-        CHECK(next_number() == "2027-0002");
-        counter.restart_with(settings);
-        counter.shop.run_for(base::seconds(5));
-    }
     const std::string number = next_number();
-    CHECK(number == (is_upgraded_later ? "2026-B-0001" : "2026-0002"));
+    CHECK(number == "2026-0002");
     counter.shop.staff.get(counter.path + "/papers/" + number).expect(200);
 }
 
@@ -279,94 +273,22 @@ TEST_CASE("checkouts at the same time each get their own answer", "[api][account
         shop.wait(answer).expect(201, copies_of(1, ++copies));
 }
 
-TEST_CASE("the tax of an order from below that level follows its country, wherever a request has failed",
-          "[api][accounts]") {
-    Counter old("[consensus]\nfeature-level-max = 9\n");
-    constexpr int orders = 6;
-    for (int i = 0; i < orders; ++i)
-        old.place(R"({"delivery": "post"})");
-    old.restart_with(settings);
-    old.shop.staff.patch(old.path + "/customer", R"({"address": {"country": "AT", "city": null}})")
-        .expect(400);
-    old.shows(R"({"tax": [{"rate": "7"}]})");
-    constexpr auto moved = R"({"address": {"country": "AT"}})";
-    old.shop.set_round_trip("frontend-0", base::milliseconds(40));
-    for (int order = 1; order <= orders; ++order) {
-        const std::string path = filled("/v1/orders/$/customer", order);
-        old.shop.staff.begin("PATCH", path, moved);
-        old.shop.run_for(order * base::milliseconds(40));
-        old.shop.restart("frontend-0");
-        old.shop.staff.repeating().patch(path, moved).expect(200, R"({"tax": [{"rate": "10"}]})");
-    }
-}
-
-TEST_CASE("the level of accounts waits for the last frontend", "[api][accounts]") {
-    Counter old("[consensus]\nfeature-level-max = 9\n");
+TEST_CASE("a new feature level waits for the last frontend", "[api][accounts]") {
+    Counter old("[consensus]\nfeature-level-max = 13\n");
     old.place("{}");
     old.shop.configure(settings);
     for (const char* process : {"catalog-0", "order-0"})
         old.shop.restart(process);
     old.shop.run_for(base::seconds(10));
-    for (const char* process : {"catalog-0", "order-0"})
-        old.shop.peer.at(process).get("/heartbeat").expect(200, R"({"group_feature_level": 9})");
+    const auto level_at = [&](const char* process) {
+        return static_cast<std::uint64_t>(
+            old.shop.peer.at(process).get("/heartbeat").number("/group_feature_level"));
+    };
+    CHECK(level_at("catalog-0") == 13);
+    CHECK(level_at("order-0") == 13);
+    old.post("invoices").expect(201);
     old.shop.restart("frontend-0");
-    old.shop.run_until([&] { return old.post("invoices").status() == 201; });
-}
-
-TEST_CASE("a frontend that hears of that level later knows a repeated checkout", "[api][accounts]") {
-    const int interval_ms = GENERATE(1'000, 5'000); // a request cannot wait for the slower heartbeats
-    const std::string invoicing =
-        pay_later + "invoices = always\n[health]\ninterval-ms = " + std::to_string(interval_ms) + "\n";
-    Shop shop({.frontends = 2, .settings = invoicing + "[consensus]\nfeature-level-max = 9\n"});
-    shop.staff.patch("/v1/books/1", R"({"stock": 1000})").expect(200);
-    const Client reusing = shop.staff.new_key();
-    reusing.repeating().post("/v1/checkouts", cart()).expect(201);
-    for (int attempt = 0; attempt < 2; ++attempt) // at most one of them meets a regular slow heartbeat
-        reusing.post("/v1/checkouts", cart("{}", "other@mail.example")).expect(422);
-
-    shop.configure(invoicing);
-    for (const char* process : {"catalog-0", "order-0", "frontend-0"})
-        shop.restart(process);
-    shop.run_for(base::milliseconds(interval_ms * GENERATE(3, 5, 7) / 10)); // their heartbeats are apart
-    shop.kill("frontend-1");
-    shop.start("frontend-1");
-    std::array<std::string, 2> frontends{"frontend-0", "frontend-1"};
-    for (int round = 0; round < 50; ++round) {
-        const Client client = shop.staff.new_key().repeating();
-        const Answer made = client.at(frontends[0]).post("/v1/checkouts", cart()).expect(201);
-        client.at(frontends[1])
-            .post("/v1/checkouts", cart())
-            .expect(201, filled(R"({"order": $})", made.number("/order")));
-        std::swap(frontends[0], frontends[1]);
-        shop.run_for(base::milliseconds(interval_ms / 10));
-    }
-    shop.staff.get("/v1/invoices?limit=1").expect(200, R"({"invoices": [{}]})");
-}
-
-TEST_CASE("orders from below the level of accounts stay as they were, and can be changed",
-          "[api][accounts]") {
-    Counter old("[consensus]\nfeature-level-max = 9\n");
-    old.shop.staff.patch("/v1/books/2", R"({"tax_class": "goods"})").expect(200);
-    old.place("{}");
-    old.post("payment", R"({"amount": 1})").expect(503);
-    old.post("cancellation", R"({"restock": false})").expect(503);
-    old.post("invoices").expect(503);
-    old.post("cancellation", R"({"reason": "unpaid"})").expect(200, R"({"actions": []})");
-    old.by_card(book_and_map);
-    old.post("shipment").expect(200);
-    Json before = old.post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201).json();
-    before.as_object().erase("actions");
-
-    old.restart_with(settings);
-    old.shows(filled("$", before));
-    old.reports(R"({"takings": 2260, "refunds": 1190, "tax": 123})");
-    old.post("invoices").expect(201, R"({"total": 1070})");
-    old.post("returns", R"({"refund": 1070})")
-        .expect(201, R"({"balance": 0, "invoices": [{}, {"total": -1070}]})");
-    old.reports(R"({"takings": 2260, "refunds": 2260, "tax": 0})");
-    old.path = "/v1/orders/1";
-    old.post("payment").expect(200, R"({"status": "open", "paid": 1070})");
-    old.post("shipment").expect(200, R"({"status": "completed", "currency": "EUR"})");
+    old.shop.run_until([&] { return std::min(level_at("catalog-0"), level_at("order-0")) > 13; });
 }
 
 } // namespace bookstore::api::accounts_test

@@ -125,15 +125,4 @@ TEST_CASE_METHOD(ThreeBooks, "a batch is previewed, and has a limit", "[api][boo
     staff.post("/v1/book-batches", batch(501)).expect(400);
 }
 
-TEST_CASE("below their feature level new requests for books wait, and old ones work", "[api][books]") {
-    Shop shop({.settings = "[consensus]\nfeature-level-max = 6"});
-    shop.staff.patch("/v1/books/1", R"({"cost": 2, "delta": 1})").expect(200);
-    for (const Answer& answer :
-         {shop.staff.patch("/v1/books/1", R"({"title": "T"})"), shop.guest.get("/v1/books?ids=1"),
-          shop.staff.post("/v1/books", merged(plain_book, details)),
-          shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "delta": 1}]})"),
-          shop.staff.post("/v1/book-batches?dry_run=true", R"({"books": [{"id": 1}]})")})
-        CHECK_THAT(answer.expect(503).text("/detail"), Catch::Contains("feature level 7"));
-}
-
 } // namespace bookstore::api::books_test

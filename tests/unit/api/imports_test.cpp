@@ -769,23 +769,5 @@ TEST_CASE("counted copies include those of open orders, and a match overrides th
     match(0, 99).expect(404);
 }
 
-TEST_CASE("during an upgrade imports keep their former rules, and their keys", "[api][import]") {
-    Shop shop({.settings = "[consensus]\nfeature-level-max = 9"});
-    const auto import = [&] {
-        shop.staff.key("k")
-            .repeating()
-            .post("/v1/book-batches", R"({"books": [{"id": 1, "cost": 0}, {"title": "T"}], "update": true})")
-            .expect(
-                200,
-                R"({"results": [{"result": "updated", "surprises": null}, {"reason": null}], "import": null})");
-    };
-    import();
-    shop.staff.get("/v1/imports").expect(503);
-    shop.configure("");
-    shop.restart_all();
-    shop.run_until([&] { return shop.staff.get("/v1/imports").status() == 200; });
-    import();
-}
-
 } // namespace
 } // namespace bookstore::api::imports_test

@@ -268,21 +268,6 @@ TEST_CASE("a corrected tax does not ask for goodwill back", "[api][mistakes]") {
 
 // ---- Orders that wait ----
 
-TEST_CASE("a set stock is a count for the books that orders awaited before the upgrade", "[api][mistakes]") {
-    Office at("[consensus]\nfeature-level-max = 11\n[checkout]\nunpaid-per-client-max = 0\n");
-    at.await_map();
-    at.staff.patch("/v1/books/1", R"({"stock": 100})").expect(200);
-    for (int order = 0; order < 50; ++order) // a page of open orders
-        at.place("{}");
-    at.by_card(mixed_cart);
-    at.place(mixed_cart);
-    at.staff.patch("/v1/books/2", R"({"stock": 5})").expect(200, R"({"stock": 3})");
-    at.restart_with(counter::settings);
-    at.shop.run_for(base::seconds(2));
-    at.staff.patch("/v1/books/2", R"({"stock": 5})").expect(200, R"({"stock": 3})");
-    at.staff.patch("/v1/books/1", R"({"stock": 5})").expect(200, R"({"stock": 5})");
-}
-
 TEST_CASE("a customer whose order waits again is told, and may cancel", "[api][mistakes]") {
     Office at;
     at.place(copies_of(2));

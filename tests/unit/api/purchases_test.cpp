@@ -99,13 +99,10 @@ TEST_CASE("each key buys once and at its total while the price changes", "[api][
     CHECK(stock(shop) == 1000 - sold);
 }
 
-TEST_CASE("below its feature level an expected total is refused, and other purchases work",
-          "[api][purchases]") {
-    Shop shop({.settings = "[consensus]\nfeature-level-max = 4"});
-    shop.guest.post("/v1/orders", copies_of(2)).expect(201);
-    const Answer refusal = shop.guest.new_key().post("/v1/orders", at_total(200)).expect(503);
-    CHECK_THAT(refusal.text("/detail"), Catch::Contains("feature level 5"));
-    CHECK(stock(shop) == 4);
+TEST_CASE("only frontends count the purchases that fail", "[api][purchases]") {
+    Shop shop;
+    shop.kill("catalog-0");
+    shop.guest.new_key().post("/v1/orders", at_total(200)).expect(503);
     CHECK_THAT(shop.peer.get("/metrics").response.body,
                Catch::Contains(R"(bookstored_purchases_total{outcome="failed"})"));
     CHECK(shop.peer.get("/v1/status").number("/purchases/failed") > 0);

@@ -547,20 +547,6 @@ TEST_CASE_METHOD(Clerk, "a failed refund that was paid again explains no later d
     reports(R"({"refunds": 1190, "tax": 70})");
 }
 
-TEST_CASE("a refund that has failed below level 11 stays unsent after a part of it", "[api][sales]") {
-    Clerk old("[consensus]\nfeature-level-max = 10\n");
-    old.by_card(book_and_map);
-    old.post("cancellation").expect(200);
-    old.shop.settle();
-    old.stripe.fail_refund(old.session, old.stripe.sessions().back().refunds.at(0).id, old.shop.now());
-    old.shows(R"({"balance": -2260, "flags": ["refund_failed"]})");
-    old.restart_with(settings);
-    old.shop.run_until([&] { return old.price(R"({"lines": [{"item": 1}]})").status() == 200; });
-    old.post("returns", R"({"lines": [], "refund": 1130, "method": "cash"})").expect(201);
-    old.shows(R"({"balance": -1130, "flags": ["refund_failed"]})");
-    old.reports(R"({"takings": 2260, "refunds": 1130, "tax": 130})");
-}
-
 TEST_CASE_METHOD(Clerk, "with tax on top, an owed return follows a corrected tax class", "[api][sales]") {
     set(R"({"prices": "without-tax"})");
     sell(R"({"lines": [{"item": 1, "cost": 1000}, {"item": 2, "cost": 1000}]})");
@@ -895,23 +881,6 @@ TEST_CASE_METHOD(Clerk, "an order is found by its book and by a telephone number
     for (const char* sought : {"9781000000016", "5550123", "%2B49%20221%205550123", "reader"})
         CHECK(found(sought) == "[1]");
     CHECK(found("5550124") == "[]");
-}
-
-TEST_CASE("below level 13 the counter is refused, and deliveries go on", "[api][sales]") {
-    Clerk old("[consensus]\nfeature-level-max = 12\n");
-    old.offer(copies_of(1)).expect(503);
-    old.shop.staff.patch("/v1/books/1", R"({"counter_only": true})").expect(503);
-    old.shop.staff.patch("/v1/settings", R"({"staff_payments": ["cash", "voucher"]})").expect(503);
-    old.place(book_and_map);
-    old.post("payment", R"({"amount": 2300})").expect(200);
-    old.post("returns", copies_of(1, 1, later)).expect(503);
-    old.post("adjustments", R"({"write_off": true})").expect(409);
-    const std::string delivery = R"({"delivery": true, "changes": [{"item": 1, "delta": 1}]})";
-    old.shop.staff.key("box").post("/v1/stock-changes", delivery).expect(200);
-    old.restart_with(settings);
-    old.shop.staff.key("box").post("/v1/stock-changes", delivery).expect(200);
-    old.shop.staff.repeating().new_key().post("/v1/sales", merged(in_cash, copies_of(1))).expect(201);
-    CHECK(old.stock(1) == 9);
 }
 
 TEST_CASE("the catalog alone answers a sale, with the order that the order group then has", "[api][sales]") {

@@ -176,13 +176,6 @@ TEST_CASE("a shop may offer no withdrawal, and still takes one", "[api][pages]")
     CHECK_THAT(page(shop.guest, "/"), Contains("?withdraw"));
 }
 
-TEST_CASE("switching the withdrawal off needs feature level 12", "[api][pages]") {
-    Shop shop({.settings = pay_later + "[consensus]\nfeature-level-max = 11\n"});
-    CHECK_THAT(shop.staff.patch("/v1/settings", R"({"withdrawal": false})").expect(503).text("/detail"),
-               Contains("level 12"));
-    shop.staff.patch("/v1/settings", R"({"withdrawal": true})").expect(200);
-}
-
 TEST_CASE("the home page has Open Graph, and covers from the sites that the owner allows", "[api][pages]") {
     Shop shop({.settings = pay_later});
     shop.staff.patch("/v1/books/1", R"({"cover": "https://covers.example/1.jpg"})").expect(200);

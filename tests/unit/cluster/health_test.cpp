@@ -88,23 +88,6 @@ TEST_CASE("only a ready replica tells the feature level of its group", "[cluster
     CHECK(level_after(true, 5) == 5);  // restored from an older backup
 }
 
-TEST_CASE("only a leader that knows the feature level confirms it", "[cluster][health]") {
-    ReplicaHealth health(1, 1);
-    const auto confirms = [&](bool is_ready, std::uint64_t level, int second, bool leads = true) {
-        const base::TimePoint asked_at = base::TimePoint() + base::seconds(second);
-        health.answered(
-            {.ready = is_ready, .leader = leads, .group_feature_level = level, .asked_at = asked_at},
-            base::WallTime{1});
-        return health.view().level_asked_at >= asked_at;
-    };
-    CHECK_FALSE(confirms(true, 0, 0));
-    CHECK(confirms(true, 9, 1));
-    CHECK_FALSE(confirms(true, 0, 2));
-    CHECK_FALSE(confirms(false, 9, 3));
-    CHECK(confirms(true, 9, 4)); // though the wall clock stands still
-    CHECK_FALSE(confirms(true, 9, 5, false));
-}
-
 TEST_CASE("up but not ready is resyncing", "[cluster][health]") {
     ReplicaHealth health(1, 1);
     health.answered(behind, base::WallTime{1});

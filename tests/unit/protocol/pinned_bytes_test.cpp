@@ -24,7 +24,7 @@ TEST_CASE("the methods between roles keep their numbers", "[roles][pinned]") {
     CHECK(order_group_methods == 0x0200);
     int expected = 0x1000;
     for (const rpc::Method each : std::initializer_list<rpc::Method>{
-             method::query, method::unconfirmed, method::lease, method::invalidate, method::new_leader})
+             method::query, rpc::Method{0x1001}, method::lease, method::invalidate, method::new_leader})
         CHECK(static_cast<int>(each) == expected++);
     CHECK(method::purchase.number == 0x2000);
     CHECK(method::find_order.number == 0x2001);
@@ -133,10 +133,6 @@ TEST_CASE("purchases and their answers keep their bytes", "[roles][pinned]") {
 }
 
 TEST_CASE("the messages about sales and orders keep their bytes", "[roles][pinned]") {
-    pin_message(UnconfirmedRequest{OrderNumber{200}, 256}, "c8018002");
-    pin_message(UnconfirmedAnswer{{pinned_order()}, OrderNumber{200}, OrderNumber{205}, false},
-                "01c801036b6579f6c1e285e36801ac02074772c3b6c39f6504c4138827c801cd0100");
-    pin_message(UnconfirmedAnswer{{}, {}, OrderNumber{205}, true}, "0000cd0101");
     pin_message(FindOrderRequest{200}, "c801");
     pin_message(FindOrderAnswer{pinned_order()},
                 "01c801036b6579f6c1e285e36801ac02074772c3b6c39f6504c4138827");

@@ -36,8 +36,6 @@ std::vector<std::string> samples() {
         encode(Invalidation{3, 44, 0x0123456789abcdef, {"item/3", "topic/ds"}}),
         encode(InvalidationAnswer{42}),
         encode(NewLeader{5, 2}),
-        encode(UnconfirmedRequest{shop::OrderNumber{1}, 256}),
-        encode(UnconfirmedAnswer{{an_order(), {}}, shop::OrderNumber{1}, shop::OrderNumber{9}, true}),
         encode(Purchase{"k", {{shop::ItemId{1}, 1}, {shop::ItemId{2}, 1'000'000}}}),
         encode(PurchaseAnswer{PurchaseAnswer::Result::out_of_stock, {}, {{shop::ItemId{4}, 0}}, 0}),
         encode(Purchases{{{"k", {{shop::ItemId{1}, 1}}}, {"l", {}}}}),
@@ -67,9 +65,8 @@ unsigned accepted(std::string_view bytes) {
 unsigned accepted_by(std::string_view bytes) {
     return accepted<Query>(bytes) + accepted<QueryAnswer>(bytes) + accepted<LeaseRequest>(bytes) +
            accepted<LeaseAnswer>(bytes) + accepted<Invalidation>(bytes) +
-           accepted<InvalidationAnswer>(bytes) + accepted<NewLeader>(bytes) +
-           accepted<UnconfirmedRequest>(bytes) + accepted<UnconfirmedAnswer>(bytes) +
-           accepted<Purchase>(bytes) + accepted<PurchaseAnswer>(bytes) + accepted<FindOrderRequest>(bytes) +
+           accepted<InvalidationAnswer>(bytes) + accepted<NewLeader>(bytes) + accepted<Purchase>(bytes) +
+           accepted<PurchaseAnswer>(bytes) + accepted<FindOrderRequest>(bytes) +
            accepted<FindOrderAnswer>(bytes) + accepted<Purchases>(bytes) + accepted<PurchaseAnswers>(bytes);
 }
 
@@ -180,16 +177,6 @@ TEST_CASE("purchases and orders are decoded as encoded", "[roles][protocol]") {
     CHECK(through(FindOrderRequest{300}).number == 300);
     CHECK(through(FindOrderAnswer{an_order()}).order == an_order());
     CHECK_FALSE(through(FindOrderAnswer{}).order);
-
-    const UnconfirmedRequest request = through(UnconfirmedRequest{shop::OrderNumber{300}, 256});
-    CHECK(request.until == shop::OrderNumber{300});
-    CHECK(request.limit == 256);
-    const UnconfirmedAnswer sales =
-        through(UnconfirmedAnswer{{an_order()}, shop::OrderNumber{17}, shop::OrderNumber{301}, true});
-    CHECK(sales.sales == std::vector{an_order()});
-    CHECK(sales.first == shop::OrderNumber{17});
-    CHECK(sales.last == shop::OrderNumber{301});
-    CHECK(sales.waits_for_order_number);
 }
 
 TEST_CASE("a truncated or extended message is corrupt", "[roles][protocol]") {
@@ -212,7 +199,7 @@ TEST_CASE("invalid values are corrupt", "[roles][protocol]") {
     found[0] = 2; // neither there nor not there
     CHECK(decode<FindOrderAnswer>(found).error() == base::Errc::corrupt);
     // A list of 2^60 things in a message of ten bytes is refused before memory is taken for it.
-    CHECK(decode<UnconfirmedAnswer>("\xff\xff\xff\xff\xff\xff\xff\xff\x0f").error() == base::Errc::corrupt);
+    CHECK(decode<Purchases>("\xff\xff\xff\xff\xff\xff\xff\xff\x0f").error() == base::Errc::corrupt);
 }
 
 TEST_CASE("damaged messages are refused or read as another message, never worse", "[roles][protocol][fuzz]") {

@@ -86,6 +86,51 @@ TEST_CASE("replicas are upgraded one by one; then an older program cannot take p
     CHECK(group.replica(2).applied() == 0);
 }
 
+TEST_CASE("a new group begins at the floor") {
+    ReplicaGroup group(3);
+    group.options.feature_level = group.options.feature_floor = 2;
+    group.start_all();
+    REQUIRE(group.run([&] {
+        const auto status = group.replica(0).status();
+        CHECK((status.term == 0 || status.feature_level == 2));
+        return status.phase == Phase::serving;
+    }));
+}
+
+TEST_CASE("a group below the floor serves as soon as a majority is upgraded") {
+    ReplicaGroup group(3);
+    group.start_all();
+    REQUIRE(group.run_until_all_serve());
+    REQUIRE(group.add(*group.leader(), "old"));
+    group.options.feature_level = 3;
+    group.options.feature_floor = 2;
+    const auto serves_at = [&](unsigned slot, std::uint64_t level) {
+        const auto status = group.replica(slot).status();
+        return status.phase == Phase::serving && status.feature_level == level;
+    };
+    group.crash(0);
+    group.start(0);
+    group.scheduler.run_for(base::seconds(10));
+    CHECK(group.replica(0).status().phase != Phase::serving);
+    CHECK_THAT(group.replica(0).status().reason, Contains("install this release on every host"));
+    CHECK(serves_at(1, 1));
+
+    const bool is_last_dead = GENERATE(true, false);
+    if (is_last_dead) group.crash(2);
+    group.crash(1);
+    group.start(1);
+    REQUIRE(group.run([&] { return serves_at(0, 2) && serves_at(1, 2); }));
+    REQUIRE(group.run([&] { return group.leader().has_value(); }));
+    CHECK(group.add(*group.leader(), "new"));
+    if (!is_last_dead) {
+        REQUIRE(group.run([&] { return group[2].fatal.has_value(); }));
+        CHECK_THAT(*group[2].fatal, Contains("install the version that the other hosts run"));
+        group.crash(2);
+    }
+    group.start(2);
+    CHECK(group.run([&] { return serves_at(2, 3); }));
+}
+
 TEST_CASE("after a restart of the whole group, no replica reports a former feature level") {
     ReplicaGroup group(3);
     group.start_all();

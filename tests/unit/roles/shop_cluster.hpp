@@ -191,6 +191,10 @@ private:
         };
         if (takes_part(cluster::Role::catalog)) started.nodes.push_back(make_catalog_node(context, open));
         if (takes_part(cluster::Role::order)) started.nodes.push_back(make_order_node(context, open));
+        serve(*started.transport, method::supported_level,
+              [&started](NoRequest, base::TimePoint) -> Call<std::uint64_t> {
+                  co_return std::min(started.config.feature_level_max, shop::feature_level);
+              });
         for (const auto& node : started.nodes)
             node->start();
     }

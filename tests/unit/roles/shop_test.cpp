@@ -28,14 +28,6 @@ base::result<shop::CatalogOutcome> sell_only(ShopCluster& shop, const std::strin
     return shop::decode_catalog_outcome(applied->outcomes.front());
 }
 
-std::vector<shop::Order> unconfirmed(ShopCluster& shop) {
-    constexpr shop::OrderNumber any{shop::order_number_max};
-    const auto answer =
-        shop.call(shop.endpoint(Role::catalog, 0), method::unconfirmed, UnconfirmedRequest{any, 100});
-    REQUIRE(answer);
-    return answer->sales;
-}
-
 std::optional<shop::Order> find(ShopCluster& shop, unsigned replica, std::uint64_t number) {
     const auto answer =
         shop.call(shop.endpoint(Role::order, replica), method::find_order, FindOrderRequest{number});
@@ -43,10 +35,8 @@ std::optional<shop::Order> find(ShopCluster& shop, unsigned replica, std::uint64
     return answer->order;
 }
 
-constexpr std::uint64_t without_journal = 5;
-
-TEST_CASE("a new shop without a journal opens, sells, and both sides agree", "[roles][shop]") {
-    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
+TEST_CASE("a new shop opens, sells, and both sides agree", "[roles][shop]") {
+    ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());
     const auto answer = shop.buy(0, "k", {line(1, 2), line(4)});
     REQUIRE(answer);
@@ -54,19 +44,14 @@ TEST_CASE("a new shop without a journal opens, sells, and both sides agree", "[r
     CHECK(answer->order.number == shop::OrderNumber{1});
     CHECK(find(shop, 0, 1) == answer->order);
     CHECK_FALSE(find(shop, 0, 2));
-
-    CHECK(unconfirmed(shop).size() == 1);
-    shop.scheduler.run_for(base::seconds(2));
-    CHECK(unconfirmed(shop).empty());
 }
 
 TEST_CASE("a sale whose order replica died is recorded by the order leader", "[roles][shop]") {
-    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
+    ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());
     const auto sold = sell_only(shop, "orphan", {line(2, 3)});
     REQUIRE(sold);
     REQUIRE(std::holds_alternative<shop::Sold>(*sold));
-    CHECK_FALSE(find(shop, 0, 1));
 
     shop.scheduler.run_for(base::seconds(8));
     const auto order = find(shop, 0, 1);
@@ -74,7 +59,6 @@ TEST_CASE("a sale whose order replica died is recorded by the order leader", "[r
     CHECK(order->key == "orphan");
     CHECK(order->at == std::get<shop::Sold>(*sold).at);
     CHECK(order->total == 600);
-    CHECK(unconfirmed(shop).empty());
 
     SECTION("and the buyer who asks again gets that order") {
         const auto again = shop.buy(0, "orphan", {line(2, 3)});
@@ -86,7 +70,7 @@ TEST_CASE("a sale whose order replica died is recorded by the order leader", "[r
 TEST_CASE("a sale made under a clock that is years wrong is recorded as soon as any other", "[roles][shop]") {
     constexpr std::int64_t year_ms = 365LL * 24 * 3'600 * 1'000;
     const std::int64_t wrong_by_ms = GENERATE(-3 * year_ms, 3 * year_ms);
-    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
+    ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());
     REQUIRE(std::holds_alternative<shop::Sold>(sell_only(shop, "orphan", {line(2, 3)}, wrong_by_ms).value()));
     shop.scheduler.run_for(base::seconds(4));
@@ -111,10 +95,33 @@ TEST_CASE("a key is a new one after the retention time, and orders stay", "[role
     CHECK(find(shop, 0, 1)->key == "k");
 }
 
+TEST_CASE("a recovered catalog continues above all numbers that the clock has reached", "[roles][shop]") {
+    ShopCluster shop(1, 1);
+    REQUIRE(shop.run_until_ready());
+    CHECK(shop.buy(0, "first", {line(1)}).value().order.number == shop::OrderNumber{1});
+    shop.scheduler.run_for(base::milliseconds(GENERATE(0, 250, 500, 750)));
+    const auto reached = shop::following(shop::OrderNumber{1}, shop.scheduler.wall_now());
+    REQUIRE(shop.propose_to_catalog({encode(shop::CatalogCommand{shop::RenumberChanges{0, 1'000}})}));
+    REQUIRE(shop.run_until_ready());
+    CHECK(shop.buy(0, "second", {line(1)}).value().order.number > reached);
+}
+
+TEST_CASE("a frontend below the floor gets no lease", "[roles][shop][levels]") {
+    ShopCluster shop(1, 1);
+    REQUIRE(shop.run_until_ready());
+    const auto gets_lease = [&](std::uint64_t session, std::uint64_t level) {
+        shop.config(Role::frontend, 0).feature_level_max = level;
+        const LeaseRequest request{0, session};
+        static_cast<void>(shop.call(shop.endpoint(Role::catalog, 0), method::lease, request));
+        shop.scheduler.run_for(base::milliseconds(100));
+        return shop.call(shop.endpoint(Role::catalog, 0), method::lease, request).has_value();
+    };
+    CHECK_FALSE(gets_lease(1, base::feature_floor - 1));
+    CHECK(gets_lease(2, base::feature_floor));
+}
+
 TEST_CASE("keys expire although the catalog restarts more often than the retention time", "[roles][shop]") {
-    // A group with older programs must not use the command that this needs.
-    const bool upgraded = GENERATE(true, false);
-    ShopCluster shop(1, 1, base::seconds(100), shop::KeyAge::feature_level - (upgraded ? 0 : 1));
+    ShopCluster shop(1, 1, base::seconds(100));
     REQUIRE(shop.run_until_ready());
     const auto run_with_restarts = [&](int restarts) {
         for (int i = 0; i < restarts; ++i) {
@@ -134,20 +141,19 @@ TEST_CASE("keys expire although the catalog restarts more often than the retenti
 
     REQUIRE(shop.buy(0, "second", {line(1)}));
     run_with_restarts(2);
-    CHECK(is_remembered("first") != upgraded);
-    CHECK(is_remembered("refused") != upgraded);
+    CHECK_FALSE(is_remembered("first"));
+    CHECK_FALSE(is_remembered("refused"));
     CHECK(is_remembered("second"));
 
     run_with_restarts(4);
-    CHECK(is_remembered("second") != upgraded);
+    CHECK_FALSE(is_remembered("second"));
 }
 
-TEST_CASE("the catalog hashes keys when all its members can", "[roles][shop]") {
-    const bool upgraded = GENERATE(true, false);
-    ShopCluster shop(1, 1, base::seconds(100), shop::HashKeys::feature_level - (upgraded ? 0 : 1));
+TEST_CASE("the catalog hashes keys", "[roles][shop]") {
+    ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());
     shop.scheduler.run_for(base::seconds(10));
-    CHECK(shop.stored_catalog(0).written.rows.contains({shop::shop_table, "hash_keys"}) == upgraded);
+    CHECK(shop.stored_catalog(0).written.rows.contains({shop::shop_table, "hash_keys"}));
 }
 
 TEST_CASE("an order that a disk has lost is an error, not an unknown order", "[roles][shop]") {

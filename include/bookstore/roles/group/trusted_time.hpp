@@ -19,7 +19,6 @@ struct ClockVote {
     std::string host;
     std::optional<ClockOffset> offset = {}; ///< nothing: the process has not told its time lately
     std::optional<ClockOffset> held = {};   ///< the agreed time that it continues
-    bool abstains = false;                  ///< it runs a release without trusted time
 };
 
 /// A scheduler whose wall_now() is the shop's time. Until the first count() it believes the host's clock and
@@ -68,7 +67,6 @@ private:
     std::atomic<ClockOffset> offset_{};
     Basis basis_ = Basis::majority;
     base::TimePoint supported_at_{}; ///< when a clock last showed the time of a majority
-    bool checks_stamps_ = false;
 };
 
 } // namespace bookstore::roles

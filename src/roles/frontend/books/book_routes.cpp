@@ -33,13 +33,6 @@ Handling edit_book(const RouteContext& context, http::Request& request, BookQuer
 }
 
 Handling change_stock(const RouteContext& context, http::Request& request, shop::ChangeStock change) {
-    // Below level 13 a delivery lowers nothing. Another frontend may have heard of that level sooner.
-    if (change.delivery && context.link.feature_level() < 13) {
-        const bool is_certain = co_await context.levels.wait_until_certain(13, request.deadline);
-        if (!is_certain)
-            co_return http::problem_from(base::Errc::not_ready,
-                                         "No leader has answered; nothing was changed.");
-    }
     shop::CatalogCommand command = std::move(change);
     co_return co_await propose_change(context.changes, request, std::move(command));
 }
@@ -117,22 +110,16 @@ Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& step, base:
     co_return done;
 }
 
-/// Does not wait for the order group's level, because the catalog alone can answer.
-Checking<FoundImports> find_imports(ShopLink& link, base::TimePoint deadline) {
-    if (link.feature_level() < 10) co_return feature_level_response(10);
-    const FindImports wanted{};
-    CO_TRY(found, co_await link.ask(method::find_imports, wanted, deadline));
-    co_return std::move(found);
-}
+const FindImports all_imports{};
 
 Handling list_imports(const RouteContext& context, http::Request& request) {
-    CO_TRY(found, co_await find_imports(context.link, request.deadline));
+    CO_TRY(found, co_await context.link.ask(method::find_imports, all_imports, request.deadline));
     co_return found;
 }
 
 Handling undo_import(const RouteContext& context, http::Request& request, ImportPath path,
                      OrEmpty<NoRequest>) {
-    CO_TRY(found, co_await find_imports(context.link, request.deadline));
+    CO_TRY(found, co_await context.link.ask(method::find_imports, all_imports, request.deadline));
     const auto import = std::ranges::find(found.imports, path.id, &shop::ImportRecord::id);
     if (import == found.imports.end()) co_return refusal_response(shop::UnknownImport().refusal());
     if (import->undone) co_return *import;

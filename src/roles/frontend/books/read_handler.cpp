@@ -106,7 +106,7 @@ Checking<ReadHandler::Found> ReadHandler::find(const Query& query, base::TimePoi
                                          "so it cannot know what is current.");
         }
         if (const auto level = query.feature_level();
-            level > 1 && level > selector_.levels.of(cluster::Role::catalog))
+            level > base::feature_floor && level > selector_.levels.of(cluster::Role::catalog))
             co_return selector_.levels.refusal(level);
         if (const auto* cached = cache_.find(key)) {
             log_cache_hit(cached->tags);

@@ -70,7 +70,6 @@ struct Cashier::Impl {
 
     /// Tells the order group, which tells the staff. The checkout does not wait for that.
     void note_account(const std::string& refusal) {
-        if (shop.feature_level() < 10) return;
         account_note = shop::NoteStripeAccount{refusal, context.scheduler.wall_now()};
         if (!std::exchange(noting, true))
             net::spawn(context.executor, "Stripe account", [this] { return send_account_notes(); });

@@ -63,7 +63,7 @@ Checked<void> check_waits(const RouteContext& context, const http::Request& requ
                           const shop::Waits& waits) {
     if (waits.special && !is_staff(context.config, request))
         return http::problem(400, "only the staff may place a special_order");
-    return waits == shop::Waits() ? Checked<void>() : context.levels.check(11);
+    return {};
 }
 
 /// The reply under one version of the settings.
@@ -140,9 +140,7 @@ shop::SaleFacts sale_facts(const cluster::Config& config, const shop::Settings& 
 struct Caller {
     std::uint32_t client = 0; ///< see shop::Quota
     bool is_staff = false;
-    bool accounts = false; ///< orders have accounts
     base::WallTime now{};
-    bool keeps_label = false; ///< the shop can store SaleFacts::delivery_label
 };
 
 /// The command, without its key and its customer.
@@ -175,15 +173,14 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
                                config.checkout.url};
     checkout.seconds = later ? seconds_to_pay(settings, caller.now) : config.checkout.hold / base::seconds(1);
     checkout.anonymous = !wanted.customer;
-    if (caller.accounts) checkout.sale = sale_facts(config, settings, wanted, to.country, caller.now);
+    checkout.sale = sale_facts(config, settings, wanted, to.country, caller.now);
     if (const shop::Delivery* line = settings.find_delivery(wanted.delivery, to.country);
-        line != nullptr && checkout.sale && !later && caller.keeps_label)
+        line != nullptr && !later)
         checkout.sale->delivery_label = line->label;
     checkout.costs = wanted.costs();
     checkout.waits = wanted.waits();
     checkout.settings.version = settings.version;
-    if (caller.accounts && !settings.is_saved())
-        checkout.settings.seller = static_cast<const shop::Seller&>(settings);
+    if (!settings.is_saved()) checkout.settings.seller = static_cast<const shop::Seller&>(settings);
     if (client != 0)
         checkout.quota = later ? shop::Quota{client, settings.unpaid_per_client_max, settings.unpaid_max}
                                : shop::Quota{client, settings.open_per_client_max, settings.open_max};
@@ -194,18 +191,12 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
 }
 
 /// Returns the id of the data. An earlier attempt may have stored it with or without a copy for the invoice,
-/// under other settings or at a lower feature level. That is the same customer, who gets a second row.
+/// under other settings. That is the same customer, who gets a second row.
 Checking<std::uint64_t> store_customer(const RouteContext& context, shop::StoreCustomer command,
                                        base::TimePoint deadline) {
     CO_TRY(outcome, co_await context.link.store(command, deadline));
-    // Another frontend may have heard of the level sooner. A wrong refusal would make the client order again.
-    if (std::holds_alternative<shop::KeyReused>(outcome)) {
-        const bool is_certain = co_await context.levels.wait_until_certain(10, deadline);
-        if (!is_certain) co_return base::Errc::not_ready;
-    }
     const shop::Billing copy{command.customer.name, command.customer.address};
-    if (std::holds_alternative<shop::KeyReused>(outcome) && context.levels.has_accounts() &&
-        command.customer.as_billing() == copy) {
+    if (std::holds_alternative<shop::KeyReused>(outcome) && command.customer.as_billing() == copy) {
         shop::StoreCustomer earlier = command;
         earlier.compare_only = true;
         earlier.customer.billing.reset();
@@ -300,7 +291,7 @@ struct KnownCustomer {
 /// keeps counting for the e-mail address, as after a checkout with an unknown outcome.
 boost::asio::awaitable<void> mark_refused(const RouteContext& context, shop::StoreCustomer customer,
                                           std::uint64_t id, base::TimePoint deadline) {
-    if (id == 0 || !context.levels.has(12)) co_return;
+    if (id == 0) co_return;
     customer.refused = id;
     const base::TimePoint halfway = deadline - (deadline - context.node.scheduler.now()) / 2;
     [[maybe_unused]] const auto outcome = co_await context.link.store(customer, halfway);
@@ -326,7 +317,6 @@ Attempting make_checkout(const RouteContext& context, const json::NewCheckout& w
     else if (id != 0)
         co_await mark_refused(context, known.command, id, deadline);
     if (allowance > 0 && !terms.anonymous && terms.customer == 0 && customer.per_address_max != 1 &&
-        context.levels.has(12) &&
         std::ranges::all_of(command.lines, std::bind_front(&ReadHandler::shows_copies, &context.reads))) {
         --allowance;
         // It may be refused, so it leaves the address's last checkout to a simultaneous request.
@@ -389,8 +379,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
     CO_CHECK(check_waits(context, request, body->waits()));
     const bool staff = is_staff(node.config, request);
     const bool trusted = staff && !node.config.credentials.administrators.empty();
-    const Caller caller{trusted ? 0 : client_number(node.config, request), staff,
-                        context.levels.has_accounts(), node.scheduler.wall_now(), context.levels.has(11)};
+    const Caller caller{trusted ? 0 : client_number(node.config, request), staff, node.scheduler.wall_now()};
     auto command = checkout_command(node.config, settings, *body, caller);
     std::optional<http::Response> refusal;
     if (!command.value) refusal = http::problem(400, command.problem);
@@ -419,9 +408,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
         shop::Reserve& reserve = *command.value;
         reserve.key = key;
         reserve.author.at = caller.now;
-        CO_CHECK(context.levels.check(customer.customer));
-        if (caller.accounts && settings.always_invoices())
-            customer.customer.billing = customer.customer.as_billing();
+        if (settings.always_invoices()) customer.customer.billing = customer.customer.as_billing();
         attempt = co_await make_checkout(context, *body, reserve, customer, known, request.deadline);
     }
     if (request.person) hide_key(attempt);

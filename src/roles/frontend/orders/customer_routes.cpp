@@ -101,10 +101,9 @@ Checking<void> store_former_email(const RouteContext& context, const shop::Chang
 Checking<void> note_correction(const RouteContext& context, const http::Request& request, std::string secret,
                                shop::Customer before, ReadOrderAnswer& found) {
     const shop::Customer after = patched_customer(before, request.body).value.value_or(before);
-    if (!found.order || after == before || !context.levels.has(12)) co_return Checked<void>();
+    if (!found.order || after == before) co_return Checked<void>();
     shop::ChangeOrder command{shop::ChangeOrder::Action::note_correction, found.order->number,
                               boost::join(corrected_members(before, after), " ")};
-    command.opens_account = true;
     command.terms.author = author_of(context.node, request);
     const shop::OrderView known = *found.order;
     command.terms.key = base::sha256_hex(
@@ -137,13 +136,10 @@ Checked<void> check_version(const http::Request& request, const ReadOrderAnswer&
 Handling edit_customer_of_order(const RouteContext& context, http::Request& request, Erasure path) {
     std::optional<std::string> patch;
     if (request.verb == http::Verb::patch) patch = request.body;
-    // A frontend that knows no level yet would make no entry.
-    if (patch) CO_CHECK(co_await context.levels.require(8, request.deadline));
-    if (patch) CO_CHECK(context.levels.check_customer_patch(*patch));
     const bool is_conditional = request.header("If-Match").value_or("*") != "*";
     const ReadOrder wanted{.number = path.order,
                            .with_customer = patch || !path.keep.empty() || is_conditional,
-                           .with_erasure = !patch && is_conditional && context.levels.has(12)};
+                           .with_erasure = !patch && is_conditional};
     auto found = co_await context.link.read(wanted, request.deadline);
     if (!found) co_return found.error();
     CO_CHECK(check_version(request, *found));
@@ -163,9 +159,8 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
             CO_CHECK(co_await note_correction(context, request, secret, seen, *found));
         const auto call = edit.seen ? method::edit_seen_customer : method::edit_customer;
         answer = co_await context.link.ask(call, edit, request.deadline);
-        again = answer ? answer->outdated : edit.seen && lacks_method(answer);
-        if (again && answer && is_conditional && context.levels.has(12))
-            co_return http::problem(412, "The order has changed; read it again.");
+        again = answer && answer->outdated;
+        if (again && is_conditional) co_return http::problem(412, "The order has changed; read it again.");
     }
     if (!answer) co_return answer.error();
     if (!answer->problem.empty()) co_return http::problem(400, answer->problem);

@@ -192,11 +192,6 @@ void JournalHandler::start_reads() {
 }
 
 awaitable<void> JournalHandler::read(Reader& reader) {
-    const compat::ShopLevels& levels = selector_.levels;
-    const std::function<bool()> has_journal = [&] { return levels.of_shop() >= 6; };
-    const bool reached = co_await levels.wait_until(has_journal, reader.read_deadline);
-    if (!reached && levels.of_shop() != 0) // 0: unknown
-        co_return finish(reader, levels.refusal(6));
     const shop::EntryNumber seen = window_ ? window_->last() : shop::EntryNumber{};
     const auto page = co_await ask(reader.wanted, reader.read_deadline);
     if (page && page->last < seen) drop_window(); // the journal was set back

@@ -26,7 +26,6 @@ Checking<UnsentMails> ask_outbox(const RouteContext& context, const http::Reques
 
 /// Lists the unsent mails, after a retry or a dismissal.
 Handling handle_mails(const RouteContext& context, http::Request& request, Checked<MailFilter> filter) {
-    CO_CHECK(context.levels.check(shop::ChangeMails::feature_level));
     if (!request.body.empty() && request.body != "{}")
         co_return http::problem(400,
                                 R"(This request has no body. Name an order with the parameter "order".)");
@@ -59,8 +58,7 @@ Handling confirm_again(const RouteContext& context, http::Request& request, OrEm
 void mail_routes(Routes& routes, const RouteContext& context) {
     using enum http::Verb;
     const auto route = routes.of(context);
-    route(post, "/v1/orders/{number}/confirmation", {.access = for_staff.access, .level = 11},
-          &confirm_again);
+    route(post, "/v1/orders/{number}/confirmation", for_staff, &confirm_again);
     route(get, "/v1/mails", for_staff, &handle_mails);
     route(post, "/v1/mails/retry", for_staff, &handle_mails);
     route(delete_, "/v1/mails", for_staff, &handle_mails);

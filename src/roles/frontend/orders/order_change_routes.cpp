@@ -25,14 +25,15 @@ http::Response tax_may_be_outdated() {
                               "The correction may be incomplete. Repeat the request.");
 }
 
-/// Adds the author to the terms of `command`, and fits it to the shop's feature level.
+/// Adds the author to the terms of `command`. Refuses a command whose feature level is not reached.
 Checked<void> prepare_change(const RouteContext& context, const http::Request& request,
                              shop::ChangeOrder& command) {
     if (request.header("If-None-Match"))
         return http::problem(400, "A change to an order takes If-Match, but not If-None-Match.");
     command.terms.author = author_of(context.node, request);
     if (!command.terms.key.empty()) command.terms.at = command.terms.author.at;
-    return context.levels.fit(command, context.link);
+    const auto level = context.link.missing_level(shop::encode(command));
+    return level ? context.levels.refusal(*level) : Checked<void>();
 }
 
 /// Gives a payment with a date its time.
@@ -74,8 +75,7 @@ Handling change_order(const RouteContext& context, const http::Request& request,
     if (command.action == correct_tax_class)
         CO_CHECK(co_await add_tax_rates(context, command, request.deadline));
     // An order that opens again, or gets other rates, gets a new invoice.
-    if ((command.action == pay || command.action == undo || command.action == correct_tax_class) &&
-        command.opens_account) {
+    if (command.action == pay || command.action == undo || command.action == correct_tax_class) {
         CO_TRY(view, co_await context.settings.read(request.deadline));
         command.issuer = issuer_of(view->settings, command.terms.author.at);
         if (command.payment)
@@ -218,7 +218,7 @@ Handling suggest_refund(const RouteContext& context, http::Request& request, Pla
     });
     const auto named = order->lines_for(copies);
     if (!named) co_return refusal_response(shop::Refused{shop::Refused::Reason::not_in_order}.refusal());
-    co_return json::SuggestedRefund{shop::suggested_refund(*order, *named, context.levels.of_both())};
+    co_return json::SuggestedRefund{shop::suggested_refund(*order, *named, context.levels.of_shop())};
 }
 
 struct PaymentsAfter : FindStrayPayments {
@@ -310,11 +310,11 @@ Checking<void> follow_country(const RouteContext& context, const http::Request& 
     const shop::Customer customer = found.customer.value_or(shop::Customer());
     const std::string from =
         order.country.value_or(settings.is_shipped(order.delivery) ? former.country : "");
-    if (from.empty() || !customer.address || !context.levels.has_accounts()) co_return Checked<void>();
+    if (from.empty() || !customer.address) co_return Checked<void>();
     const shop::Destination place = destination_of(customer);
     const std::string& to = place.country;
     const auto tariff = tariff_for(settings, "", place).value;
-    const bool is_exact = context.levels.has_totals() && record::has_member(request.body, "address");
+    const bool is_exact = record::has_member(request.body, "address");
     const bool unrated = lacks_tax_rate(settings, place);
     if (!tariff ||
         (from == to && (!is_exact || (tariff->area == order.tax_area && (unrated || !order.unrated)))))
@@ -324,14 +324,9 @@ Checking<void> follow_country(const RouteContext& context, const http::Request& 
     shop::ChangeOrder command{shop::ChangeOrder::Action::change_tax, order.number, to};
     command.terms.author = author_of(context.node, request);
     command.terms.expected.emplace(1, order.version); // a late copy must not undo a later correction
-    command.opens_account = true;
     command.issuer = issuer_of(settings, command.terms.author.at);
-    if (context.levels.has_totals()) {
-        command.tariff = tariff;
-        command.unrated = unrated;
-    } else {
-        command.rates = tariff->rates;
-    }
+    command.tariff = tariff;
+    command.unrated = unrated;
     command.billing = billing;
     auto made = co_await make_order_change(context, std::move(command), request.deadline);
     if (!made) co_return made.error().status == 409 ? made.error() : Rejection(tax_may_be_outdated());

@@ -15,8 +15,9 @@ namespace {
 // ---- Orders ----
 
 Handling show_order(const RouteContext& context, http::Request& request, OrderPath path) {
-    const bool staff = is_staff(context.config, request);
-    CO_TRY(found, co_await context.levels.read_order(context.link, path.order, staff, request.deadline));
+    const ReadOrder wanted{
+        .number = path.order, .with_customer = true, .with_mails = is_staff(context.config, request)};
+    CO_TRY(found, co_await context.link.read(wanted, request.deadline));
     if (const auto& order = found.order; order && may_read(context.config, request, order->key))
         co_return shown_order(context, std::move(found), request);
     co_return http::problem(404,
@@ -54,11 +55,22 @@ struct OrderFilter : ListOrders {
     }
 };
 
+/// Replicas know only some needs, and have indexes for the other filters. The caller applies the need again.
+ListOrders for_replicas(ListOrders wanted) {
+    wanted.with_mails = true;
+    if (wanted.needs == "overdue") wanted.needs = "payment";
+    wanted.flagged = wanted.flagged || wanted.needs == "refund";
+    if (wanted.needs == "refund") wanted.needs.clear();
+    if (wanted.needs == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
+    if ((wanted.needs == "packing" || wanted.needs == "books") && wanted.status.empty())
+        wanted.status = shop::order_status::open;
+    return wanted;
+}
+
 Handling answer_order_list(const RouteContext& context, http::Request& request, OrderFilter filter) {
     const base::Scheduler& clock = context.node.scheduler;
     const base::TimePoint stop = request.deadline - (request.deadline - clock.now()) / 2;
     const bool searches = !filter.sought.empty();
-    if (searches) CO_CHECK(co_await context.levels.require(11, request.deadline));
     std::vector<shop::Book> books; // with the sought ISBN
     if (const auto isbn = filter.sought.size() >= 13 ? shop::parse_isbn(filter.sought)
                                                      : std::nullopt) { // orders are sought by title
@@ -68,7 +80,7 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
         books = record::own_json<json::FoundBooks>(answer.body).books;
         if (!books.empty()) filter.sought = books.front().title;
     }
-    ListOrders wanted = context.levels.fitted(filter);
+    ListOrders wanted = for_replicas(filter);
     OrderList found;
     do {
         wanted.after = found.next.value_or(wanted.after);
@@ -92,7 +104,6 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
 
 Handling answer_overdue(const RouteContext& context, http::Request& request) {
     const auto found = co_await context.link.ask(method::find_overdue, no_request, request.deadline);
-    if (lacks_method(found)) co_return feature_level_response(shop::NoteTime::feature_level);
     if (!found) co_return found.error();
     co_return Reply(*found).with("Cache-Control", "no-store");
 }
@@ -150,7 +161,7 @@ Handling compile_report(const RouteContext& context, const PendingReport& pendin
     ReadSales wanted{pending.request.scope(view->settings.time_zone)};
     wanted.by_supply = pending.request.basis == "supply";
     wanted.with_country = pending.request.as_csv && pending.request.by == "day";
-    CO_CHECK(context.levels.fit(wanted, pending.request.by));
+    wanted.by = pending.request.by;
     for (bool more = true; more;) {
         auto page = co_await context.link.ask(method::read_sales, wanted, call_deadline());
         if (pending.client_left || node.scheduler.now() >= pending.deadline)
@@ -160,13 +171,11 @@ Handling compile_report(const RouteContext& context, const PendingReport& pendin
         if (page)
             for (SalesPart& part : page->parts)
                 sum.add(std::move(part));
-        if (!page || sum.size() > SalesSum::parts_max) {
-            const std::size_t limit = !page && wanted.by.empty() ? SalesPage::books_max : SalesSum::parts_max;
-            co_return report_too_large("The report has more than " + std::to_string(limit) + " rows.");
-        }
-        if (!page->rest.empty()) wanted.rest = page->rest;
+        if (!page || sum.size() > SalesSum::parts_max)
+            co_return report_too_large("The report has more than " + std::to_string(SalesSum::parts_max) +
+                                       " rows.");
         wanted.first = page->next.value_or(shop::ItemId{});
-        more = page->next || !page->rest.empty();
+        more = page->next.has_value();
     }
     co_return report_response(pending.request, sum, node.config.currency);
 }
@@ -192,7 +201,6 @@ void start_report(const RouteContext& context, http::Request& request, http::Res
 }
 
 Handling answer_ledger(const RouteContext& context, http::Request& request, LedgerRequest wanted) {
-    CO_CHECK(context.levels.check(10));
     CO_TRY(view, co_await context.settings.read(request.deadline));
     const std::string& time_zone = view->settings.time_zone;
     const ReadLedger read = wanted.in(time_zone);
@@ -231,7 +239,7 @@ void order_list_routes(Routes& routes, const RouteContext& context) {
     route(get, "/v1/orders", for_staff, &answer_order_list);
     route(get, "/v1/overdue", for_staff, &answer_overdue);
     route(get, "/v1/ledger", for_owners, &answer_ledger);
-    route(get, "/v1/invoices", {.access = http::Access::owner, .level = 11}, &answer_invoices);
+    route(get, "/v1/invoices", for_owners, &answer_invoices);
     route(get, "/v1/reports/sales", {http::Access::administrator}, &start_report);
 }
 

@@ -95,8 +95,10 @@ Handling print_paper(const RouteContext& context, http::Request& request, PaperP
 
 Checking<OrderList> orders_to_pack(const RouteContext& context, const http::Request& request,
                                    const OrdersToPack& named) {
-    const ListOrders wanted = context.levels.fitted(
-        {.status = std::string(shop::order_status::open), .after = named.after, .limit = slips_at_once_max});
+    const ListOrders wanted{.status = std::string(shop::order_status::open),
+                            .after = named.after,
+                            .limit = slips_at_once_max,
+                            .with_mails = true};
     CO_TRY(open, co_await context.link.ask(method::list_orders, wanted, request.deadline));
     if (named.numbers.empty()) co_return std::move(open);
 

@@ -43,10 +43,7 @@ public:
 
     void admit() {
         if (is_closed()) return refuse_as_closed();
-        if (!purchase.expected_total || handler_.selector_.levels.has(total_level))
-            return dispatch(attempts_.try_next(handler_.batcher_.open_batch()));
-        const auto waiting = [self = shared_from_this()] { return wait_for_total(self); };
-        net::spawn(handler_.context_.executor, "purchase", waiting);
+        dispatch(attempts_.try_next(handler_.batcher_.open_batch()));
     }
 
     void on_response(const Answer& answer) override {
@@ -67,8 +64,6 @@ public:
     }
 
 private:
-    static constexpr std::uint64_t total_level = shop::SellAtTotal::feature_level;
-
     bool is_closed() const { return !admitted_ && handler_.settings_.selling() != Selling::without_payment; }
     static awaitable<void> wait_for_settings(std::shared_ptr<PurchaseAttempt> self) {
         const auto current = co_await self->handler_.settings_.read(self->last_deadline);
@@ -77,19 +72,9 @@ private:
         else
             self->complete(current.error());
     }
-    static awaitable<void> wait_for_total(std::shared_ptr<PurchaseAttempt> self) {
-        const ReplicaSelector& selector = self->handler_.selector_;
-        const auto reached = co_await selector.levels.require(total_level, self->last_deadline);
-        if (reached) co_return self->admit();
-        if (selector.up(cluster::Role::catalog) == 0 || selector.up(cluster::Role::order) == 0)
-            co_return self->complete(base::Errc::not_ready); // the level is not known
-        self->handler_.metrics_.purchase_refused();
-        self->refuse(reached.error().with("Idempotency-Key", self->purchase.key));
-    }
-    void refuse_as_closed() { refuse(shop_closed(handler_.settings_, has_credential_)); }
-    void refuse(http::Response response) {
+    void refuse_as_closed() {
         --handler_.in_flight_;
-        std::move(responder_).send(std::move(response));
+        std::move(responder_).send(shop_closed(handler_.settings_, has_credential_));
     }
     void dispatch(const std::optional<ReplicaAttempts::Attempt>& attempt) {
         if (attempt) return send(*attempt);

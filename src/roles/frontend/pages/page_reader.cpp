@@ -6,22 +6,19 @@ namespace {
 constexpr std::uint64_t list_page_topics = 200, menu_topics = 24;
 static_assert(sitemap_addresses_max <= Query::sitemap_books_max);
 
-/// Has the checks of GET /v1/books. A catalog that cannot select an author searches for the name.
-Checked<BookListQuery> list_query(const PageAddress& address, std::uint64_t level) {
+/// Has the checks of GET /v1/books.
+Checked<BookListQuery> list_query(const PageAddress& address) {
     std::vector<std::pair<std::string, std::string>> parameters;
     const auto add = [&](const char* name, const std::string& value) {
         if (!value.empty()) parameters.emplace_back(name, value);
     };
-    const bool knows_authors = level >= 10;
     add("limit", std::to_string(list_page_books));
     add("topic", address.topic);
     add("after", address.after);
-    add("q", knows_authors || !address.words.empty() ? address.words : address.author);
-    if (level >= 7) {
-        add("sort", address.sort.empty() && !address.words.empty() ? "relevance" : address.sort);
-        add("in_stock", address.in_stock ? "true" : "");
-    }
-    if (knows_authors) add("author", address.author);
+    add("q", address.words);
+    add("sort", address.sort.empty() && !address.words.empty() ? "relevance" : address.sort);
+    add("in_stock", address.in_stock ? "true" : "");
+    add("author", address.author);
     return read_parameters<BookListQuery>(http::Parameters(parameters));
 }
 
@@ -30,10 +27,6 @@ Checked<BookListQuery> list_query(const PageAddress& address, std::uint64_t leve
 boost::asio::awaitable<std::string> PageReader::read_json(Query query, Part part) {
     const bool is_main = part == Part::main;
     if (contents_.status == 503) co_return "";
-    if (query.feature_level() > level_) {
-        if (is_main) contents_.status = 404;
-        co_return "";
-    }
     auto found =
         co_await reads_.find(query, is_main ? deadline_ : clock_.now() + (deadline_ - clock_.now()) / 4);
     const int status = found ? found->status : found.error().status;
@@ -53,7 +46,7 @@ boost::asio::awaitable<void> PageReader::read_book(std::uint64_t item) {
 }
 
 boost::asio::awaitable<void> PageReader::read_list(const PageAddress& address) {
-    const auto query = list_query(address, level_);
+    const auto query = list_query(address);
     json::SortedPage& list = contents_.list;
     if (query && query->sort != Query::Sort::id) {
         co_await read(*query, list, Part::main);
@@ -71,8 +64,6 @@ boost::asio::awaitable<void> PageReader::read_list(const PageAddress& address) {
         contents_.has_main = false;
         co_return;
     }
-    contents_.unsorted = level_ < 7;
-    contents_.has_index = level_ >= 10;
     Query topics = Query::of(Query::Shape::topics, 0, list_page_topics);
     if (!address.topics_after.empty()) topics.topic = address.topics_after;
     co_await read(topics, contents_.topics);

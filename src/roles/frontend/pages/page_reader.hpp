@@ -11,9 +11,8 @@ namespace bookstore::roles::frontend {
 /// For one request. Thread: the loop. References, also those passed to its coroutines, outlive this.
 class PageReader {
 public:
-    /// `level`: the feature level of the catalog group.
-    PageReader(ReadHandler& reads, base::Scheduler& clock, std::uint64_t level, base::TimePoint deadline)
-        : reads_(reads), clock_(clock), level_(level), deadline_(deadline) {}
+    PageReader(ReadHandler& reads, base::Scheduler& clock, base::TimePoint deadline)
+        : reads_(reads), clock_(clock), deadline_(deadline) {}
 
     boost::asio::awaitable<void> read_page(const PageAddress& address, const shop::Settings& settings);
     /// Reads the owner's pages, the topics, and the ids of this part.
@@ -40,7 +39,6 @@ private:
 
     ReadHandler& reads_;
     base::Scheduler& clock_;
-    std::uint64_t level_;
     base::TimePoint deadline_;
     PageContents contents_;
     std::vector<CachedPart> parts_;

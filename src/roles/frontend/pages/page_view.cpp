@@ -311,20 +311,17 @@ struct PageViewBuilder {
         next.after = contents.list.next.value_or("");
         next.topics_after.clear();
         const bool is_plain = address.query() == PageAddress{.after = address.after}.query();
-        ViewObject view(
-            {{"topic", address.topic},
-             {"author", address.author},
-             {"q", address.words},
-             {"wanted", http::percent_encode(address.words)},
-             {"is_home", address.query().empty()},
-             {"found", found.empty() ? address.words : found},
-             {"corrected", used.empty() && !found.empty()},
-             {"words_dropped", !used.empty()},
-             {"unsorted", contents.unsorted && !address.sort.empty()},
-             {"in_stock", address.in_stock},
-             {"next", next.after.empty() ? "" : next.href()},
-             {"all_pages", contents.has_index && is_plain && !next.after.empty() ? "?index=1" : ""}},
-            memory);
+        ViewObject view({{"topic", address.topic},
+                         {"author", address.author},
+                         {"q", address.words},
+                         {"wanted", http::percent_encode(address.words)},
+                         {"found", found.empty() ? address.words : found},
+                         {"corrected", used.empty() && !found.empty()},
+                         {"words_dropped", !used.empty()},
+                         {"in_stock", address.in_stock},
+                         {"next", next.after.empty() ? "" : next.href()},
+                         {"all_pages", is_plain && !next.after.empty() ? "?index=1" : ""}},
+                        memory);
         view["sort"] = {{"title", address.sort == "title"},
                         {"price", address.sort == "price"},
                         {"newest", address.sort == "newest"}};

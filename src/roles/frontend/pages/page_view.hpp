@@ -58,8 +58,6 @@ struct PageContents {
     json::PageTitles pages = {};
     json::TopicPage topics = {}, menu = {};
     json::FoundBooks picks = {}, arrivals = {}, variants = {}, related = {};
-    bool unsorted = false; ///< the catalog cannot sort or filter yet
-    bool has_index = false;
 };
 
 /// `today` is the shop's day, such as "2027-04-15".

@@ -160,12 +160,10 @@ void ShopPages::add_routes(Routes& routes) {
 }
 
 void ShopPages::follow_heartbeats() {
-    const std::uint64_t level = selector_.levels.of(cluster::Role::catalog);
     const Selling selling = settings_.selling();
     const bool is_same_day = !day_end_ || context_.scheduler.wall_now() < *day_end_;
-    if (level == level_ && selling == selling_ && is_same_day) return;
+    if (selling == selling_ && is_same_day) return;
     day_end_.reset();
-    level_ = level;
     selling_ = selling;
     cache_.drop(settings_tag());
 }
@@ -175,14 +173,8 @@ boost::asio::awaitable<SettingsCache::View> ShopPages::prepare(base::TimePoint d
     if (!has_lease) co_return nullptr;
     const auto settings = co_await settings_.read(deadline);
     if (!settings) co_return nullptr;
-    // The heartbeats may not have told of the level yet.
-    const std::uint64_t level_min = (*settings)->settings.is_saved() || (*settings)->has_pages ? 10 : 1;
-    const std::function<bool()> is_known = [this, level_min] {
-        return selector_.levels.of(cluster::Role::catalog) >= level_min;
-    };
-    const bool reached = co_await selector_.levels.wait_until(is_known, deadline);
     follow_heartbeats();
-    co_return reached ? *settings : nullptr;
+    co_return *settings;
 }
 
 CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddress& address,
@@ -287,14 +279,13 @@ ShopPages::build_page(const PageAddress& address, const std::string& key, base::
         address.kind == PageAddress::Kind::list || address.kind == PageAddress::Kind::unknown;
     const Urgency urgency = can_wait ? Urgency::normal : Urgency::urgent;
     if (turns_.longest_wait(urgency) > render_wait_max) co_return shared(refusal(view->settings));
-    const std::uint64_t level = level_;
-    PageReader reader(reads_, context_.scheduler, level, deadline);
+    PageReader reader(reads_, context_.scheduler, deadline);
     co_await reader.read_page(address, view->settings);
     // Without a deadline: a read that has timed out still gets the page for 503.
     const bool admitted = co_await turns_.admit(urgency, base::TimePoint::max());
     if (!admitted) co_return shared(refusal(view->settings));
     if (const CachedResponse* cached = lease_.live() ? cache_.peek(key) : nullptr) co_return shared(*cached);
-    if (!reader.is_complete() || level != level_ || settings_.current() != view)
+    if (!reader.is_complete() || settings_.current() != view)
         co_return shared(render(view->settings, address, reader.contents(), reader.is_complete()));
 
     // A page whose parts are not cached is kept under another key, and is used only for the same parts.
@@ -318,8 +309,7 @@ Handling ShopPages::sitemap(const http::Request& request, SitemapPart wanted) {
     if (const CachedResponse* cached = lease_.live() ? cache_.find(key) : nullptr)
         co_return document_response(*cached, request);
     follow_heartbeats();
-    if (level_ < 10) co_return selector_.levels.refusal(10);
-    PageReader reader(reads_, context_.scheduler, level_, request.deadline);
+    PageReader reader(reads_, context_.scheduler, request.deadline);
     co_await reader.read_sitemap(books_part);
     const PageContents& contents = reader.contents();
     if (!reader.is_complete())

@@ -26,9 +26,8 @@ public:
 
     void add_routes(Routes& routes);
 
-    /// Call it before a page is taken from the cache. Drops the pages if the feature level or the way of
-    /// selling has changed: heartbeats report both, without an invalidation. Also drops them at midnight,
-    /// when pre-orders end.
+    /// Call it before a page is taken from the cache. Drops the pages if the way of selling has changed:
+    /// heartbeats report that, without an invalidation. Also drops them at midnight, when pre-orders end.
     void follow_heartbeats();
 
 private:
@@ -53,7 +52,7 @@ private:
     boost::asio::awaitable<Document> build_page(const PageAddress& address, const std::string& key,
                                                 base::TimePoint deadline);
     Handling sitemap(const http::Request& request, SitemapPart wanted);
-    /// Waits for a lease, the feature level and the settings. Null if one of them does not come.
+    /// Waits for a lease and the settings. Null if one of them does not come.
     boost::asio::awaitable<SettingsCache::View> prepare(base::TimePoint deadline);
     CachedResponse render(const shop::Settings& settings, const PageAddress& address,
                           const PageContents& contents, bool is_complete);
@@ -69,7 +68,6 @@ private:
     http::RequestScheduler turns_{context_.executor, context_.scheduler};
     std::unordered_map<std::string, std::weak_ptr<Build>, base::TableHash>
         builds_;                                 ///< the latest of each key
-    std::uint64_t level_ = 0;                    ///< of the catalog group, as the cached pages assume it
     Selling selling_ = Selling::without_payment; ///< as the cached pages show it
     std::optional<base::WallTime> day_end_;      ///< of the earliest day on which a cached page was rendered
 };

@@ -24,7 +24,7 @@ Handling change_owner_page(const RouteContext& context, const http::Request& req
     CO_TRY(terms, read_change_terms(request));
     change.terms = keyed_terms(context.node, request, std::move(terms));
     if (request.header("If-Match") == "*") change.terms.expected.emplace();
-    CO_CHECK(co_await context.levels.require(shop::ChangePage::feature_level, request.deadline));
+    CO_CHECK(co_await context.levels.require(base::feature_floor, request.deadline));
     if (const std::string full = context.selector.full_disks(); !full.empty())
         co_return disk_full_response(full);
     for (;;) {

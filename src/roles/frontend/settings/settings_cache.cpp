@@ -97,8 +97,6 @@ boost::asio::awaitable<void> SettingsCache::fetch() {
                 .gauge("bookstored_time_zone_unknown", "1 if this host lacks the shop's time zone.")
                 .Set(base::is_time_zone(view_->settings.time_zone) ? 0 : 1);
             ticket_ = ticket;
-        } else if (lacks_method(saved) && !may_have_saved()) {
-            ticket_ = ticket; // a member of an earlier release holds the feature level down
         } else {
             co_await net::sleep_until(clock, clock.now() + pause);
         }
@@ -106,14 +104,6 @@ boost::asio::awaitable<void> SettingsCache::fetch() {
             waiter.set(true);
     } while (!waiters_.empty() || (lease_.live() && !is_current()));
     fetching_ = false;
-}
-
-bool SettingsCache::may_have_saved() const {
-    const auto has_level = [](const cluster::ReplicaView& replica) {
-        return replica.role == cluster::Role::catalog && replica.last.group_feature_level >= 10;
-    };
-    return view_->settings.is_saved() || !view_->staff.empty() ||
-           std::ranges::any_of(monitor_.views(), has_level);
 }
 
 /// A shop that has had a checkout, or is being given one, closes instead of handing out books for free.

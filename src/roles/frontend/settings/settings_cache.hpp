@@ -54,7 +54,6 @@ public:
 private:
     bool covers(const Cache::Ticket& needed) const;
     bool is_current() const;
-    bool may_have_saved() const;
     void start_fetch();
     boost::asio::awaitable<void> fetch();
 

@@ -22,8 +22,7 @@ std::vector<std::string> staff_payments_of(const shop::Settings& settings) {
     return settings.staff_payments.value_or(std::vector<std::string>(all.begin(), all.end()));
 }
 
-json::Shop describe_shop(const cluster::Config& config, const shop::Settings& settings, bool closed,
-                         bool accounts, bool totals) {
+json::Shop describe_shop(const cluster::Config& config, const shop::Settings& settings, bool closed) {
     json::Shop shown{.name = config.name_prefix + settings.name,
                      .currency = config.currency,
                      .decimals = base::decimals_of(config.currency),
@@ -46,9 +45,9 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
                                            .terms_url = settings.terms_url,
                                            .privacy_url = settings.privacy_url,
                                            .url = config.checkout.url};
-    shown.checkout->accounts = accounts;
+    shown.checkout->accounts = true;
     shown.checkout->prices = settings.prices;
-    if (totals) shown.checkout->staff_payments = staff_payments_of(settings);
+    shown.checkout->staff_payments = staff_payments_of(settings);
     shown.checkout->tax_by_address =
         has_regional_tax(settings) ||
         !std::ranges::all_of(settings.taxes, [](const shop::Tax& tax) { return tax.postal_codes.empty(); });
@@ -64,7 +63,7 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
 struct ShopDescription {
     const RouteContext& context;
     SettingsCache::View view = {};
-    bool closed = false, accounts = false, totals = false;
+    bool closed = false;
     std::string json = {};
 };
 
@@ -76,12 +75,10 @@ Handling answer_shop(ShopDescription& last, http::Request& request) {
         CO_TRY(current, co_await context.settings.read(request.deadline));
         view = current;
     }
-    const auto now = std::tuple(view, context.settings.selling() == Selling::closed,
-                                context.levels.has_accounts(), context.levels.has_totals());
-    if (auto then = std::tie(last.view, last.closed, last.accounts, last.totals); then != now) {
+    const auto now = std::tuple(view, context.settings.selling() == Selling::closed);
+    if (auto then = std::tie(last.view, last.closed); then != now) {
         then = now;
-        last.json = record::to_json(
-            describe_shop(context.config, view->settings, last.closed, last.accounts, last.totals));
+        last.json = record::to_json(describe_shop(context.config, view->settings, last.closed));
     }
     co_return http::json_response(last.json);
 }
@@ -136,7 +133,7 @@ std::optional<http::Response> patch_into(shop::SaveSettings& command, const shop
 /// The catalog saves only on top of the version that was patched. If another save came between, the patch is
 /// applied to that one.
 Handling save_settings(const RouteContext& context, http::Request& request, shop::ChangeTerms terms) {
-    CO_CHECK(co_await context.levels.require(shop::SaveSettings::feature_level, request.deadline));
+    CO_CHECK(co_await context.levels.require(base::feature_floor, request.deadline));
     shop::SaveSettings command;
     command.patch = base::hash64(request.body);
     command.terms = keyed_terms(context.node, request, {terms.key});
@@ -148,9 +145,6 @@ Handling save_settings(const RouteContext& context, http::Request& request, shop
         shop::CatalogCommand proposed = command;
         if (const auto level = context.link.missing_level(shop::encode(proposed)))
             CO_CHECK(context.levels.check(*level));
-        // An earlier release can read a region, but would ignore it.
-        if (has_regional_tax(command.settings)) CO_CHECK(context.levels.check(11));
-        if (command.settings.lets_staff_take(shop::money_method::voucher)) CO_CHECK(context.levels.check(13));
         const auto outcome = co_await context.link.propose(std::move(proposed), request.deadline);
         if (!outcome && refusal && outcome.error() == base::Errc::invalid_argument)
             co_return std::move(*refusal);

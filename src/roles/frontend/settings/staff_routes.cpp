@@ -44,15 +44,14 @@ base::result<http::Person> holder_of_token(const ShopView& view, std::string_vie
 
 Checking<void> change_staff(const RouteContext& context, const http::Request& request,
                             shop::ChangeStaff change) {
-    CO_CHECK(co_await context.levels.require(change.email ? 11 : shop::ChangeStaff::feature_level,
-                                             request.deadline));
+    CO_CHECK(co_await context.levels.require(base::feature_floor, request.deadline));
     CO_TRY(terms, read_change_terms(request));
     if (terms.expected) co_return http::problem(412, "The staff has no versions; send no condition.");
     const bool has_key = !terms.key.empty();
     // The key of a sign-in is not stored: with the used link, it would yield the token.
     if (change.action == StaffAction::sign_in) terms.key = "sign-in-" + change.token;
     change.terms = keyed_terms(context.node, request, std::move(terms));
-    if (request.person && !change.name.empty() && context.levels.has(12))
+    if (request.person && !change.name.empty())
         change.device = stored_hash_of(http::bearer(request.headers).value_or(""));
 
     shop::CatalogCommand command = std::move(change);
@@ -257,7 +256,7 @@ void staff_routes(Routes& routes, const RouteContext& context) {
     route(post, "/v1/sign-ins", {http::Access::invited, for_staff.level}, &sign_in_employee);
     route(post, "/v1/sign-ins/preview", {http::Access::invited, for_staff.level}, &preview_sign_in);
     routes.of(std::make_shared<LinkMailer>(context))(
-        post, "/v1/sign-in-links", {.access = http::Access::invited, .level = 11}, &LinkMailer::ask);
+        post, "/v1/sign-in-links", {http::Access::invited, for_staff.level}, &LinkMailer::ask);
     route(get, "/v1/sign-ins/current", {http::Access::administrator}, &show_sign_in);
     route(delete_, "/v1/sign-ins/current", for_staff, &sign_out_employee);
 }
@@ -271,7 +270,7 @@ awaitable<base::result<http::Person>> LeasedStaff::find(std::string token, base:
 awaitable<base::result<http::Person>> LeasedStaff::confirm(std::string token, base::TimePoint deadline) {
     const FindPerson request{stored_hash_of(token)};
     const auto found = co_await call_leader(catalog_, method::find_person, request, deadline);
-    if (lacks_method(found) || MUTANT("trusts-cached-token")) co_return co_await find(token, deadline);
+    if (MUTANT("trusts-cached-token")) co_return co_await find(token, deadline);
     if (!found) co_return base::Errc::not_ready;
     if (found->name.empty()) co_return base::Errc::not_found;
     co_return http::Person{found->name, found->role == shop::staff_role::owner};

@@ -130,17 +130,6 @@ TEST_CASE("the journal is read in pages, and bad parameters reach no replica", "
     CHECK(shop.calls(true).empty());
 }
 
-TEST_CASE("below its feature level the journal answers 503 with the reason", "[frontend][journal]") {
-    JournalShop shop;
-    for (auto& [endpoint, report] : shop.reports)
-        report->group_feature_level = 5;
-    shop.scheduler.run_for(seconds(2));
-    const auto response = shop.finish(shop.ask("wait=30"));
-    CHECK(response.status == 503);
-    CHECK_THAT(response.body, Catch::Contains("feature level"));
-    CHECK(shop.reads() == 0);
-}
-
 TEST_CASE("waiting readers share one long poll, which ends after them", "[frontend][journal]") {
     JournalShop shop;
     std::vector<Pending> readers(200);

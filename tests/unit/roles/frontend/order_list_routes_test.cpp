@@ -9,12 +9,12 @@ Pending begin_report(Shop& shop) {
                       {{"Authorization", "Bearer admin"}});
 }
 
-/// Order replicas of release 0.1.0 that have `pages` pages, each with `rows` rows and `books` further books.
-void serve_sales(Shop& shop, std::uint64_t pages, std::uint64_t rows, std::uint64_t books,
-                 std::int64_t takings = 1) {
+/// Order replicas that have `pages` pages, each with `books` further books.
+void serve_sales(Shop& shop, std::uint64_t pages, std::uint64_t books, std::int64_t takings = 1) {
     shop.transport.answerers[method::read_sales] = [=](const SentCall& call) -> Answer {
-        const std::uint64_t done = call.as<ReadSales>().rest.value_or(SalesSpans{}).orders.after;
-        SalesPage page{{}, {{done + 1, pages}, {}}, rows};
+        const std::uint64_t done = number(call.as<ReadSales>().first) / books;
+        SalesPage page;
+        if (done + 1 < pages) page.next = shop::ItemId{(done + 1) * books};
         for (std::uint64_t book = 1; book <= books; ++book)
             page.parts.push_back({.item = shop::ItemId{done * books + book}, .figures = {1, takings}});
         return encode(page);
@@ -48,12 +48,12 @@ TEST_CASE("orders and the journal are read from replicas that are all slow", "[f
 
 TEST_CASE("a report is limited in the rows that it shows", "[frontend][sales][limits]") {
     const auto shop = Shop::open();
-    serve_sales(*shop, 10, 200'000, 5'000);
+    serve_sales(*shop, 10, 5'000);
     CHECK_THAT(shop->finish(begin_report(*shop)).body,
                Catch::EndsWith(R"("total":{"copies":50000,"takings":50000,"refunds":0,"tax":0}})"));
-    serve_sales(*shop, 3, 1, 16'667);
+    serve_sales(*shop, 3, 16'667);
     check_too_large(shop->finish(begin_report(*shop)), "50000 rows");
-    serve_sales(*shop, 2, 1, 1, INT64_MAX);
+    serve_sales(*shop, 2, 1, INT64_MAX);
     check_too_large(shop->finish(begin_report(*shop)), "64 bits");
 }
 
@@ -61,7 +61,7 @@ TEST_CASE("a report may take longer than other requests, up to a minute", "[fron
     const auto shop = Shop::open();
     const base::TimePoint began = shop->scheduler.now();
     const Pending report = begin_report(*shop);
-    const std::string endless = encode(SalesPage{{}, {{0, 1}, {}}, 1});
+    const std::string endless = encode(SalesPage{.parts = {}, .next = shop::ItemId{}});
     while (!report->has_value() && shop->scheduler.now() < began + seconds(70)) {
         shop->scheduler.run_for(milliseconds(100));
         shop->transport.made(method::read_sales).back()->answer.set(endless);
@@ -74,8 +74,8 @@ TEST_CASE("a report may take longer than other requests, up to a minute", "[fron
 TEST_CASE("a report is never made of some of its pages", "[frontend][sales]") {
     const auto shop = Shop::open();
     shop->transport.answerers[method::read_sales] = [](const SentCall& call) -> Answer {
-        if (call.as<ReadSales>().rest) return Errc::storage_failed;
-        return encode(SalesPage{{{.item = shop::ItemId{1}, .figures = {1, 5}}}, {{0, 1}, {}}, 1});
+        if (call.as<ReadSales>().first != shop::ItemId{}) return Errc::storage_failed;
+        return encode(SalesPage{{{.item = shop::ItemId{1}, .figures = {1, 5}}}, {}, 1, shop::ItemId{2}});
     };
     CHECK(shop->finish(begin_report(*shop)).status == 503);
 }

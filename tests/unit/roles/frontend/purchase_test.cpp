@@ -222,16 +222,9 @@ TEST_CASE("an order is read with its purchase's key or by an administrator", "[f
     const auto shop = Shop::open();
     const shop::Order order{
         shop::OrderNumber{17}, "its-key", base::WallTime{0}, {{shop::ItemId{2}, "T", 1, 200}}, 200};
-    const bool of_earlier_release = GENERATE(false, true); // the order replicas
     shop->transport.answerers[method::read_order] = [=](const SentCall& call) -> Answer {
-        if (of_earlier_release) return Errc::protocol_error;
         ReadOrderAnswer found;
         if (call.as<ReadOrder>().number == order.number) found.order = shop::OrderView::of(order);
-        return encode(found);
-    };
-    shop->transport.answerers[method::find_order] = [=](const SentCall& call) -> Answer {
-        FindOrderAnswer found;
-        if (of_earlier_release && call.as<FindOrderRequest>().number == 17) found.order = order;
         return encode(found);
     };
     const auto get = [&](std::string target, http::Headers headers) {

@@ -283,14 +283,16 @@ TEST_CASE("spellings of a topic that look the same share one answer, and lose it
     CHECK(shop->queries() == 2);
 }
 
-TEST_CASE("catalogs are not asked for what they cannot know before they are upgraded", "[frontend][read]") {
+TEST_CASE("a frontend does not use replicas that are below the floor, and says what to do",
+          "[frontend][read]") {
     const auto shop = Shop::open();
     for (auto& [endpoint, report] : shop->reports)
-        report->group_feature_level = 1;
+        report->feature_level = report->group_feature_level = base::feature_floor - 1;
     shop->scheduler.run_for(seconds(2)); // the next heartbeats
     CHECK(shop->get("/v1/topics").status == 503);
+    CHECK(shop->get("/v1/books").status == 503);
     CHECK(shop->queries() == 0);
-    CHECK(shop->get("/v1/books").status == 200);
+    CHECK_THAT(shop->get("/v1/status").body, Catch::Contains("install this release on every host"));
 }
 
 TEST_CASE("each shape of a query is asked as it is", "[frontend][read]") {

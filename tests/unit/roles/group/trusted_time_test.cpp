@@ -75,15 +75,6 @@ TEST_CASE_METHOD(Voter, "a new process keeps its clock if a wrong host still hol
     CHECK(error() == 0);
 }
 
-TEST_CASE_METHOD(Voter, "the first upgraded host refuses no stamp of the others", "[roles][time]") {
-    count({{.host = "b", .abstains = true}, {.host = "c", .abstains = true}});
-    CHECK_FALSE(time.is_agreed());
-    CHECK(time.accepts(shop::later_by(host.wall_now(), -day)));
-    count({vote("b"), {.host = "c", .abstains = true}});
-    CHECK(time.is_agreed());
-    CHECK_FALSE(time.accepts(shop::later_by(host.wall_now(), -day)));
-}
-
 TEST_CASE_METHOD(Voter, "a leader refuses stamps that are over a minute off", "[roles][time]") {
     const std::int64_t ahead = GENERATE(-61, -60, 60, 61);
     const base::WallTime at = shop::later_by(host.wall_now(), ahead);

@@ -1,6 +1,6 @@
 #include "unit/roles/shop_cluster.hpp"
 
-#include "roles/link/change_route.hpp"
+#include "roles/link/shop_link.hpp"
 #include "support/catch_result.hpp"
 
 namespace bookstore::roles::journal_copier_test {
@@ -165,13 +165,16 @@ TEST_CASE("a catalog takes nothing over from a disk that has lost a row", "[role
     CHECK(shop.sell("c", 1, 4).result == PurchaseAnswer::Result::out_of_stock);
 }
 
+std::string command_of_level_14() {
+    shop::SwitchRules rules;
+    rules.level_14 = true;
+    return shop::encode(shop::CatalogCommand(rules));
+}
+
 TEST_CASE("a leader refuses what its group cannot decode", "[roles][levels]") {
-    ShopCluster shop(1, 1, std::chrono::hours(24), 5);
+    ShopCluster shop(1, 1, std::chrono::hours(24), 13);
     REQUIRE(shop.run_until_ready());
-    shop::Update signed_update{shop::ItemId{1}, 1, std::nullopt};
-    signed_update.terms.author.name = "alice";
-    for (const std::string& command : {std::string("\x7f"), std::string("\x02\x01"),
-                                       shop::encode(shop::StartJournal{}), shop::encode(signed_update)})
+    for (const std::string& command : {std::string("\x7f"), std::string("\x02\x01"), command_of_level_14()})
         CHECK(shop.propose_to_catalog({command}).error() == Errc::invalid_argument);
     CHECK(shop.buy(0, "k", {{shop::ItemId{1}, 5}}).value().result == PurchaseAnswer::Result::bought);
 }
@@ -202,16 +205,13 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
     const cluster::Config config;
     const NodeContext context{config,     shop.scheduler.executor(), shop.scheduler, random, metrics,
                               shop.client};
-    // The change gets its author, which needs the journal's level. Then the level turns out to be lower.
-    int asked = 0;
-    ShopLink link(context, nullptr, [&] { return ++asked > 2 ? 5u : 6u; });
-    const ChangeContext path{link, nullptr};
-    const shop::CatalogCommand command = shop::Update{shop::ItemId{1}, 1, std::nullopt};
-    http::Request request;
-    const auto response = test::begin(shop.scheduler, propose_change(path, request, command));
-    REQUIRE(shop.scheduler.run_until([&] { return response->has_value(); }, base::seconds(1)));
-    CHECK((*response)->status == 503);
-    CHECK_THAT((*response)->body, Catch::Contains("needs feature level 6"));
+    ShopLink link(context, nullptr, [] { return 13U; });
+    CHECK(link.missing_level(command_of_level_14()) == 14);
+    const auto decided = test::begin(
+        shop.scheduler,
+        link.decide(command_of_level_14(), shop.scheduler.now() + base::seconds(1), cluster::Repeat::always));
+    REQUIRE(shop.scheduler.run_until([&] { return decided->has_value(); }, base::seconds(1)));
+    CHECK((*decided)->error() == Errc::not_ready);
 }
 
 } // namespace

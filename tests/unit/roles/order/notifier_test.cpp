@@ -64,9 +64,8 @@ cluster::Config with_mail() {
 
 /// Its journal begins with seven entries, one for each book.
 struct NotifyingShop : Receivers, ShopCluster {
-    explicit NotifyingShop(cluster::Config settings, unsigned orders = 1,
-                           std::uint64_t level = shop::feature_level)
-        : ShopCluster(1, orders, std::chrono::hours(24), level, std::move(settings), this) {
+    explicit NotifyingShop(cluster::Config settings, unsigned orders = 1)
+        : ShopCluster(1, orders, std::chrono::hours(24), shop::feature_level, std::move(settings), this) {
         REQUIRE(run_until_ready());
         settle();
     }
@@ -222,25 +221,6 @@ TEST_CASE("a shop without the settings has no follower", "[roles][notifier]") {
     NotifyingShop shop({});
     shop.restock();
     CHECK(shop.stored_cursor() == UINT64_MAX);
-}
-
-TEST_CASE("without an outbox, misspelt domains stop the mail only for a while", "[roles][notifier][limits]") {
-    NotifyingShop shop(with_mail(), 1, 9);
-    shop.refusals["a@typo.example"] = {.status = 450, .body = "450 4.1.2 Domain not found"};
-    shop.check_out("a@typo.example");
-    shop.check_out("a@typo.example");
-    shop.check_out("b@mail.example");
-    shop.scheduler.pause_for(std::chrono::minutes(14));
-    shop.settle();
-    CHECK(shop.mails.back() == "a@typo.example");
-    CHECK(std::ranges::count(shop.mails, "staff@books.example") == 1);
-    for (int minute = 0; minute < 2; ++minute) {
-        shop.scheduler.pause_for(std::chrono::minutes(1));
-        shop.settle();
-    }
-    CHECK(shop.mails.back() == "b@mail.example");
-    CHECK(shop.mails_that_were("refused") == 2);
-    CHECK(shop.mails_that_were("sent") == 4);
 }
 
 TEST_CASE("mails wait for their server for a week", "[roles][notifier][limits]") {

@@ -15,8 +15,7 @@ constexpr base::Duration ample_time = base::seconds(20);
 
 /// Has a book with plenty of copies at 100.
 struct QueriedShop : ShopCluster {
-    explicit QueriedShop(std::uint64_t level = shop::feature_level)
-        : ShopCluster(1, 1, std::chrono::hours(24), level) {
+    QueriedShop() : ShopCluster(1, 1) {
         REQUIRE(run_until_ready());
         decide(shop::AddBook{{plenty, std::string(500, 't'), "ds", 100, 1'000'000}});
     }
@@ -73,13 +72,14 @@ struct QueriedShop : ShopCluster {
     base::result<SalesFigures> sales(std::int64_t from_hour, std::int64_t to_hour) {
         ReadSales wanted{{{at_hour(from_hour), at_hour(to_hour)}}};
         SalesFigures total;
-        for (rows_read = pages = 0; !wanted.rest || !wanted.rest->empty(); ++pages) {
+        rows_read = pages = 0;
+        for (bool more = true; more; ++pages) {
             const auto page = ask(method::read_sales, wanted);
             if (!page) return page.error();
             for (const SalesPart& part : page->parts)
                 total.add(part.figures);
             rows_read += page->rows;
-            wanted.rest = page->rest;
+            more = page->next.has_value();
         }
         return total;
     }
@@ -119,14 +119,6 @@ TEST_CASE("an order is read as it is now, or as it was at an entry", "[roles][or
     CHECK_FALSE(shop.read({shop::OrderNumber{2}}).value().order);
     shop.cut_off(cluster::Role::catalog, 0); // it may have changed the order
     CHECK_FALSE(shop.read({checkout.order}));
-}
-
-TEST_CASE("an order from before the journal is read without the catalog", "[roles][orders]") {
-    QueriedShop shop(5);
-    const shop::Order bought = shop.buy(0, "old", {{plenty, 2}}).value().order;
-    CHECK(shop.sales(-1, 1).value() == SalesFigures{2, 200});
-    shop.cut_off(cluster::Role::catalog, 0);
-    CHECK(shop.read({bought.number}).value().order == shop::OrderView::of(bought));
 }
 
 TEST_CASE("an order is found by its payment, and flagged by a dispute", "[roles][orders]") {

@@ -90,8 +90,10 @@ protected:
         catalog_.apply(shop::CatalogCommand{shop::LoadCatalog{0, true, shop::default_catalog()}});
     }
 
-    /// As the reconciler does.
+    /// Records the orders, and tells the catalog.
     void confirm() {
+        for (const shop::Order& sale : catalog_.unconfirmed(catalog_.last_order(), 100))
+            CHECK(book_.apply(shop::RecordOrder{sale}) == shop::OrderOutcome{shop::Done{}});
         const shop::CatalogCommand confirmed = shop::ConfirmSales{book_.recorded({}, 100)};
         catalog_.apply(confirmed);
     }
@@ -106,18 +108,6 @@ protected:
         if (!lose_sale_) co_return answers;
         co_await net::sleep_until(scheduler_, deadline);
         co_return Errc::timed_out;
-    }
-    awaitable<base::result<void>> record(Records records, base::TimePoint) override {
-        ++records_;
-        co_await net::sleep_until(scheduler_, scheduler_.now() + milliseconds(2));
-        if (record_failures_ > 0) {
-            --record_failures_;
-            co_return record_failure_;
-        }
-        for (const shop::RecordOrder& entry : *records)
-            CHECK(book_.apply(entry) == shop::OrderOutcome{shop::Done{}});
-        const base::result<void> recorded;
-        co_return recorded;
     }
 
     using Call = std::shared_ptr<std::optional<std::vector<Answer>>>;
@@ -155,15 +145,13 @@ protected:
     base::Metrics metrics_;
     shop::CatalogState catalog_;
     shop::OrderState book_;
-    unsigned sells_ = 0, records_ = 0, record_failures_ = 0;
-    Errc record_failure_ = Errc::not_leader;
+    unsigned sells_ = 0;
     std::optional<Errc> sell_failure_;
     bool lose_sale_ = false;
     PurchaseExecutor executor_{scheduler_, *this, metrics_};
 };
 
-TEST_CASE_METHOD(PurchaseTest, "a purchase takes the copies from stock and records the order",
-                 "[roles][purchase]") {
+TEST_CASE_METHOD(PurchaseTest, "a purchase takes the copies from stock", "[roles][purchase]") {
     const Answer answer = buy("k", {line(1, 2), line(4)});
     REQUIRE(answer);
     CHECK(answer->result == Result::bought);
@@ -221,7 +209,7 @@ TEST_CASE_METHOD(PurchaseTest, "concurrent purchases with one key are one purcha
     }
     CHECK(executor_.in_flight() == 0);
     CHECK(stock(1) == 4);
-    CHECK(book_.last_number() == shop::OrderNumber{1});
+    CHECK(catalog_.last_order() == shop::OrderNumber{1});
 }
 
 TEST_CASE_METHOD(PurchaseTest, "concurrent purchases with one key and other lines are refused",
@@ -242,40 +230,6 @@ TEST_CASE_METHOD(PurchaseTest, "a refusal of the catalog is an answer", "[roles]
     REQUIRE(unknown);
     CHECK(unknown->result == Result::unknown_item);
     CHECK(unknown->item == 99);
-    CHECK(records_ == 0);
-}
-
-TEST_CASE_METHOD(PurchaseTest, "a sale is recorded as soon as the group can", "[roles][purchase]") {
-    record_failures_ = 5;
-    record_failure_ =
-        GENERATE(Errc::not_leader, Errc::not_ready, Errc::outcome_unknown, Errc::connection_lost);
-    const Answer answer = buy("k", {line(1)});
-    REQUIRE(answer);
-    CHECK(answer->result == Result::bought);
-    CHECK(sells_ == 1);
-    CHECK(records_ == 6);
-}
-
-TEST_CASE_METHOD(PurchaseTest, "taken copies without an order are an unknown outcome, never a refusal",
-                 "[roles][purchase]") {
-    record_failures_ = 1'000;
-    const Answer answer = buy("k", {line(1)});
-    CHECK(answer.error() == Errc::outcome_unknown);
-    CHECK(stock(1) == 4);
-
-    record_failures_ = 0;
-    const Answer repeated = buy("k", {line(1)});
-    REQUIRE(repeated);
-    CHECK(repeated->order.number == shop::OrderNumber{1});
-    CHECK(stock(1) == 4);
-}
-
-TEST_CASE_METHOD(PurchaseTest, "a replica that is shutting down answers at once", "[roles][purchase]") {
-    record_failures_ = 1'000;
-    record_failure_ = Errc::stopping;
-    const auto before = scheduler_.now();
-    CHECK(buy("k", {line(1)}).error() == Errc::outcome_unknown);
-    CHECK(scheduler_.now() - before < milliseconds(50));
 }
 
 TEST_CASE_METHOD(PurchaseTest, "a lost answer of the catalog is an unknown outcome", "[roles][purchase]") {
@@ -312,7 +266,6 @@ TEST_CASE_METHOD(PurchaseTest, "each purchase of a batch has its own outcome", "
     CHECK(stock(2) == 4);
     CHECK(stock(5) == 5);
     CHECK(sells_ == 3);
-    CHECK(records_ == 3);
 }
 
 TEST_CASE_METHOD(PurchaseTest, "a batch does not wait for the orders of old purchases", "[roles][purchase]") {
@@ -331,19 +284,9 @@ TEST_CASE("the outcome of an old purchase is unknown while its order cannot be r
     CHECK(answer_repeated(purchase, {}, FindOrderAnswer{}).error() == Errc::outcome_unknown);
 }
 
-TEST_CASE_METHOD(PurchaseTest, "a failure to record some purchases does not change the refusals of others",
-                 "[roles][purchase]") {
-    record_failures_ = 1'000;
-    const auto answers = finish_all(start({{"a", {line(1)}}, {"short", {line(2, 6)}}, {"b", {line(3)}}}));
-    CHECK(answers[0].error() == Errc::outcome_unknown);
-    CHECK(answers[1]->result == Result::out_of_stock);
-    CHECK(answers[2].error() == Errc::outcome_unknown);
-}
-
 TEST_CASE_METHOD(PurchaseTest, "an error of the catalog is returned unchanged", "[roles][purchase]") {
     sell_failure_ = GENERATE(Errc::not_ready, Errc::unreachable, Errc::timed_out);
     CHECK(buy("k", {line(1)}).error() == *sell_failure_);
-    CHECK(records_ == 0);
 }
 
 TEST_CASE_METHOD(PurchaseTest, "invalid purchases are refused", "[roles][purchase]") {
