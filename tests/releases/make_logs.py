@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'system'))
 releases, shops, stripes, data = (importlib.import_module(f'support.{name}')
                                   for name in ('releases', 'shop', 'stripe', 'released_orders'))
 SETTINGS = data.SETTINGS + ('payment = stripe\nunpaid-per-client-max = 50\nmails-per-address-max = 0\n'
-                            '[health]\ninterval-ms = 50\n')
+                            '[health]\ninterval-ms = 50\ntimeout-ms = 50\n')
 CUSTOMER = {'name': 'A Reader', 'email': 'reader@books.example',
             'address': {'line1': 'Quay 1', 'city': 'Kiel', 'postal_code': '24103', 'country': 'DE'}}
 
@@ -89,7 +89,8 @@ class Trade:
         pick, work = self.rng.choice, self.rng.randrange(3)
         choices: dict[str, list[Any]] = {
             'title': [f'The Work {level}{work}', f'The Work {level}{work}', f'Work {level}{work}, The'],
-            'isbn': [isbn(100 * level + work)], 'authors': [['Ann Ash', 'Bo Birch'], ['Ann Ash and Bo Birch'], ['Ash, Ann']],
+            'isbn': [isbn(100 * level + work)],
+            'authors': [['Ann Ash', 'Bo Birch'], ['Ann Ash and Bo Birch'], ['Ash, Ann']],
             'variant': ['', '', 'Cloth', 'Vol. 2', 'Cloth, Vol. 2'], 'cost': [900, 1000], 'stock': [0, 1, 3]}
         if level >= 11:
             choices['condition'] = ['', '', '', 'Good', 'New']
@@ -121,7 +122,8 @@ class Trade:
         steps: list[tuple[str, dict[str, Any]]] = [
             ('payment', {}), ('shipment', {}), ('invoices', {}), ('payment', {'amount': amount, 'method': 'cash'}),
             ('returns', {'lines': line}), ('returns', {'lines': line, 'refund': amount}), ('undo', {}),
-            ('returns', {'lines': [], 'refund': amount}), ('adjustments', {'item': items[0], 'amount': -1 - amount // 4})]
+            ('returns', {'lines': [], 'refund': amount}),
+            ('adjustments', {'item': items[0], 'amount': -1 - amount // 4})]
         part, body = self.rng.choice([*steps * 2, ('adjustments', {'write_off': True}), ('cancellation', {})])
         self.send('POST', f'{path}/{part}', **body)
 
