@@ -284,7 +284,7 @@ struct PageViewBuilder {
             topics.push_back(address.topic);
         const PageAddress to{.sort = address.sort, .in_stock = address.in_stock};
         view["all_books"] = {
-            {"href", to.href()},
+            {"href", to.query().empty() ? "?sort=title" : to.href()}, // the home page shows few on a phone
             {"current", address.topic.empty() && address.author.empty() && address.words.empty()}};
         PageAddress more = to;
         more.topics_after = contents.topics.next.value_or("");
@@ -315,7 +315,8 @@ struct PageViewBuilder {
                          {"author", address.author},
                          {"q", address.words},
                          {"wanted", http::percent_encode(address.words)},
-                         {"found", found.empty() ? address.words : found},
+                         {"is_home", address.query().empty()},
+             {"found", found.empty() ? address.words : found},
                          {"corrected", used.empty() && !found.empty()},
                          {"words_dropped", !used.empty()},
                          {"in_stock", address.in_stock},
