@@ -57,12 +57,12 @@ services:
         [ ! -e cluster ] || exit 0
         rm -rf bookstore
         env -u BOOKSTORED_CONFIG bookstorectl init localhost >/dev/null
-        mkdir -p /mnt/catalog-0/new-shop /mnt/order-0/new-shop
+        mkdir -p /mnt/catalog/catalog-0/new-shop /mnt/order/order-0/new-shop
         mv bookstore/localhost/admin-secret administrators
         mv bookstore/localhost/secret cluster
         rm -r bookstore
     network_mode: none
-    volumes: [*secrets, "catalog-0:/mnt/catalog-0", "order-0:/mnt/order-0"]
+    volumes: [*secrets, "catalog-0:/mnt/catalog", "order-0:/mnt/order"]
     working_dir: /etc/bookstored/secrets
 
 networks:
