@@ -3,6 +3,8 @@
 #     scrape_configs:
 #       - job_name: bookstored
 #         scrape_interval: 15s    # at most: an outage then raises its alert within a minute
+#         scheme: https           # these two lines are for a shop with TLS
+#         tls_config: {ca_file: ca.pem}
 #         static_configs:
 #           - targets: [shop-1:3211, shop-1:3212, shop-1:3213]      # and the other hosts
 #     rule_files: [/usr/share/bookstored/alerts.yml]

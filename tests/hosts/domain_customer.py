@@ -25,12 +25,14 @@ def check_out(url: str, context: ssl.SSLContext) -> dict[str, object]:
     headers = {'Idempotency-Key': key, 'Content-Type': 'application/json'}
     request = urllib.request.Request(f'{url}/v1/checkouts', json.dumps(wanted).encode(), headers)
     end = time.monotonic() + GIVE_UP_S
+    errors = 0      # answers with a status from 500 on
     while True:
         try:
             with urllib.request.urlopen(request, timeout=ATTEMPT_S, context=context) as answer:
-                return {'answer': json.load(answer)}
+                return {'answer': json.load(answer), 'errors': errors}
         except (OSError, http.client.HTTPException) as failure:
             refused = isinstance(failure, urllib.error.HTTPError) and failure.code < 500
+            errors += isinstance(failure, urllib.error.HTTPError)
             distrusted = isinstance(getattr(failure, 'reason', None), ssl.SSLCertVerificationError)
             if refused or distrusted or time.monotonic() > end:
                 return {'failure': repr(failure)}

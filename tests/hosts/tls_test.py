@@ -8,7 +8,7 @@ import unittest
 import guide
 from guide import ALL, HOSTS, blocks_of, follow_block, is_whole, on, run, wait_until
 
-CURL = 'curl -fsS --cacert /etc/bookstored/ca.pem'
+CURL = 'curl -sS --fail-with-body --cacert /etc/bookstored/ca.pem'
 STREET = 'Lindenstrasse 12'
 # Prints an empty line when it listens, and then every packet of the hosts until its input ends.
 CAPTURE = '''
@@ -37,7 +37,7 @@ class Tls(unittest.TestCase):
         with subprocess.Popen([HOSTS, 'run', '0', sys.executable, '-c', CAPTURE], stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE) as capture:
             capture.stdout.readline()
-            on(1, f"{CURL} https://shop-2:3213/v1/checkouts --json '{json.dumps(wanted)}' -H 'Idempotency-Key: the-first-checkout'")
+            on(1, f"{CURL} https://shop-2:3213/v1/checkouts --json '{json.dumps(wanted)}' -H 'Idempotency-Key: the-key-of-the-first-order'")
             on(3, 'systemctl restart bookstored.target')    # its peers connect again, and send the token
             wait_until(is_whole, 'all replicas are up')
             on(1, 'curl -s http://shop-2:22/a-plain-request', status=None)

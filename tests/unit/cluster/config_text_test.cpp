@@ -182,7 +182,7 @@ no-invalidation = for-measurement-only
 [cluster]
 secret-file = )" + secret.name() +
                                   "\nadmin-secret-file = " + admin.name());
-    CHECK(config.warnings.size() == 1);
+    CHECK(config.warnings.empty());
     CHECK(config.http.idle_time == base::seconds(75));
 }
 

@@ -124,7 +124,7 @@ TEST_CASE("init refuses a host that has a shop", "[ctl][init]") {
     for (const std::string host : {"shop-1", "localhost"}) {
         REQUIRE(init({host}).status == 0);
         fs::rename("bookstore/" + host, host);
-        fs::remove("bookstore");
+        fs::remove_all("bookstore");
     }
     CHECK_THAT(init_beside("shop-1", "SHOP-1").err,
                Catch::Contains("has a shop already") && Catch::Contains("host tls"));
