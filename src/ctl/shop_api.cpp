@@ -188,6 +188,12 @@ boost::asio::awaitable<http::Response> change_book(Context& context, ItemId item
     }
 }
 
+void add_confirmation(const Context& context, http::ClientRequest& request) {
+    if (const auto questions = context.options.setting("confirm"))
+        request.target += (request.target.find('?') == std::string::npos ? "?confirm=" : "&confirm=") +
+                          http::percent_encode(*questions);
+}
+
 std::string purchase_key(Context& context) {
     const auto given = context.options.setting("key");
     if (!given) return context.random.uuid();

@@ -108,6 +108,11 @@ struct Shortages {
 /// As print_book().
 void print_order(Context& context, const http::Response& response, int decimals);
 
+inline constexpr CommandOption confirm_option{"confirm", "QUESTION,...",
+                                              "Goes ahead although the shop asks these questions."};
+/// Adds --confirm, if it is given, to the query of `request`.
+void add_confirmation(const Context& context, http::ClientRequest& request);
+
 /// The value of --key, or a random key. Throws UsageError.
 std::string purchase_key(Context& context);
 http::ClientRequest purchase_request(const std::vector<Line>& lines, const std::string& key);

@@ -94,6 +94,8 @@ bool names_bad_mailbox(const Reply& reply) {
 bool may_concern_customer(const shop::Entry& entry) {
     using namespace shop::entry_type;
     if (entry.type == order_placed) return entry.checkout.has_value();
+    if (entry.type == reservation_released) return entry.reason == shop::entry_reason::payment_failed;
+    if (entry.booking && entry.booking->continues) return false;
     if (entry.queue && entry.subject() == shop::Subject::order)
         return entry.type != order_allocated || entry.queue->complete;
     if (entry.type == order_paid) return entry.booking.has_value(); // others pay the whole total
@@ -107,7 +109,7 @@ bool may_concern_customer(const shop::Entry& entry) {
     if (entry.type == customer_changed) return std::ranges::count(entry.changed, "email") > 0;
     if (entry.adjustment) return !entry.adjustment->write_off;
     return std::ranges::count(std::array{order_shipped, order_cancelled, order_reopened, order_ready,
-                                         order_withdrawn, tracking_changed},
+                                         order_withdrawn, tracking_changed, embargo_changed},
                               entry.type) > 0;
 }
 

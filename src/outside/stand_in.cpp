@@ -170,7 +170,8 @@ struct StripeStandIn::Impl {
     }
 
     std::string new_id(std::string_view kind, std::size_t index) const {
-        return std::string(kind) + "_test_" + options.id_prefix + std::to_string(index + 1);
+        return std::string(kind) + (is_live() ? "_live_" : "_test_") + options.id_prefix +
+               std::to_string(index + 1);
     }
 
     bool is_live() const { return options.secret_key.find("_live_") != std::string::npos; }

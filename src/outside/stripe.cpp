@@ -127,6 +127,7 @@ bool read_object(const json::value& from, Session& into) {
     into.created = time_of(from, "created");
     into.url = text_of(from, "url");
     into.state = state_of(from);
+    into.has_failed = into.state == Session::State::closed && text_of(from, "status") == "complete";
     into.shop = text_of(member(from, "metadata"), "shop");
     into.shop_id = base::parse_unsigned(text_of(member(from, "metadata"), "shop_id"), 16).value_or(0);
     into.checkout = entry_in_metadata(from, "checkout");
@@ -211,8 +212,10 @@ std::optional<Event> parse_event(std::string_view text) {
     const std::string_view path = path_of_event(type);
     if (path.empty()) return Event{};
     Event event = event_about(member(member(parsed, "data"), "object"));
-    if (event.session && type == "checkout.session.async_payment_failed")
+    if (event.session && type == "checkout.session.async_payment_failed") {
         event.session->state = Session::State::closed;
+        event.session->has_failed = true;
+    }
     event.related_id = text_of(member(parsed, "related_object"), "id");
     if (!event.related_id.empty()) event.related_path = path;
     return event;
@@ -255,7 +258,7 @@ std::string_view shortened(std::string_view name) {
 
 /// The books, the shipping and the tax on top. Books beyond Stripe's limit share one line.
 std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines, const shop::CheckoutTerms& terms,
-                                          std::int64_t total) {
+                                          std::int64_t total, const Labels& labels) {
     const std::vector<shop::OrderLine> facts = shop::lines_with_facts(lines, terms);
     for (std::size_t i = 0; i < lines.size(); ++i)
         if (!facts[i].variant.empty()) lines[i].title += " (" + facts[i].variant + ")";
@@ -269,9 +272,10 @@ std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines, con
         shared.cost = shared.cost * shared.quantity + last.cost * last.quantity;
         shared.quantity = 1;
     }
-    const std::string label = terms.sale ? terms.sale->delivery_label : "";
-    if (terms.shipping > 0) lines.push_back({{}, label.empty() ? terms.delivery : label, 1, terms.shipping});
-    if (tax > 0) lines.push_back({{}, "Tax", 1, tax});
+    std::string label = terms.sale ? terms.sale->delivery_label : "";
+    if (label.empty()) label = labels.delivery.empty() ? terms.delivery : labels.delivery;
+    if (terms.shipping > 0) lines.push_back({{}, label, 1, terms.shipping});
+    if (tax > 0) lines.push_back({{}, labels.tax, 1, tax});
     return lines;
 }
 
@@ -283,7 +287,7 @@ Request session_request(http::Verb verb, std::string_view id, const std::string&
 } // namespace
 
 std::optional<Request> create_session(const shop::Reservation& checkout, std::string_view email, int attempt,
-                                      std::uint64_t shop_id) {
+                                      std::uint64_t shop_id, const Labels& labels) {
     if (!checkout.checkout || checkout.total == 0) return std::nullopt;
     const shop::CheckoutTerms& terms = *checkout.checkout;
     const std::string id = std::to_string(number(checkout.id));
@@ -304,7 +308,7 @@ std::optional<Request> create_session(const shop::Reservation& checkout, std::st
     add_field(form, "metadata[checkout]", id);
     add_field(form, "payment_intent_data[metadata][checkout]", id);
     std::size_t index = 0;
-    for (const shop::SoldLine& line : line_items_of(checkout.lines, terms, checkout.total)) {
+    for (const shop::SoldLine& line : line_items_of(checkout.lines, terms, checkout.total, labels)) {
         const auto amount = to_stripe_amount(line.cost, terms.currency);
         if (!amount) return std::nullopt;
         const std::string item = "line_items[" + std::to_string(index++) + "]";
@@ -315,10 +319,10 @@ std::optional<Request> create_session(const shop::Reservation& checkout, std::st
         add_field(form, item + "[price_data][product_data][name]", shortened(line.title));
     }
     // The url tells shops apart, and the time a shop that began again with the same numbers.
-    // Stripe refuses a known key with other fields, and another frontend may not know the id.
-    request.idempotency_key = "session-" + base::hex(base::hash64(terms.url) ^ shop_id) + "-" + id + "-" +
-                              std::to_string(static_cast<std::int64_t>(checkout.at)) + "-" +
-                              std::to_string(attempt);
+    // Stripe refuses a known key with other fields, and another frontend may lack the id or a new language.
+    request.idempotency_key =
+        "session-" + base::hex(base::hash64(terms.url + labels.delivery + labels.tax) ^ shop_id) + "-" + id +
+        "-" + std::to_string(static_cast<std::int64_t>(checkout.at)) + "-" + std::to_string(attempt);
     return request;
 }
 

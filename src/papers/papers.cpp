@@ -86,7 +86,7 @@ void add_sums(Values& values, const shop::OrderView& order) {
     values["added"] = order.total - order.shipping.value_or(0) - shop::total_of(sold);
     values["received"] = order.is_checkout() ? order.received() + order.kept_surplus() : 0;
     values["charged_back"] = order.charged_back();
-    values["due"] = std::max<std::int64_t>(balance, 0);
+    values["due"] = shop::amount_due(order);
     values["owed"] = std::max<std::int64_t>(-balance, 0);
 }
 
@@ -96,9 +96,12 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     if (order.currency.empty()) order.currency = settings.currency;
     const bool collected = is_collected(settings, order);
     if (collected) order.address_lines.clear();
+    order.drop_outdated_change();
+    order.out_on = order.embargo();
     Values values = json_of(order).as_object();
     add_sums(values, order);
     values["shop"] = shop_values(settings);
+    values["delivery_name"] = delivery_name(order.delivery, settings.locale);
     values["is"] = Values{{order.status, true}, {"collected", collected}, {"waiting", order.waits()}};
     values["pays_on_collection"] = collected && order.is_open();
     if (order.pay_by && order.is_open()) {
@@ -148,6 +151,15 @@ void add_net_prices(Values& values, const shop::OrderView& order, const shop::In
     values["shipping"] = shipping;
 }
 
+/// Whether the customer needs a mail about an entry embargo.changed: the order has another day, or the time
+/// to pay begins. An order that waits gets its mail when it is complete.
+bool is_news(const shop::Entry& entry, const shop::OrderView& order) {
+    const auto change = entry.booking.value_or(shop::Booking()).embargo.value_or(shop::EmbargoChange());
+    if (order.waits() || order.is_withdrawn()) return false;
+    if (order.embargo().empty()) return order.is_unpaid();
+    return change.day == order.embargo() || change.former > order.embargo();
+}
+
 /// `on.order_placed` is true for an entry order.placed.
 void add_entry(Values& values, const shop::Entry& entry) {
     values["entry"] = json_of(entry);
@@ -181,11 +193,8 @@ void describe_delivery(const shop::Settings& settings, roles::ShownOrder& order)
 // ---- Papers ----
 
 void Printer::add_slip(const Shop& settings, const roles::ShownOrder& order) {
-    const auto puts_in_doubt = [](const std::string& flag) {
-        return flag == "disputed" || flag == "refunded_open" || flag == "refund_unexplained";
-    };
     Values values = order_values(settings, order);
-    values["hold"] = order.is_open() && std::ranges::any_of(shop::flags_of(order), puts_in_doubt);
+    values["hold"] = shop::is_on_hold(order) && !order.is_withdrawn(); // a withdrawal has a line of its own
     add(settings, "slip", std::move(values));
 }
 
@@ -195,10 +204,6 @@ void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) 
     for (const shop::Payment& payment : order.payments)
         tenders.push_back(
             Values{{"amount", payment.amount.value_or(0)}, {"by", Values{{payment.method, true}}}});
-    // The change belongs to the cash of the sale, whose payment the staff may have taken back.
-    const std::int64_t cash = shop::cash_in(order.payments);
-    if (order.tendered && cash < *order.tendered - order.change.value_or(0)) values["change"] = nullptr;
-
     add(settings, order.at_counter ? "roll" : "receipt", std::move(values));
 }
 
@@ -271,6 +276,7 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     // The page of such a shop calls it a cancellation, whose mail follows.
     if (entry.type == shop::entry_type::order_withdrawn && order.waits() && !settings.offers_withdrawal())
         return std::nullopt;
+    if (entry.type == shop::entry_type::embargo_changed && !is_news(entry, order)) return std::nullopt;
     Values values = order_values(settings, order);
     add_entry(values, entry);
     if (!entry.returned.empty()) add_titles(values["entry"].as_object()["returned"], order);
@@ -279,7 +285,8 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
         values["lines"].as_array()[i].as_object()["arrival"] = arrival_values(order.lines[i].arrives, today);
     values["unavailable"] = entry.queue && entry.reason == shop::QueueChange::unavailable;
     values["has_returned"] = !entry.returned.empty();
-    values["lapsed"] = entry.reason == "unpaid"; // the staff's own reason is not meant for the customer
+    // The staff's own reason is not meant for the customer.
+    values["lapsed"] = entry.reason == "unpaid" && !order.is_withdrawn();
     values["refund_follows"] = order.by_totals && !order.lapsed;
     values["offers_withdrawal"] = settings.offers_withdrawal();
     if (entry.undone) values["undoes"].emplace_object()[entry.undone->step] = true;
@@ -306,6 +313,14 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
         printer.add_invoice(settings, order, *entry.invoice, billing);
         enclose(entry.invoice->number, printer.document());
     }
+    return write_letter(settings, "mail_to_customer.txt", values);
+}
+
+outside::Letter letter_about_payment(const Shop& settings, const shop::Entry& entry,
+                                     const std::string& name) {
+    Values values{{"shop", shop_values(settings)}, {"url", settings.url}, {"test", entry.is_test()}};
+    values["customer"].emplace_object()["name"] = name;
+    add_entry(values, entry);
     return write_letter(settings, "mail_to_customer.txt", values);
 }
 

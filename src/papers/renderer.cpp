@@ -194,6 +194,22 @@ const std::map<std::string, Texts, std::less<>>& languages() {
     return all;
 }
 
+std::string text_in(const std::string& locale, std::string_view path) {
+    const icu::Locale parsed = locale_of(locale);
+    for (const char* name : {parsed.getLanguage(), "en"})
+        if (const auto texts = languages().find(name); texts != languages().end())
+            if (const auto found = texts->second.find(path); found != texts->second.end())
+                return found->second;
+    return "";
+}
+
+std::string delivery_name(std::string name, const std::string& locale) {
+    if (std::string usual = text_in(locale, "shop.deliveries." + name); !usual.empty()) return usual;
+    std::ranges::replace_if(name, [](char c) { return c == '-' || c == '_'; }, ' ');
+    if (!name.empty()) name.front() = std::toupper(name.front(), std::locale::classic());
+    return name;
+}
+
 std::vector<std::string> address_lines(const shop::Address& address, const std::string& locale) {
     const auto is_in = [&](std::string_view list) {
         return list.find(address.country) != std::string_view::npos;

@@ -63,6 +63,15 @@ http::Response purchase_refusal(const base::result<PurchaseAnswer>& answer) {
 
 } // namespace
 
+void Confirmation::read(http::Parameters& given) {
+    const auto text = given.text({"confirm"});
+    if (!text) return;
+    if (const auto named = shop::parse_questions(*text))
+        confirmed = *named;
+    else
+        given.refuse("confirm", "must list, between commas, some of these: " + shop::question_names());
+}
+
 void OneCopy::read(http::Parameters& given) {
     given.number("item", lines.emplace_back().item, {.example = "/buy?item=N"});
 }

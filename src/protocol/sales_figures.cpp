@@ -35,8 +35,9 @@ void add_shares(SalesSum& sum, const shop::OrderView& order, std::int64_t sign,
     }
 }
 
-/// An undo counts where its step did. The step's refunds are undone in earlier entries.
+/// An undo counts where its step's first entry did. The step's refunds are undone in earlier entries.
 std::string method_of_undone_refund(const shop::Entry& entry) {
+    if (entry.undone && entry.undone->step == shop::step_kind::adjustment) return "";
     return entry.undone && entry.step && !entry.step->methods.empty() ? entry.step->methods.front() : "";
 }
 
@@ -130,7 +131,8 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
                  .item = by_book ? SalesPart::no_order : shop::ItemId{},
                  .figures = {.takings = adjusts ? 0 : amount, .refunds = adjusts ? -amount : 0},
                  .method = std::string(shop::money_method::stripe),
-                 .currency = entry.currency.text()}};
+                 .currency = entry.currency.text(),
+                 .test = entry.is_test()}};
     }
     const std::string refunded_by = method_of_undone_refund(entry);
     const auto column =

@@ -19,6 +19,7 @@ void add_facts(std::vector<OrderLine>& lines, const SaleFacts& sale) {
         lines[i].special = sale.lines[i].special;
         lines[i].list_cost = sale.lines[i].list_cost;
         lines[i].untracked = sale.lines[i].untracked;
+        lines[i].embargo = sale.lines[i].embargo;
     }
 }
 
@@ -124,6 +125,24 @@ void set_dispute(OrderView& order, Dispute dispute, const std::string& status) {
     order.dispute = order.disputes.empty() ? "" : order.disputes.back().status;
 }
 
+/// Keeps the length of the time to pay, before an entry moves `pay_by` or removes it.
+void note_time_to_pay(OrderView& order, std::optional<base::WallTime> pay_by) {
+    if (pay_by && order.pay_seconds == 0)
+        order.pay_seconds = std::max<std::int64_t>(
+            (static_cast<std::int64_t>(*pay_by) - static_cast<std::int64_t>(order.at)) / 1'000, 1);
+}
+
+void change_embargo(OrderView& order, const EmbargoChange& change, bool forwards) {
+    note_time_to_pay(order, order.pay_by);
+    for (OrderLine& line : order.lines)
+        if (line.item == change.item) line.embargo = forwards ? change.day : change.former;
+}
+
+void mark_last_invoice(std::vector<Invoice>& papers, bool outdated) {
+    const auto last = std::ranges::find(papers.rbegin(), papers.rend(), false, &Invoice::is_credit_note);
+    if (last != papers.rend()) last->outdated = outdated;
+}
+
 /// `removes`: the copies that stop waiting leave the order.
 void count_waiting(OrderView& order, const QueueChange& queue, bool removes, std::int64_t sign) {
     for (const QueueDelta& change : queue.lines) {
@@ -135,9 +154,7 @@ void count_waiting(OrderView& order, const QueueChange& queue, bool removes, std
         if (auto& awaited = line->awaited) *awaited -= sign * change.unclaimed;
         if (removes) line->unsupplied -= sign * change.waiting;
     }
-    if (queue.pay_by && order.pay_seconds == 0)
-        order.pay_seconds = std::max<std::int64_t>(
-            (static_cast<std::int64_t>(*queue.pay_by) - static_cast<std::int64_t>(order.at)) / 1'000, 1);
+    note_time_to_pay(order, queue.pay_by);
     if (queue.pay_by) order.pay_by = queue.pay_by;
     if (queue.ready_at) order.ready_at = queue.ready_at;
     if (!order.waits()) return;
@@ -182,6 +199,8 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     add_debts(order.owed, booking.owed);
     add_debts(order.unfunded, booking.unfunded);
     if (entry.adjustment) push_or_pop(order.adjustments, forwards, *entry.adjustment);
+    if (booking.embargo) change_embargo(order, *booking.embargo, forwards);
+    if (booking.outdates_invoice && order.invoices) mark_last_invoice(*order.invoices, forwards);
     if (entry.expires_at) order.pay_by = entry.expires_at;
     if (booking.purposes) order.purposes = forwards ? booking.purposes : booking.former_purposes;
     if (booking.prepays) order.prepays = forwards == *booking.prepays;
@@ -239,6 +258,17 @@ record::Problem OrderView::problem() const {
     for (std::size_t i = 0; i < charges.size(); ++i)
         if (charges[i] < 0 || charges[i] > prices[i]) return "a charge is negative, or above its price";
     return std::nullopt;
+}
+
+std::string OrderView::embargo() const {
+    std::string_view last;
+    for (const OrderLine& line : lines)
+        if (line.left() > 0) last = std::max<std::string_view>(last, line.embargo);
+    return std::string(is_open() ? last : "");
+}
+
+void OrderView::drop_outdated_change() {
+    if (tendered && cash_in(payments) != *tendered - change.value_or(0)) tendered = change = std::nullopt;
 }
 
 const Invoice* OrderView::invoice() const {
@@ -356,10 +386,11 @@ std::vector<std::int64_t> basis_of(const OrderView& order, const StaffStep& step
 }
 
 std::vector<Refund> refunds_of(const OrderView& order, const StaffStep& step) {
+    // A refund's id is the number of its entry. That of an adjustment follows the entry order.adjusted.
+    const std::uint64_t first = number(step.entry) + (step.kind == step_kind::adjustment ? 1 : 0);
     std::vector<Refund> refunds;
     for (std::size_t i = 0; i < step.methods.size(); ++i)
-        if (const auto own =
-                std::ranges::find(order.refunds, std::to_string(number(step.entry) + i), &Refund::id);
+        if (const auto own = std::ranges::find(order.refunds, std::to_string(first + i), &Refund::id);
             own != order.refunds.end())
             refunds.emplace_back(*own).method = step.methods[i];
     return refunds;
@@ -580,6 +611,18 @@ Refusal Refused::refusal() const {
         return {409, "on-order-changed",
                 "A book's copies on order differ from the line's on_order, so nothing was ordered. Read "
                 "/v1/reorder again."};
+    case Reason::test_order:
+        return {409, "test-order",
+                "The order was paid in Stripe's test mode, so it takes and gives no other money; nothing was "
+                "changed."};
+    case Reason::charge_gone:
+        return {409, "too-much-money",
+                "The line or the shipping is no longer charged with that much: its copies have come back, or "
+                "its price is lowered or refunded already. Nothing was changed."};
+    case Reason::not_settled:
+        return {409, "order-state",
+                "The order is not paid in full, or has a refund that has failed or is unexplained. Lower the "
+                "price without a refund, and then refund what the shop owes. Nothing was changed."};
     case Reason::cost_above_price:
         return {400, "cost-above-price",
                 "The cost of a line must not be above the book's price; nothing was ordered."};

@@ -286,7 +286,7 @@ class Checkouts:
     def use(self) -> None:
         days = 50 * 365
         with mock.patch.dict(os.environ, self.environment(days)):
-            stripe = stripes.StripeStandIn(events=stripes.events_of(self.shop))
+            stripe = stripes.StripeStandIn(events=stripes.events_of(self.shop), live=False)
         with stripe:
             self.restart(days, *CHECKOUT, *stripe.options(self.shop.folder))
             self.pay_at_stripe(stripe)

@@ -47,6 +47,7 @@ struct Session {
     std::int64_t amount = 0;
     base::WallTime deadline{}; ///< of its checkout, in whole seconds
     std::uint64_t shop_id = 0; ///< 0: the shop had none
+    bool has_failed = false;   ///< it is closed, because a slow payment has failed
 
     /// Whether the shop has to account for it: it has made the session, or an earlier shop at its url has.
     bool concerns(std::string_view own_url, std::uint64_t own_id) const {
@@ -124,10 +125,16 @@ struct Filter {
     std::string after = {};                   ///< the id of the last object of the page before
 };
 
+/// The names of the lines that are no books, in the shop's language.
+struct Labels {
+    std::string delivery = {}; ///< for one that the owner has given no label; empty: its name
+    std::string tax = "Tax";
+};
+
 /// The same arguments give the same request. Another `attempt` has another idempotency key. Nothing when the
 /// checkout is free, or Stripe cannot express an amount.
 std::optional<Request> create_session(const shop::Reservation& checkout, std::string_view email, int attempt,
-                                      std::uint64_t shop_id = 0);
+                                      std::uint64_t shop_id = 0, const Labels& labels = {});
 Request read_session(std::string_view id);
 Request read_related(const Event& thin);
 Request expire_session(std::string_view id);

@@ -65,6 +65,8 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
                                                   const roles::ShownOrder& order,
                                                   std::span<const shop::OwnerPage> enclosures = {},
                                                   const std::optional<shop::Billing>& billing = {});
+/// Tells the customer `name` that the slow payment of a checkout has failed. `entry` has released its copies.
+outside::Letter letter_about_payment(const Shop& settings, const shop::Entry& entry, const std::string& name);
 /// For an entry that outside::concerns_staff(); it has no personal data. A stray payment has no `order`.
 outside::Letter letter_to_staff(const Shop& settings, const shop::Entry& entry,
                                 const std::optional<shop::OrderView>& order);

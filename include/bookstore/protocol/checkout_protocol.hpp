@@ -112,11 +112,11 @@ struct ReadOrderAnswer {
     }
 };
 
-/// shop::flags_of(), and the flag that time alone raises. An order that waits has no deadline, so it could
-/// keep other books from sale for months without a payment.
+/// shop::flags_of(), and the flag that time alone raises. An order whose time to pay has not begun could
+/// keep books from sale for months without a payment.
 inline std::vector<std::string> flags_at(const shop::OrderView& order, base::WallTime now) {
     std::vector<std::string> flags = shop::flags_of(order);
-    if (order.waits() && order.is_unpaid() && now > shop::later_by(order.at, order.pay_seconds) &&
+    if (order.is_early() && order.is_unpaid() && now > shop::later_by(order.at, order.pay_seconds) &&
         std::ranges::any_of(order.lines, &shop::OrderLine::on_shelf))
         flags.emplace_back("holds_copies");
     return flags;
@@ -138,6 +138,10 @@ struct ShownOrder : shop::OrderView {
     std::string undoes = {};                        ///< the shop::step_kind that an undo would take back
     std::optional<std::int64_t> written_off = {};   ///< shop::forgiven_debt()
     std::vector<shop::PutAside> put_aside = {}, taken = {}; ///< of other orders, in the answer to an undo
+    std::string out_on = {};                                ///< OrderView::embargo()
+    std::optional<std::int64_t> due = {};                   ///< shop::amount_due(), unless that is 0
+    /// For the staff: shop::adjustable_amounts() and shop::repayable_amounts().
+    std::vector<std::int64_t> adjustable = {}, repayable = {};
     static constexpr auto fields() {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
@@ -157,7 +161,11 @@ struct ShownOrder : shop::OrderView {
                     field("undoes", &S::undoes, record::optional_since(12)),
                     field("written_off", &S::written_off, record::optional_since(12)),
                     field("put_aside", &S::put_aside, record::optional_since(12)),
-                    field("taken_from_orders", &S::taken, record::optional_since(12)));
+                    field("taken_from_orders", &S::taken, record::optional_since(12)),
+                    field("embargo", &S::out_on, record::optional_since(14)),
+                    field("due", &S::due, record::optional_since(14)),
+                    field("adjustable", &S::adjustable, record::optional_since(14)),
+                    field("repayable", &S::repayable, record::optional_since(14)));
     }
 
     /// Adds what follows from the account.
@@ -173,8 +181,14 @@ struct ShownOrder : shop::OrderView {
         if (const auto sum = std::reduce(present.begin(), present.end()); sum != total) reduced_total = sum;
         for (shop::Adjustment& one : adjustments)
             if (!for_staff) one.reason.clear();
-        if (!for_staff) clerk.clear();
-        if (for_staff) refund_max = shop::refund_max(*this);
+        drop_outdated_change();
+        out_on = embargo();
+        if (const std::int64_t amount = shop::amount_due(*this); amount > 0) due = amount;
+        if (!for_staff) return clerk.clear();
+        refund_max = shop::refund_max(*this);
+        if (!by_totals || is_cancelled()) return;
+        adjustable = shop::adjustable_amounts(*this);
+        repayable = shop::repayable_amounts(*this);
     }
 
     static ShownOrder of(shop::OrderView order, std::optional<shop::Customer> person,
@@ -214,9 +228,10 @@ struct EditCustomer {
     std::optional<std::string> patch = {}; ///< a JSON merge patch (RFC 7396); nothing: erases the data
     /// The patch applies only to this data, so a late copy of the call cannot undo a later correction.
     std::optional<shop::Customer> seen = {};
+    std::string mark = {}; ///< the customer keeps it: see correction_mark()
     static constexpr auto fields() {
         return list(&EditCustomer::id, field(&EditCustomer::patch, {.binary = true}),
-                    field(&EditCustomer::seen, {.since = 8}));
+                    field(&EditCustomer::seen, {.since = 8}), field(&EditCustomer::mark, {.since = 14}));
     }
 };
 

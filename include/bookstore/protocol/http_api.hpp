@@ -38,6 +38,12 @@ http::Response feature_level_response(std::uint64_t level);
 /// `members_json`: as for http::problem().
 http::Response refusal_response(const shop::Refusal& refusal, std::string_view members_json = {});
 
+/// ?confirm=QUESTION,QUESTION of a request that may get shop::NeedsConfirmation.
+struct Confirmation {
+    shop::Questions confirmed{};
+    void read(http::Parameters& given);
+};
+
 // Reads of the catalogue.
 
 /// Sets the topic from the parameter `name`, if that is there.

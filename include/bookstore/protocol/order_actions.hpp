@@ -67,14 +67,27 @@ struct NewInvoice {
     }
 };
 
-struct NewAdjustment : shop::Adjustment {
+struct RefundOfAdjustment {
+    std::string method = {}; ///< by which the staff has paid it; empty: it goes back as it came
     static constexpr auto fields() {
-        return record::slice<0, 5>(Adjustment::fields()) + record::slice<6, 1>(Adjustment::fields());
+        return list(field("method", &RefundOfAdjustment::method, {.optional = true}));
+    }
+    record::Problem problem() const {
+        return method.empty() ? record::Problem() : shop::problem_with_method(method);
+    }
+};
+
+struct NewAdjustment : shop::Adjustment {
+    std::optional<RefundOfAdjustment> refund = {};
+    static constexpr auto fields() {
+        return record::slice<0, 5>(Adjustment::fields()) + record::slice<6, 1>(Adjustment::fields()) +
+               list(field("refund", &NewAdjustment::refund, {.optional = true}));
     }
     record::Problem problem() const {
         if (std::ranges::count(std::array{item != shop::ItemId{} || line != 0, shipping, write_off}, true) !=
             1)
             return "exactly one of item, shipping and write_off must be given";
+        if (write_off && refund) return "write_off takes no refund";
         if (write_off)
             return amount == 0 ? record::Problem()
                                : "write_off forgives the whole balance, and takes no amount";
@@ -82,6 +95,8 @@ struct NewAdjustment : shop::Adjustment {
     }
     void fill(shop::ChangeOrder& command) const {
         command.adjustment = static_cast<const Adjustment&>(*this);
+        command.refunds = refund.has_value();
+        if (refund && !refund->method.empty()) command.payment = shop::Payment{{}, refund->method};
     }
 };
 
@@ -105,11 +120,14 @@ struct NewTaxClass {
     }
 };
 
-/// A scanner types a book's barcode into any field. It has 13 digits, and may have 2 or 5 more.
+/// A scanner types a book's barcode into any field. It has 13 digits, and may have 2 or 5 more. Some
+/// carriers' numbers have 10 digits, so an ISBN of that length counts only with hyphens.
 inline record::Problem problem_with_tracking(std::string_view tracking) {
-    const bool is_barcode = (tracking.size() == 13 || tracking.size() == 15 || tracking.size() == 18) &&
-                            tracking.find_first_not_of("0123456789") == std::string_view::npos &&
-                            shop::parse_isbn(tracking.substr(0, 13));
+    const bool has_digits_only = tracking.find_first_not_of("0123456789") == std::string_view::npos;
+    if (has_digits_only && (tracking.size() == 15 || tracking.size() == 18))
+        tracking = tracking.substr(0, 13);
+    const bool is_barcode =
+        (tracking.size() >= 13 || tracking.find('-') != std::string_view::npos) && shop::parse_isbn(tracking);
     return is_barcode ? "tracking is a book's ISBN; scan the parcel's label" : record::Problem();
 }
 
@@ -123,7 +141,13 @@ struct Tracking {
     void fill(shop::ChangeOrder& command) const { command.text = tracking; }
 };
 
+struct Readiness : NoMembers {
+    static constexpr bool is_asked = true; ///< the route takes ?confirm=
+};
+
 struct Shipment {
+    static constexpr bool is_asked = true;
+
     std::string tracking;
     static constexpr auto fields() {
         return list(field("tracking", &Shipment::tracking, {.max = 200, .optional = true}));
@@ -178,7 +202,7 @@ void for_each_order_route(const auto& visit) {
     visit(OrderRoute<json::Tracking>{correct_tracking, patch, "shipment", "correct_tracking"});
     visit(OrderRoute<json::Cancellation>{cancel, post, "cancellation", "cancel"});
     visit(OrderRoute<json::NewReturn>{take_back, post, "returns", "return refund", 201});
-    visit(OrderRoute<json::NoMembers>{ready, post, "ready", "ready"});
+    visit(OrderRoute<json::Readiness>{ready, post, "ready", "ready"});
     visit(OrderRoute<json::NoMembers>{withdraw, post, "withdrawal", "", 201, http::Access::open});
     visit(OrderRoute<json::NewInvoice>{invoice, post, "invoices", "invoice replace_invoice", 201});
     visit(OrderRoute<json::NewAdjustment>{adjust, post, "adjustments", "adjust write_off", 201});

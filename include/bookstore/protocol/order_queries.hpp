@@ -24,25 +24,31 @@ struct ListOrders {
     shop::OrderNumber after{}; ///< 0: from the start
     std::uint64_t limit = 0;   ///< 1 to limits::page_orders_max
     bool with_mails = false;   ///< an unsent mail then flags its order, too
-    std::string needs = {};    ///< payment, packing or books; frontends also know overdue and refund
+    std::string needs = {};    ///< payment, packing, books or embargo; frontends also know overdue and refund
     std::string sought = {};   ///< parts of the customer's name, or the number of an invoice
+    bool with_tests = false;   ///< orders of Stripe's test mode need packing, too
     static constexpr auto fields() {
         using L = ListOrders;
         return list(&L::status, &L::payment, &L::email, &L::flagged, &L::newest, &L::after, &L::limit,
                     field(&L::with_mails, {.since = 10}), field(&L::needs, record::optional_since(10)),
-                    field(&L::sought, record::optional_since(11)));
+                    field(&L::sought, record::optional_since(11)),
+                    field(&L::with_tests, record::optional_since(14)));
     }
 };
 
 /// The filter ListOrders::needs.
 inline bool has_need(const shop::OrderView& order, const std::optional<shop::Customer>& customer,
-                     std::string_view need) {
+                     std::string_view need, bool with_tests) {
+    if (need.empty()) return true;
     if (need == "refund") return shop::balance_of(order) < 0;
     if (need == "books") return order.waits();
-    if (order.waits()) return need.empty();
-    if (need == "payment" || need == "overdue") return order.is_unpaid() && !order.is_cancelled();
+    if (order.waits()) return false;
+    if (need == "embargo") return !order.embargo().empty();
+    if (need == "payment" || need == "overdue")
+        return order.is_unpaid() && !order.is_cancelled() && !order.is_withdrawn();
     const bool is_collected = order.country ? order.country->empty() : !customer || !customer->address;
-    return need.empty() || (order.is_open() && (is_collected ? !order.ready_at : !order.is_unpaid()));
+    return order.is_open() && (is_collected ? !order.ready_at : !order.is_unpaid()) && !order.is_early() &&
+           (with_tests || !order.is_test()) && !shop::is_on_hold(order);
 }
 
 /// Also the document of GET /v1/orders.

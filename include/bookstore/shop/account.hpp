@@ -226,6 +226,7 @@ struct Invoice {
     std::optional<base::WallTime> supplied_at = {}, paid_at = {}, due_at = {};
     std::int64_t due = 0;   ///< the part of an invoice that was not paid yet
     std::string place = {}; ///< OrderView::tax_place() of its figures
+    bool outdated = false;  ///< only in its order: it names the customer, who has been corrected since
     static constexpr auto fields() {
         using I = Invoice;
         return list(field("number", &I::number), field("at", &I::at),
@@ -237,7 +238,8 @@ struct Invoice {
                     field("supplied_at", &I::supplied_at, optional_since(11)),
                     field("paid_at", &I::paid_at, optional_since(11)),
                     field("due_at", &I::due_at, optional_since(11)),
-                    field("due", &I::due, optional_since(11)), field("place", &I::place, hidden_since(11)));
+                    field("due", &I::due, optional_since(11)), field("place", &I::place, hidden_since(11)),
+                    field("outdated", &I::outdated, hidden_since(14)));
     }
     bool operator==(const Invoice&) const = default;
     bool is_credit_note() const { return !corrects.empty(); }
@@ -287,6 +289,18 @@ struct SaleFacts {
     bool operator==(const SaleFacts&) const = default;
 };
 
+/// The change of OrderLine::embargo in the lines of one book.
+struct EmbargoChange {
+    ItemId item{};
+    std::string day = {}, former = {};
+    static constexpr auto fields() {
+        return list(field("item", &EmbargoChange::item),
+                    field("day", &EmbargoChange::day, {.optional = true}),
+                    field("former", &EmbargoChange::former, {.optional = true}));
+    }
+    bool operator==(const EmbargoChange&) const = default;
+};
+
 /// The change that an entry makes to an account, with all that its reversal needs.
 struct Booking {
     /// Added to OrderView::charges; empty: they stay.
@@ -303,6 +317,10 @@ struct Booking {
     std::optional<bool> prepays = {};                            ///< OrderView::prepays, if it changes
     std::vector<std::int64_t> owed = {}, unfunded = {}; ///< added to those of OrderView; empty: they stay
     std::int64_t original = 0, spare = 0;               ///< see Refund
+    std::optional<EmbargoChange> embargo = {};
+    bool continues = false;        ///< the next entry belongs to the same step, and has its mail
+    bool outdates_invoice = false; ///< sets Invoice::outdated
+    bool test = false;             ///< the only member for a stray payment: see StrayPayment
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -319,7 +337,10 @@ struct Booking {
             field("former_purposes", &B::former_purposes, hidden_since(12)),
             field("prepays", &B::prepays, optional_since(12)), field("owed", &B::owed, debts),
             field("unfunded", &B::unfunded, debts), field("original", &B::original, hidden_since(13)),
-            field("spare", &B::spare, hidden_since(13)));
+            field("spare", &B::spare, hidden_since(13)), field("embargo", &B::embargo, optional_since(14)),
+            field("continues", &B::continues, hidden_since(14)),
+            field("outdates_invoice", &B::outdates_invoice, hidden_since(14)),
+            field("test", &B::test, optional_since(14)));
     }
     bool operator==(const Booking&) const = default;
 };

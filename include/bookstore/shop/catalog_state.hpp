@@ -231,6 +231,10 @@ public:
     /// At most `limit` books above `after` that orders wait for, listed or not, by id.
     std::vector<const StoredBook*> awaited(ItemId after, std::size_t limit) const;
     bool needs_serving(const StoredBook& book) const; ///< see ServeQueues
+    /// At most `limit` books above `after` that open orders have, by id.
+    std::vector<ItemId> ordered_items(ItemId after, std::size_t limit) const;
+    /// Whether an open order has another embargo for the book than the book has on `day`.
+    bool has_outdated_embargo(ItemId item, ShopDay day) const;
 
     /// Quoted with its `facts`, or the refusal that the sale would get. Its payments count only if it has
     /// any.

@@ -4,8 +4,16 @@
 /// The parts of a command that tell its author, its key and its precondition.
 
 #include <bookstore/shop/journal.hpp>
+#include <bookstore/shop/questions.hpp>
 
 namespace bookstore::shop {
+
+/// The day in the shop's time zone, as the days since 1970. Commands carry it, because the catalog knows no
+/// time zone. 0: the proposer has not given it.
+enum class ShopDay : std::int64_t {};
+
+/// The day of `time` in `time_zone`.
+ShopDay shop_day_at(base::WallTime time, const std::string& time_zone);
 
 /// The administrator and the time of a change, for its entry in the journal.
 struct Author {
@@ -23,8 +31,11 @@ struct ChangeTerms {
     /// If set, the change is made only when the version is in this list. Commands that use it encode it.
     std::optional<std::vector<std::uint64_t>> expected = {};
     Author author = {};
+    Questions confirmed{}; ///< the shop does not ask these
+    ShopDay day{};
     static constexpr auto fields() {
-        return list(&ChangeTerms::key, &ChangeTerms::at, field(&ChangeTerms::author, {.since = 6}));
+        return list(&ChangeTerms::key, &ChangeTerms::at, field(&ChangeTerms::author, {.since = 6}),
+                    field(&ChangeTerms::confirmed, {.since = 14}), field(&ChangeTerms::day, {.since = 14}));
     }
 
     bool operator==(const ChangeTerms&) const = default;

@@ -162,7 +162,8 @@ struct OrderLine : SoldLine {
     std::optional<std::int64_t> awaited = {};
     std::optional<std::int64_t> list_cost = {}; ///< see LineFacts
     bool untracked = false;
-    std::int64_t line = 0; ///< its position, from 1; only frontends set it, for their answers
+    std::int64_t line = 0;  ///< its position, from 1; only frontends set it, for their answers
+    BoxedText embargo = {}; ///< Book::published, while that day is to come
     static constexpr auto fields() {
         return SoldLine::fields() +
                list(field("returned", &OrderLine::returned,
@@ -177,7 +178,8 @@ struct OrderLine : SoldLine {
                     field("awaited", &OrderLine::awaited, hidden_since(12)),
                     field("list_cost", &OrderLine::list_cost, optional_since(13)),
                     field("untracked", &OrderLine::untracked, optional_since(13)),
-                    field("line", &OrderLine::line, line_rules));
+                    field("line", &OrderLine::line, line_rules),
+                    field("embargo", &OrderLine::embargo, optional_since(14)));
     }
     bool operator==(const OrderLine&) const = default;
     std::int64_t left() const { return quantity - returned.value_or(0); }
@@ -263,7 +265,7 @@ struct StaffStep {
     std::string kind;    ///< a step_kind
     EntryNumber entry{}; ///< its first one
     std::vector<StepLine> lines = {};
-    std::vector<std::string> methods = {}; ///< of its refunds, whose ids count up from `entry`
+    std::vector<std::string> methods = {}; ///< of its refunds: see refunds_of()
     // The account before the step.
     std::vector<std::int64_t> charges = {};
     std::optional<Purposes> purposes = {};
@@ -271,6 +273,8 @@ struct StaffStep {
     bool prepays = false;
     std::vector<std::int64_t> basis = {}; ///< sums that a later change alters if it depends on the step
     std::vector<std::int64_t> owed = {};  ///< OrderView::owed before the step
+    /// Of a return that also lowers the shipping: the number of the order's adjustments after it.
+    std::size_t adjustments = 0;
     static constexpr auto fields() {
         using S = StaffStep;
         constexpr record::Rules optional{.optional = true};
@@ -278,7 +282,8 @@ struct StaffStep {
                     field("lines", &S::lines, optional), field("methods", &S::methods, optional),
                     field("charges", &S::charges, optional), field("purposes", &S::purposes, optional),
                     field("unsent", &S::unsent, optional), field("prepays", &S::prepays, optional),
-                    field("basis", &S::basis, optional), field("owed", &S::owed, optional_since(13)));
+                    field("basis", &S::basis, optional), field("owed", &S::owed, optional_since(13)),
+                    field("adjustments", &S::adjustments, optional_since(14)));
     }
     bool operator==(const StaffStep&) const = default;
 };
@@ -418,6 +423,13 @@ struct OrderView {
     bool is_checkout() const { return !method.empty(); }
     bool has_account() const { return !charges.empty(); }
     bool waits() const { return std::ranges::any_of(lines, &OrderLine::waiting); }
+    /// The day before which an open order must not leave the shop, or an empty text.
+    std::string embargo() const;
+    /// Whether its time to pay has not begun, because it waits for books or for the end of an embargo.
+    bool is_early() const { return waits() || !embargo().empty(); }
+    bool is_test() const { return test.value_or(false); }
+    /// The customer has withdrawn, and the staff has not settled that.
+    bool is_withdrawn() const { return withdrawn_at && !withdrawal_settled_at; }
     std::span<const Invoice> issued() const {
         return invoices ? std::span(*invoices) : std::span<const Invoice>();
     }
@@ -446,6 +458,8 @@ struct OrderView {
 
     /// Gives an order without an account the bytes that it had below level 10.
     void strip_derived();
+    /// Removes `tendered` and `change` if the staff has taken back the cash that they belong to.
+    void drop_outdated_change();
     /// Sets `balance`, `invoices` and `test` of a checkout.
     void derive();
 
@@ -472,6 +486,7 @@ struct StrayPayment {
     EntryNumber refund{};  ///< the entry that decided its last refund
     EntryNumber entry{};   ///< its last one
     std::int64_t gone = 0; ///< refunded at Stripe without an entry's decision, or charged back
+    bool test = false;     ///< paid in Stripe's test mode
 
     static constexpr auto fields() {
         using P = StrayPayment;
@@ -480,7 +495,8 @@ struct StrayPayment {
                     field("amount", &P::amount, {.min = 0}), field("currency", &P::currency),
                     field("status", &P::status, {.level_of = record::level_in<stray_status::words>}),
                     field("reason", &P::reason), field("refund", &P::refund, hidden),
-                    field("entry", &P::entry, hidden), field("gone", &P::gone, optional_since(10)));
+                    field("entry", &P::entry, hidden), field("gone", &P::gone, optional_since(10)),
+                    field("test", &P::test, optional_since(14)));
     }
     bool operator==(const StrayPayment&) const = default;
 };

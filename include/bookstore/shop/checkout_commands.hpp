@@ -40,7 +40,8 @@ struct NewCheckout {
     Quota quota = {};
     std::optional<SaleFacts> sale = {}; ///< the order gets an account
     bool anonymous = false;             ///< it needs no `customer`
-    PlacedUnder settings = {};          ///< the outcome is NotReady unless the catalog has this version
+    ShopDay day{};
+    PlacedUnder settings = {}; ///< the outcome is NotReady unless the catalog has this version
     std::vector<AgreedCost> costs = {};
     Waits waits = {};
     static constexpr auto fields() {
@@ -55,7 +56,7 @@ struct NewCheckout {
                     field(&C::anonymous, {.since = 10}),
                     field("settings", &C::settings, {.since = 10, .read_only = true}),
                     field("costs", &C::costs, {.max = lines_rules.max, .since = 11}),
-                    field(&C::waits, optional_since(11)));
+                    field(&C::waits, optional_since(11)), field(&C::day, {.since = 14, .read_only = true}));
     }
     bool operator==(const NewCheckout&) const = default;
 };
@@ -94,10 +95,11 @@ struct ChangeReservation {
         open_session,   ///< sets `session` and `payment_url`, once
         release,        ///< only while nobody can pay
         expire,         ///< the same, and only when its time is over
-        session_closed, ///< Stripe says that `session` has expired, or that its payment has failed
+        session_closed, ///< Stripe says that `session` has expired
         force_release,  ///< by the staff; a later payment takes free copies or is refunded
+        payment_failed, ///< like session_closed, but the customer gets a mail
     };
-    friend constexpr auto levels_of(Action) { return std::array{8u, 8u, 8u, 8u, 8u, 8u}; }
+    friend constexpr auto levels_of(Action) { return std::array{8u, 8u, 8u, 8u, 8u, 8u, 14u}; }
 
     Action action = Action::release;
     EntryNumber id{};
@@ -167,15 +169,18 @@ struct ChangeStrayPayment {
     bool operator==(const ChangeStrayPayment&) const = default;
 };
 
-/// Makes one bounded step in the queues of these books. The state alone says what is due.
+/// Makes one bounded step in the queues of these books, and with a `day` also in their embargoes. The state
+/// alone says what is due.
 struct ServeQueues {
     static constexpr std::uint64_t feature_level = 11;
     static constexpr std::int64_t items_max = 500;
 
     std::vector<ItemId> items;
     base::WallTime at{};
+    ShopDay day{};
     static constexpr auto fields() {
-        return list(field(&ServeQueues::items, {.max = items_max}), &ServeQueues::at);
+        return list(field(&ServeQueues::items, {.max = items_max}), &ServeQueues::at,
+                    field(&ServeQueues::day, {.since = 14}));
     }
     bool operator==(const ServeQueues&) const = default;
 };
@@ -221,7 +226,7 @@ struct ChangeOrder {
         undo_refund,     ///< `text` is its id
         replace_invoice, ///< without `billing` the recipient stays
         undo,            ///< the last StaffStep
-        note_correction, ///< `text` has the changed members of the customer, between blanks
+        note_correction, ///< `text` has the changed members, between blanks; a `billing` outdates the invoice
         settle_withdrawal,
         correct_tax_class, ///< `text` is the class of `returned.lines`, which has one; `tariff` has the rates
     };
@@ -246,10 +251,11 @@ struct ChangeOrder {
     std::vector<TaxRate> rates = {};
     std::uint64_t billing = 0; ///< see Invoice
     std::optional<Adjustment> adjustment = {};
-    bool refunds_later = false; ///< a cancellation leaves the money that the staff has to send as a debt
     std::optional<base::WallTime> shipped_at = {}; ///< of `known`
     std::optional<Tariff> tariff = {};
-    bool unrated = false;         ///< see Taxation
+    bool refunds_later = false; ///< a cancellation leaves the money that the staff has to send as a debt
+    bool refunds = false;       ///< an adjustment also goes back, by the method of `payment` if there is one
+    bool unrated = false;       ///< see Taxation
     bool customer_erased = false; ///< refuses an undo
     /// Whether a payment beyond the balance pays for copies whose refund was owed, and whose money has gone.
     std::optional<bool> for_returns = {};
@@ -267,7 +273,8 @@ struct ChangeOrder {
                     field(&C::refunds_later, optional_since(11)), field(&C::shipped_at, own_11),
                     field("tariff", &C::tariff, own_11), field(&C::unrated, own_11),
                     field(&C::customer_erased, {.since = 12, .read_only = true}),
-                    field("for_returns", &C::for_returns, optional_since(13)));
+                    field("for_returns", &C::for_returns, optional_since(13)),
+                    field(&C::refunds, optional_since(14)));
     }
     bool operator==(const ChangeOrder&) const = default;
 

@@ -45,6 +45,7 @@ struct Customer {
     std::optional<Address> address = {};
     std::string phone = {}, note = {};
     std::optional<Billing> billing = {}; ///< never corrected, because an invoice may name this customer's id
+    record::BoxedText corrections = {};  ///< the marks of the last ones: see correction_mark()
 
     static std::uint64_t level_of_email(std::string_view text) { return text.empty() ? 10 : 1; }
     static constexpr auto fields() {
@@ -56,7 +57,8 @@ struct Customer {
             field("address", &Customer::address, {.optional = true}),
             field("phone", &Customer::phone, {.max = 40, .since = added, .optional = true}),
             field("note", &Customer::note, {.max = 1'000, .since = added, .optional = true, .lines = true}),
-            field("billing", &Customer::billing, {.since = added, .optional = true}));
+            field("billing", &Customer::billing, {.since = added, .optional = true}),
+            field("corrections", &Customer::corrections, hidden_since(14)));
     }
     bool operator==(const Customer&) const = default;
     /// Has no more than an invoice needs.
@@ -78,14 +80,14 @@ struct StoreCustomer {
     Customer customer;
     base::WallTime at{};
     std::int64_t per_address_max = 0; ///< checkouts with one e-mail address in a day; 0: no limit
-    bool compare_only = false; ///< the checkout exists: store nothing, and answer id 0 for an unknown key
+    bool compare_only = false;     ///< the checkout exists: store nothing, and answer id 0 for an unknown key
+    bool notes_repetition = false; ///< in CustomerKey::repetitions
     /// The order group's generation plus 1; 0 in earlier commands. Consecutive series share no id, so a
     /// recovered group does not repeat the ids that it has lost.
     std::uint64_t series = 0;
     std::uint64_t keys_max = 0; ///< counts if it is above Customers::keys_max
     /// Unless 0, stores nothing: a request that got this id has made no checkout.
     std::uint64_t refused = 0;
-    bool notes_repetition = false; ///< in CustomerKey::repetitions
     static constexpr auto fields() {
         using S = StoreCustomer;
         return list(field(&S::key_hash, {.fixed = true}), field("customer", &S::customer), &S::at,

@@ -69,6 +69,7 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"customer.changed", 12}, Subject::order},
     {{"withdrawal.settled", 13}, Subject::order},
     {{"supplier.ordered", 13}, Subject::stock},
+    {{"embargo.changed", 14}, Subject::order},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -116,6 +117,7 @@ inline constexpr std::string_view order_undone = word(words, "order.undone");
 inline constexpr std::string_view customer_changed = word(words, "customer.changed");
 inline constexpr std::string_view withdrawal_settled = word(words, "withdrawal.settled");
 inline constexpr std::string_view supplier_ordered = word(words, "supplier.ordered");
+inline constexpr std::string_view embargo_changed = word(words, "embargo.changed");
 } // namespace entry_type
 
 struct StockDelta {
@@ -240,6 +242,7 @@ inline constexpr std::string_view owed = "owed";   ///< of order.returned: see R
 inline constexpr std::string_view voided = "void"; ///< of order.cancelled
 // Of order.paid: see ChangeOrder::for_returns.
 inline constexpr std::string_view for_returns = "for returns", overpayment = "overpayment";
+inline constexpr std::string_view payment_failed = "payment_failed"; ///< of reservation.released
 } // namespace entry_reason
 
 /// The change. It is enough for a catalog that lacks the entry to make the same change.
@@ -356,6 +359,10 @@ struct Entry : EntryDetails {
     Subject subject() const;
     /// Whether a completed or cancelled order is open again.
     bool reopens() const { return type == entry_type::order_reopened || (undone && undone->reopens()); }
+    /// Whether it makes a checkout or an order in Stripe's test mode, or concerns such a stray payment.
+    bool is_test() const {
+        return (booking && booking->test) || (checkout && checkout->sale && checkout->sale->test);
+    }
     /// The books that it concerns, each once.
     std::vector<ItemId> items() const;
     /// The order that an entry of the type order.placed makes, while it has its key and lines.

@@ -56,6 +56,14 @@ std::int64_t balance_of(const OrderView& order);
 /// The part of the write-offs that no later payment has taken back. Nothing: the order has none, or lacks
 /// OrderView::purposes, so that they count in full.
 std::optional<std::int64_t> forgiven_debt(const OrderView& order);
+/// The amount by which an adjustment can still lower each charge. It is with or without tax, like the order's
+/// prices.
+std::vector<std::int64_t> adjustable_amounts(const OrderView& order);
+/// The same for an adjustment that also goes back. Empty: the order takes none, because it is not paid in
+/// full or has a refund that has failed or is unexplained.
+std::vector<std::int64_t> repayable_amounts(const OrderView& order);
+/// The money that pages, papers and mails ask the customer for.
+std::int64_t amount_due(const OrderView& order);
 /// The most that a return can refund.
 std::int64_t refund_max(const OrderView& order);
 /// The price of `returned`, which OrderView::lines_for() has given, and the shop's debt. It includes the
@@ -87,6 +95,9 @@ const StaffStep* last_step(const OrderView& order);
 
 /// The reasons why the order needs the staff now, such as "disputed". docs/design/checkout.md lists them.
 std::vector<std::string> flags_of(const OrderView& order);
+
+/// Whether an open order should not be sent, because its customer has withdrawn, or its money is in doubt.
+bool is_on_hold(const OrderView& order);
 
 bool is_closed_dispute(std::string_view status);
 

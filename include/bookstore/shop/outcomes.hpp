@@ -6,6 +6,7 @@
 #include <variant>
 
 #include <bookstore/shop/journal.hpp>
+#include <bookstore/shop/questions.hpp>
 
 namespace bookstore::shop {
 
@@ -402,11 +403,14 @@ struct Refused {
         not_withdrawn,
         unclear_payment,
         on_order_changed,
+        test_order,
+        charge_gone,
+        not_settled,
     };
     friend constexpr auto levels_of(Reason) {
-        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u, 10u,
-                          10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u, 12u, 12u, 12u, 12u,
-                          12u, 12u, 12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 14u};
+        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u, 10u, 10u,
+                          10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u, 12u, 12u, 12u, 12u, 12u, 12u,
+                          12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 14u, 14u, 14u, 14u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }
@@ -473,12 +477,28 @@ struct CountOutdated {
     }
 };
 
+/// Nothing changed: the request has not confirmed these questions.
+struct NeedsConfirmation {
+    std::vector<std::string> questions = {}; ///< their names
+    std::string embargo = {};                ///< the day on which it ends
+
+    static constexpr auto fields() {
+        return list(field("questions", &NeedsConfirmation::questions),
+                    field("embargo", &NeedsConfirmation::embargo, {.optional = true}));
+    }
+    bool operator==(const NeedsConfirmation&) const = default;
+
+    /// Adds `question` unless it is confirmed.
+    void ask(Question question, Questions confirmed);
+    Refusal refusal() const;
+};
+
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
                  Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied, ImportRecord, UnknownImport,
-                 PageChanged, PageRefused, CountOutdated>;
+                 PageChanged, PageRefused, CountOutdated, NeedsConfirmation>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

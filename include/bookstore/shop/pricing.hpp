@@ -3,6 +3,7 @@
 /// \file
 /// Shipping and tax. Prices include the tax, unless Tariff::on_top adds it.
 
+#include <bookstore/record/boxed.hpp>
 #include <bookstore/shop/order.hpp>
 
 namespace bookstore::shop {
@@ -86,6 +87,7 @@ struct LineFacts {
     bool special = false;                       ///< they are not taken from Book::orderable
     std::optional<std::int64_t> list_cost = {}; ///< the book's price, if the line has another one
     bool untracked = false;                     ///< it took no copies
+    record::BoxedText embargo = {};             ///< Book::published, if that day is to come
     static constexpr auto fields() {
         constexpr record::Rules optional{.optional = true};
         return list(field("variant", &LineFacts::variant, optional),
@@ -95,7 +97,8 @@ struct LineFacts {
                     field("arrives", &LineFacts::arrives, optional_since(11)),
                     field("special", &LineFacts::special, optional_since(11)),
                     field("list_cost", &LineFacts::list_cost, optional_since(13)),
-                    field("untracked", &LineFacts::untracked, optional_since(13)));
+                    field("untracked", &LineFacts::untracked, optional_since(13)),
+                    field("embargo", &LineFacts::embargo, optional_since(14)));
     }
     bool operator==(const LineFacts&) const = default;
 };

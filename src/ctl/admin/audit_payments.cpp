@@ -22,6 +22,8 @@ void PaymentComparison::add(const shop::Entry& entry) {
     if (entry.booking && entry.booking->unexplained != 0)
         unexplained_[entry.order] += entry.booking->unexplained;
     if (entry.payment_id.empty() || entry.type == type::payment_adjusted) return;
+    if (is_live_ && entry.is_test()) tests_.insert(entry.payment_id);
+    if (tests_.contains(entry.payment_id)) return;
     Payment& payment = payments_[entry.payment_id];
     const bool is_stray = entry.order == shop::OrderNumber{};
     const std::string use = is_stray ? "a stray payment" : "order " + decimal(entry.order);
@@ -101,7 +103,7 @@ public:
           secret_(read_cluster_secret(context.options)),
           network_(outside::make_curl_network(context.scheduler)),
           client_(*network_, context.scheduler, settings_, {spacing, spacing}),
-          journal_(context.options.shop.checkout.url, shop_id) {
+          journal_(context.options.shop.checkout.url, shop_id, settings_.secret_key.find("_live_") == 2) {
         std::erase_if(replicas_, [](const ReplicaAddress& replica) { return replica.catalog(); });
     }
 

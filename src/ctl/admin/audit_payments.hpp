@@ -4,6 +4,7 @@
 /// The part of `audit` that compares the journal's payments and refunds with Stripe's.
 
 #include <map>
+#include <set>
 
 #include <bookstore/outside/stripe.hpp>
 #include <bookstore/shop/journal.hpp>
@@ -16,8 +17,9 @@ namespace bookstore::ctl {
 class PaymentComparison {
 public:
     /// `url` and `shop_id`: the shop's. Sessions of others count only when the journal has their payment.
-    explicit PaymentComparison(std::string url, std::uint64_t shop_id = 0)
-        : url_(std::move(url)), shop_id_(shop_id) {}
+    /// `is_live`: the key is a live one, so Stripe does not list the payments of the test mode.
+    explicit PaymentComparison(std::string url, std::uint64_t shop_id = 0, bool is_live = false)
+        : url_(std::move(url)), shop_id_(shop_id), is_live_(is_live) {}
 
     // All entries come first, then the sessions, then the refunds.
     void add(const shop::Entry& entry);
@@ -43,6 +45,8 @@ private:
 
     std::string url_;
     std::uint64_t shop_id_;
+    bool is_live_;
+    std::set<std::string> tests_; ///< the ids of the payments that are left out
     shop::EntryNumber restored_{};
     std::map<shop::OrderNumber, std::int64_t> unexplained_; ///< see shop::OrderView
     std::map<std::string, Payment> payments_;

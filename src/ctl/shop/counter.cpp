@@ -59,6 +59,7 @@ awaitable<int> sell_at_counter(Context& context) {
 
     auto request = request_to(http::Verb::post, is_dry ? "/v1/sales?dry_run=true" : "/v1/sales",
                               boost::json::serialize(body));
+    add_confirmation(context, request);
     const http::Response response = co_await send_with_key(context, std::move(request));
     if (is_dry && !context.json()) {
         const std::int64_t total =
@@ -75,6 +76,7 @@ constexpr CommandOption counter_options[] = {
     {"tendered", "AMOUNT", "The cash that was handed over, for the change."},
     {"discount", "AMOUNT|N%", "On the whole sale."},
     {"dry-run", "", "Only shows the total."},
+    confirm_option,
     {"key", "K", "The same key again is the same sale, or refusal."},
 };
 

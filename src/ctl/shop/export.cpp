@@ -12,6 +12,7 @@
 
 #include "ctl/shop/books.hpp"
 #include "ctl/shop/export_ledger.hpp"
+#include "ctl/shop/orders.hpp"
 #include "import/book_csv.hpp"
 #include "import/later_fields.hpp"
 
@@ -104,8 +105,8 @@ private:
 
 /// For a list of books. Throws UsageError.
 bool wants_csv(const Context& context) {
-    if (context.options.setting("from") || context.options.setting("to"))
-        throw UsageError("--from and --to are allowed only for the ledger and the invoices");
+    if (context.options.setting("from") || context.options.setting("to") || context.options.has("test"))
+        throw UsageError("--from, --to and --test are allowed only for the ledger and the invoices");
     const std::string format = context.options.setting("format").value_or(context.json() ? "jsonl" : "csv");
     if (format != "csv" && format != "jsonl")
         throw UsageError("--format=" + format + ": allowed is csv or jsonl");
@@ -187,6 +188,7 @@ constexpr CommandOption export_options[] = {
     {"supply", "", "Books also have minimum, on_order and supplier."},
     {"from", "DAY", "The first day, such as 2026-12-01."},
     {"to", "DAY", "The last day."},
+    test_option,
 };
 
 } // namespace

@@ -87,8 +87,9 @@ std::string ledger_day_filter(const Options& options, const std::string& name) {
 template <typename Page, typename Row, typename Write>
 boost::asio::awaitable<int> write_pages(Context& context, std::string path, std::vector<Row> Page::* list,
                                         std::string csv_header, Write text_of) {
-    const std::string days =
-        ledger_day_filter(context.options, "from") + ledger_day_filter(context.options, "to");
+    const std::string days = ledger_day_filter(context.options, "from") +
+                             ledger_day_filter(context.options, "to") +
+                             (context.options.has("test") ? "&test=true" : "");
     path += "?after=";
     for (std::optional after = roles::LedgerTransaction::before_all; after;) {
         const std::string target = std::string(path).append(std::to_string(*after)).append(days);

@@ -74,12 +74,14 @@ template <Action action>
 awaitable<int> send_options(Context& context) {
     http::ClientRequest request = order_change(context, action);
     request.body = boost::json::serialize(option_members(context.options));
+    add_confirmation(context, request);
     return change_and_print(context, std::move(request), "");
 }
 
 awaitable<int> ship_order(Context& context) {
     if (!context.options.has("correct")) return send_options<Action::ship>(context);
     if (!context.options.has("tracking")) throw UsageError("--correct: allowed with --tracking");
+    if (context.options.has("confirm")) throw UsageError("--correct: allowed without --confirm");
     return send_options<Action::correct_tracking>(context);
 }
 
@@ -233,6 +235,11 @@ awaitable<int> adjust_charge(Context& context) {
     if (!tax_class && (what == "write-off") == options.has("amount"))
         throw UsageError("adjust: allowed is an item or shipping with --amount, or write-off without it");
     boost::json::object body = option_members(options);
+    if (options.has("refund") ? tax_class || what == "write-off" : options.has("method"))
+        throw UsageError("--refund: allowed with --amount; --method: allowed with --refund");
+    if (options.has("refund")) body["refund"].emplace_object();
+    if (const auto method = options.setting("method")) body["refund"].as_object()["method"] = *method;
+    body.erase("method");
     if (tax_class) body["tax_class"] = *tax_class;
     if (line)
         body["line"] = parse_line_number(*line);
@@ -281,7 +288,7 @@ boost::json::object customer_members(std::span<const std::string> arguments, Emp
 
 awaitable<int> correct_customer(Context& context) {
     http::ClientRequest request = request_to(http::Verb::patch, order_path(context) + "/customer");
-    request.headers.emplace_back("Idempotency-Key", context.random.uuid());
+    request.headers.emplace_back("Idempotency-Key", purchase_key(context));
     request.body = boost::json::serialize(
         customer_members(std::span(context.options.arguments).subspan(1), EmptyField::removed));
     return change_and_print(context, std::move(request), "");
@@ -289,27 +296,16 @@ awaitable<int> correct_customer(Context& context) {
 
 awaitable<int> erase_customer(Context& context) {
     http::ClientRequest request = request_to(http::Verb::delete_, order_path(context) + "/customer");
-    const bool keeps = context.options.has("keep-invoices");
+    const bool keeps = !context.options.has("with-invoices");
+    if (!keeps && context.options.has("keep-invoices"))
+        throw UsageError("erase: allowed is only one of --keep-invoices and --with-invoices");
     if (keeps) request.target += "?keep=invoices";
-    roles::ShownOrder order;
-    bool is_read = true;
-    try {
-        order = co_await fetch_shown_order(context);
-    } catch (const CommandFailed&) {
-        is_read = false; // only the warnings need the order
-    }
+    add_confirmation(context, request);
     const http::Response response = co_await send_order_change(context, std::move(request), "");
     require_success(response);
-    if (!is_read) context.warn("the order could not be read; check that it is neither open nor unpaid");
-    if (order.person) {
-        if (order.is_open()) context.warn("the order is still open, and no longer says who gets the books");
-        if (order.balance.value_or(0) != 0)
-            context.warn("money is still owed, and the order no longer names the customer");
-        if (!order.issued().empty() && !keeps) context.warn("the order's invoice has lost its address, too");
-    }
     if (!context.json())
         context.out << "Order " << context.options.arguments.front()
-                    << " has no name, e-mail or address any more" << (keeps ? ", except on its invoices" : "")
+                    << " has no name, e-mail or address any more" << (keeps ? ", except on any invoice" : "")
                     << ". Earlier backups still have them.\n";
     co_return 0;
 }
@@ -414,6 +410,7 @@ constexpr CommandOption invoice_options[] = {
 constexpr CommandOption ship_options[] = {
     {"tracking", "TEXT", "The parcel's number or link, for the customer."},
     {"correct", "", "Replaces the tracking of an order that is shipped."},
+    confirm_option,
 };
 
 constexpr CommandOption cancel_options[] = {
@@ -426,6 +423,8 @@ constexpr CommandOption cancel_options[] = {
 constexpr CommandOption adjust_options[] = {
     {"amount", "AMOUNT",
      "The reduction, with all decimals. It is with or without\ntax, like the order's prices."},
+    {"refund", "", "The reduction also goes back, with its tax, in the same step."},
+    {"method", "METHOD", "You pay that refund yourself: bank, cash, card or voucher."},
     {"tax-class", "CLASS", "Gives the line this class's rate instead."},
     {"line", "LINE", "In place of ITEM: a line of the order, from 1."},
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
@@ -437,7 +436,15 @@ constexpr CommandOption undo_options[] = {
     {"key", "K", "The same key again takes back no further step."},
 };
 
-constexpr CommandOption erase_options[] = {{"keep-invoices", "", "The recipients of invoices stay."}};
+constexpr CommandOption ready_options[] = {confirm_option};
+
+constexpr CommandOption customer_options[] = {{"key", "K", "The same key again is the same correction."}};
+
+constexpr CommandOption erase_options[] = {
+    {"keep-invoices", "", "The recipients of invoices stay, as tax law demands: the default."},
+    {"with-invoices", "", "Also erases those recipients."},
+    confirm_option,
+};
 
 constexpr CommandOption return_options[] = {
     {"refund", "AMOUNT",
@@ -487,6 +494,7 @@ const Command ready_command{
     .synopsis = "NUMBER",
     .summary = "Tells the customer to collect an order.",
     .details = "By mail, and on the order's page. Needs the admin credential when the shop has one.\n",
+    .options = ready_options,
     .arguments_min = 1,
     .run = &send_options<Action::ready>,
 };
@@ -510,7 +518,10 @@ const Command ship_command{
     .name = "ship",
     .synopsis = "NUMBER [--tracking=TEXT]",
     .summary = "Marks an order shipped or handed over.",
-    .details = "Completes an open order, paid or not. Needs the admin credential when the shop has one.\n",
+    .details =
+        "Completes an open order, paid or not. The shop asks first if a book is not out yet (embargo), or\n"
+        "if the order was paid in Stripe's test mode (test-order).\n"
+        "Needs the admin credential when the shop has one.\n",
     .options = ship_options,
     .arguments_min = 1,
     .run = &ship_order,
@@ -551,7 +562,7 @@ const Command adjust_command{
     .summary = "Lowers a price, or ends a debt.",
     .details =
         "`adjust 12 3 --amount=1.07` lowers the line of book 3, and `adjust 12 write-off` forgives what the\n"
-        "customer still owes. No money moves: if the order is paid, the shop then owes the amount.\n"
+        "customer still owes. Without --refund no money moves: if the order is paid, the shop owes it.\n"
         "If the shop owes money, `write-off` keeps it as a surplus. `adjust 12 3 --tax-class=goods` "
         "corrects\n"
         "the tax of book 3, with new papers.\n"
@@ -597,6 +608,7 @@ const Command customer_command{
                "value removes an optional one. The tax follows the address. A new e-mail address gets\n"
                "the confirmation, and the former one a notice.\n"
                "Needs the admin credential when the shop has one.\n",
+    .options = customer_options,
     .arguments_min = 2,
     .arguments_max = 11,
     .run = &correct_customer,
@@ -607,7 +619,8 @@ const Command erase_command{
     .synopsis = "NUMBER",
     .summary = "Erases the name, e-mail and address of an order.",
     .details = "This cannot be undone. Books and amounts stay. `orders --email=ADDRESS` finds all orders of\n"
-               "a customer. Needs the admin credential when the shop has one.\n",
+               "a customer. The shop asks first if the order is open or has a balance (open-order).\n"
+               "Needs the admin credential when the shop has one.\n",
     .options = erase_options,
     .arguments_min = 1,
     .run = &erase_customer,

@@ -35,13 +35,16 @@ std::string order_filters(const Options& options) {
     for (const auto& [option, need] : {std::pair("to-pack", "packing"),
                                        {"overdue", "overdue"},
                                        {"owed", "refund"},
-                                       {"waiting", "books"}}) {
+                                       {"waiting", "books"},
+                                       {"embargoed", "embargo"}}) {
         if (!options.has(option)) continue;
         if (query.size() > before)
-            throw UsageError("allowed is only one of --to-pack, --overdue, --owed and --waiting");
+            throw UsageError(
+                "allowed is only one of --to-pack, --overdue, --owed, --waiting and --embargoed");
         query.append("&needs=").append(need);
     }
     if (options.has("flagged")) query += "&flagged=true";
+    if (options.has("test")) query += "&test=true";
     return query;
 }
 
@@ -56,7 +59,8 @@ std::string show_orders(const std::vector<roles::ShownOrder>& orders, int decima
     for (const roles::ShownOrder& order : orders)
         table.add({decimal(order.number), utc_text(order.at), order_state_text(order),
                    order.at_counter ? "counter" : printable(order.delivery),
-                   amount(order.total, order_decimals(order, decimals)),
+                   amount(order.is_cancelled() ? order.total : order.reduced_total.value_or(order.total),
+                          order_decimals(order, decimals)),
                    order.person ? printable(order.person->name) : ""});
     return table.text(style);
 }
@@ -169,6 +173,7 @@ awaitable<int> report_sales(Context& context) {
         target += "&currency=" + http::percent_encode(*currency);
     if (const auto basis = one_of(options, "basis", {"money", "supply"})) target += "&basis=" + *basis;
     if (options.has("format")) target += "&format=csv";
+    if (options.has("test")) target += "&test=true";
     const http::Response response = co_await fetch(context.shop, std::move(target));
     if (context.json()) {
         context.out << response.body << "\n";
@@ -279,10 +284,13 @@ constexpr CommandOption orders_options[] = {
     {"email", "ADDRESS", "Only the orders of this customer."},
     {"find", "TEXT", "A part of the customer's name, a telephone number,\na book, or an invoice's number."},
     {"unpaid", "", "Only orders that wait for their money."},
-    {"to-pack", "", "Only open orders that are paid or will be collected, and are not ready yet."},
+    {"to-pack", "",
+     "Only open orders that are paid or will be collected, may\nleave, and are not ready yet."},
+    {"test", "", "--to-pack also shows orders of Stripe's test mode."},
     {"overdue", "", "Only unpaid orders whose day to pay has passed."},
     {"owed", "", "Only orders for which the shop owes money."},
     {"waiting", "", "Only orders that wait for books."},
+    {"embargoed", "", "Only orders with a book that is here, but not out yet."},
     {"flagged", "", "Only orders that need attention, e.g. after a withdrawal."},
     {"limit", "N", "Shows at most N orders: 100."},
     {"after", "N", "Begins below this order."},
@@ -294,6 +302,7 @@ constexpr CommandOption sales_options[] = {
     {"by", "ROWS", "day, book, tax (by rate), country or method: day."},
     {"basis", "BASIS",
      "money, or supply: a sale counts when it is shipped, or\npaid before that. Default: money."},
+    test_option,
     {"currency", "CODE", "For orders from before a change of currency."},
     {"format", "csv",
      "For a spreadsheet. By day it has a line for each day,\ntax rate and country, for the accountant."},

@@ -85,11 +85,13 @@ std::string facts_of(const ShownOrder& order, int decimals) {
     add("clerk", order.clerk);
     add("payment",
         order.at_counter ? "at the counter" : boost::trim_copy(order.method + " " + order.payment_id));
-    if (order.pay_by && order.is_open() && order.is_unpaid()) add("pay by", utc_text(*order.pay_by));
+    if (order.pay_by && order.is_open() && order.is_unpaid() && !order.is_withdrawn())
+        add("pay by", utc_text(*order.pay_by));
     for (const shop::OrderLine& line : order.lines)
         if (line.waiting > 0)
             add("waiting", std::to_string(line.waiting) + " of item " + decimal(line.item) +
                                (line.arrives.empty() ? "" : ", arrives " + line.arrives));
+    add("embargo", order.out_on);
     add("dispute", order.dispute);
     for (const shop::Refund& refund : order.refunds)
         if (refund.failed)
@@ -238,6 +240,7 @@ std::string order_state_text(const ShownOrder& order) {
     if (order.at_counter && order.is_cancelled()) words.assign(1, "void");
     if (order.withdrawal_settled_at) words.emplace_back("withdrawal settled");
     if (order.waits()) words.emplace_back("waiting");
+    if (!order.out_on.empty()) words.emplace_back("embargo");
     if (order.is_open() && order.ready_at) words.emplace_back("ready");
     if (order.refunded > 0)
         words.emplace_back(order.refunded < order.paid.value_or(order.total) ? "partly refunded"

@@ -36,6 +36,8 @@ boost::asio::awaitable<void> print_paper(Context& context, std::string target, s
 inline constexpr CommandOption paper_format_option{"format", "text|html",
                                                    "Plain text, or a page for a browser: text."};
 
+inline constexpr CommandOption test_option{"test", "", "Also counts the orders of Stripe's test mode."};
+
 /// "open, unpaid, disputed"
 std::string order_state_text(const roles::ShownOrder& order);
 

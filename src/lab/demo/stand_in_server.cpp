@@ -95,7 +95,8 @@ StandInServer::StandInServer(Context& context, const net::Endpoint& address, std
       receivers_(std::move(receivers)),
       router_(in_lab ? http::closed_to_other_sites(routes()) : routes(), {}),
       server_(context.loop, context.scheduler, router_, {.body_bytes_max = 1u << 20}, metrics_),
-      options_{.url = "http://" + net::to_string(reached_at(server_.listen(address))),
+      options_{.secret_key = context.options.has("live") ? "sk_live_stand_in" : "sk_test_stand_in",
+               .url = "http://" + net::to_string(reached_at(server_.listen(address))),
                .requests_per_second = requests_per_second,
                .id_prefix = base::hex(context.random.next()) + "_"},
       stripe_(options_) {}
@@ -290,6 +291,7 @@ constexpr CommandOption stand_in_options[] = {
     {"listen", "ADDRESS", "On loopback: 127.0.0.1:3290. Port 0 takes a free one."},
     {"events", "URL,...", "The frontends' /v1/stripe/events, on loopback."},
     {"rate", "N", "Requests a second for each endpoint: 25. 0: no limit."},
+    {"live", "", "Takes the key sk_live_stand_in, so that orders are no tests."},
 };
 
 } // namespace

@@ -153,6 +153,14 @@ ReservationService::Due ReservationService::find_due() {
     }
     if (auto items = books_to_serve(); !items.empty())
         due.expiries.emplace_back(shop::ServeQueues{std::move(items), due.overdue.at});
+    if (time.is_agreed() && state.rules_level() >= 14) {
+        const shop::Settings& settings =
+            state.settings() != nullptr ? *state.settings() : context_.config.settings;
+        const shop::ShopDay day = shop::shop_day_at(due.overdue.at, settings.time_zone);
+        if (auto items = outdated_embargoes(day); !items.empty()) // first, because this can move a deadline
+            due.expiries.emplace(due.expiries.begin(),
+                                 shop::ServeQueues{std::move(items), due.overdue.at, day});
+    }
     if (MUTANT("repeats-invoice-number") && mutated_term_ != replica_.term())
         due.expiries.emplace_back(shop::ChangeOrder{.terms = {.author = {"", due.overdue.at}}});
     return due;
@@ -168,6 +176,16 @@ std::vector<shop::ItemId> ReservationService::books_to_serve() {
     if (due.empty())
         served_until_ = std::ssize(books) == shop::ServeQueues::items_max ? books.back()->id : shop::ItemId{};
     return due;
+}
+
+std::vector<shop::ItemId> ReservationService::outdated_embargoes(shop::ShopDay day) {
+    const shop::CatalogState& state = replica_.state();
+    std::vector<shop::ItemId> items = state.ordered_items(embargoes_until_, shop::ServeQueues::items_max);
+    const shop::ItemId next =
+        std::ssize(items) == shop::ServeQueues::items_max ? items.back() : shop::ItemId{};
+    std::erase_if(items, [&](shop::ItemId item) { return !state.has_outdated_embargo(item, day); });
+    if (items.empty()) embargoes_until_ = next;
+    return items;
 }
 
 bool ReservationService::has_due_work() {

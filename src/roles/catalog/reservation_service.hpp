@@ -45,6 +45,8 @@ private:
     Due find_due();
     /// Looks at the next awaited books, in a circle.
     std::vector<shop::ItemId> books_to_serve();
+    /// The same for the books of open orders, whose embargoes may have moved or ended.
+    std::vector<shop::ItemId> outdated_embargoes(shop::ShopDay day);
     /// Also sets the gauges.
     bool has_due_work();
     boost::asio::awaitable<void> expire();
@@ -56,7 +58,7 @@ private:
     prometheus::Gauge& pause_seconds_;
     prometheus::Gauge& overdue_orders_;
     base::LogLimit log_limit_{std::chrono::hours(1)};
-    shop::ItemId served_until_{};
+    shop::ItemId served_until_{}, embargoes_until_{};
     bool progressed_ = false;        ///< in the last run, so more may be due
     std::uint64_t mutated_term_ = 0; ///< only for a MUTANT
     LeaderTask task_;

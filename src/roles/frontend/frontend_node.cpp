@@ -97,13 +97,15 @@ private:
     frontend::BookFileHandler files_;
     frontend::Watcher watcher_;
     payments::Cashier cashier_{link_};
-    const frontend::RouteContext routes_{link_,
-                                         cashier_,
-                                         selector_,
-                                         settings_,
-                                         reads_,
-                                         ChangeContext{link_, [this] { return selector_.full_disks(); },
-                                                       std::bind_front(&FrontendNode::description, this)}};
+    const frontend::RouteContext routes_{
+        link_,
+        cashier_,
+        selector_,
+        settings_,
+        reads_,
+        ChangeContext{link_, [this] { return selector_.full_disks(); },
+                      std::bind_front(&FrontendNode::description, this),
+                      [this] { return settings_.last()->settings.time_zone; }}};
 };
 
 FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe, Memo alarm)

@@ -89,7 +89,7 @@ Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string command, base:
 } // namespace
 
 Handling propose_change(const ChangeContext& context, http::Request& request, shop::CatalogCommand command,
-                        bool dry_run) {
+                        bool dry_run, shop::Questions confirmed) {
     use_oldest_command(command);
     // A new frontend learns the level from its first heartbeats. missing_level() needs it.
     for (base::Scheduler& clock = context.link.context().scheduler; context.link.feature_level() == 0;) {
@@ -101,6 +101,8 @@ Handling propose_change(const ChangeContext& context, http::Request& request, sh
     }
     CO_CHECK(set_terms(context, request, command));
     shop::ChangeTerms& terms = terms_of(command);
+    terms.confirmed = confirmed;
+    if (context.time_zone) terms.day = context.link.today(context.time_zone());
     auto* import = std::get_if<shop::ImportBooks>(&command);
     if (import != nullptr) import->planned = true;
     // A repeated step changes nothing, and a repeated request makes the next one.

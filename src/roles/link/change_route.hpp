@@ -19,11 +19,12 @@ struct ChangeContext {
     /// Reads the description of a changed book; empty after a failure.
     std::function<boost::asio::awaitable<std::string>(shop::ItemId, base::TimePoint deadline)> description =
         {};
+    std::function<std::string()> time_zone = {}; ///< of the shop
 };
 
 /// Gives `command` the terms of the request, and proposes it. Without a key, a change is repeated only when
 /// it certainly had no effect. `dry_run`: only previews an import.
 Handling propose_change(const ChangeContext& context, http::Request& request, shop::CatalogCommand command,
-                        bool dry_run = false);
+                        bool dry_run = false, shop::Questions confirmed = {});
 
 } // namespace bookstore::roles

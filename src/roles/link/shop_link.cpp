@@ -70,6 +70,11 @@ std::optional<std::uint64_t> ShopLink::missing_level(std::string_view command) c
     return needed > used ? needed : std::nullopt;
 }
 
+shop::ShopDay ShopLink::today(const std::string& time_zone) const {
+    return feature_level() < 14 ? shop::ShopDay{}
+                                : shop::shop_day_at(context_.scheduler.wall_now(), time_zone);
+}
+
 Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint deadline,
                                           cluster::Repeat repeat) {
     if (missing_level(command)) co_return base::Errc::not_ready;

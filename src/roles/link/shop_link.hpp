@@ -44,6 +44,8 @@ public:
 
     /// The feature level that the encoded `command` needs, if the shop is known to use a lower one.
     std::optional<std::uint64_t> missing_level(std::string_view command) const;
+    /// Today in `time_zone`, for a command. 0 while the shop's commands cannot have it.
+    shop::ShopDay today(const std::string& time_zone) const;
     struct Decision {
         shop::CatalogOutcome outcome;
         std::uint64_t version = 0; ///< of the catalog, with the command applied

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/protocol/settings.hpp>
 
 namespace bookstore::roles::payments {
 
@@ -111,8 +112,9 @@ Call<void> StripeLink::record(stripe::Session session, base::TimePoint deadline)
     CO_TRY(found, co_await shop_.find(wanted, deadline));
     if (found.empty() || !found.front().is_open() || found.front().session != session.id)
         co_return base::result<void>();
-    auto command =
-        shop::ChangeReservation::of(shop::ChangeReservation::Action::session_closed, found.front(), author());
+    using Action = shop::ChangeReservation::Action;
+    auto command = shop::ChangeReservation::of(
+        session.has_failed ? Action::payment_failed : Action::session_closed, found.front(), author());
     const auto changed = co_await shop_.change(std::move(command), deadline);
     if (!changed && changed.error() != Errc::not_found) co_return changed.error();
     co_return base::result<void>();
@@ -252,6 +254,9 @@ Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint d
 Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
     const ReadOrder wanted{.payment_id = entry.payment_id};
     CO_TRY(known, co_await shop_.read(wanted, deadline));
+    // The live key cannot reach a payment of the test mode, and no money has to go back.
+    const bool is_test = known.order ? known.order->is_test() : entry.is_test();
+    if (is_test && !is_test_mode(shop_.context().config)) co_return base::result<void>();
     // The staff returns the money of a failed refund, so a new leader must not try it again.
     if (!is_given_up(known.order, entry.number)) {
         CO_TRY(refund, co_await make_refund(entry, known.order, deadline));

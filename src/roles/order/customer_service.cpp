@@ -272,6 +272,7 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
         if (current.data && request.patch) {
             // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
             auto patched = patched_customer(*current.data, *request.patch);
+            if (patched.value) add_mark(*patched.value, request.mark);
             answer = {std::move(patched.value), std::move(patched.problem)};
         }
         if (!answer.problem.empty() || answer.customer == current.data) co_return answer;

@@ -97,7 +97,7 @@ OrderSet set_of_orders(const std::vector<shop::OrderRange>& ranges) {
 /// By OrderIndex. The flagged orders include those that will get a flag in time.
 std::array<bool, 5> indexes_of(const shop::OrderView& order) {
     return {!flags_at(order, base::WallTime{INT64_MAX}).empty(), order.is_unpaid() && !order.is_cancelled(),
-            has_need(order, {}, "packing"), order.is_unpaid(), order.is_cancelled()};
+            has_need(order, {}, "packing", true), order.is_unpaid(), order.is_cancelled()};
 }
 
 /// Clears the keys that the report does not divide by.
@@ -318,7 +318,7 @@ void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, con
                              .order = entry.order,
                              .payment_id = entry.payment_id,
                              .currency = after.currency.empty() ? entry.currency.text() : after.currency,
-                             .test = after.test.value_or(false)};
+                             .test = after.is_test() || entry.is_test()};
     for (shop::Posting& posting : shop::postings(before, entry, first))
         posted.postings.push_back({std::move(posting)});
     SalesKinds sales =

@@ -122,8 +122,12 @@ private:
         if (entry.number != mail.entry) co_return base::Errc::storage_failed;
         if (const auto undone = entry.undone.value_or(shop::Undone()).entry; entry.undone && !entry.queue) {
             CO_TRY(step, co_await entry_from(undone, deadline));
-            if (step.number == undone && !outside::may_concern_customer(step)) co_return outside::Mail();
+            const bool was_told =
+                outside::may_concern_customer(step) || (step.booking && step.booking->continues);
+            if (step.number == undone && !was_told) co_return outside::Mail();
         }
+        if (entry.type == shop::entry_type::reservation_released)
+            co_return co_await write_about_payment(std::move(entry), deadline);
         // A second confirmation shows the order as it is now, and needs a Message-ID of its own.
         const bool is_second =
             mail.about == shop::email_corrected || mail.about == shop::confirmation_repeated;
@@ -166,6 +170,17 @@ private:
         co_return letter
             ? outside::make_mail(config, used->name, entry, *letter, found.customer, settings().email)
             : outside::Mail();
+    }
+
+    /// For the release of a checkout whose slow payment has failed.
+    Call<outside::Mail> write_about_payment(shop::Entry entry, base::TimePoint deadline) {
+        const std::uint64_t id = entry.checkout ? entry.checkout->customer : 0;
+        CO_TRY(customer, co_await read_customer(context_.replica, id, deadline));
+        if (!customer) co_return outside::Mail();
+        const papers::Shop sender = papers::Shop::of(context_.node.config, settings());
+        co_return outside::make_mail(context_.node.config, sender.name, entry,
+                                     papers::letter_about_payment(sender, entry, customer->name), customer,
+                                     sender.email);
     }
 
     /// A confirmation has the legal texts themselves, because a linked page can change.

@@ -194,7 +194,7 @@ Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, s
     if (wanted.with_mails) mails = context_.replica.state().outbox().problems(order.number);
     if (!passes_filters(order, !mails.empty(), wanted, context_.node.scheduler.wall_now())) co_return shown;
     CO_TRY(customer, co_await read_customer(context_.replica, order.customer, deadline));
-    if (!has_need(order, customer, wanted.needs)) co_return shown;
+    if (!has_need(order, customer, wanted.needs, wanted.with_tests)) co_return shown;
     if (!wanted.with_mails) order.strip_derived();
     // The address may have changed since the search found the order.
     const std::string email = base::lower_ascii(customer.value_or(shop::Customer()).email);

@@ -199,7 +199,7 @@ struct Catalog {
     record::Table<WaitingCount> waiting_counts{tables, {waiting_counts_table, "waiting_counts", 12}};
     record::Table<SupplyHistory> supply_histories{tables, {supply_histories_table, "supply_histories", 13}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
-    ServeQueues touched;      ///< the awaited books that the present command has changed
+    ServeQueues touched;      ///< the books of open orders that the present command has changed
 };
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
@@ -336,6 +336,10 @@ void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order);
 /// The same for a line that waits for `copies` more.
 QueueDelta& queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
                         std::int64_t copies);
+/// The deadline of an order that was placed `at`, and whose `pay_seconds` begin at `start`, or on `first_day`
+/// if that is a later day.
+base::WallTime moved_deadline(base::WallTime at, std::int64_t pay_seconds, base::WallTime start,
+                              std::string_view first_day);
 /// The deadline of an order that `entry` makes complete, if it has one.
 std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const Entry& entry,
                                                   const OrderView& order);
@@ -354,6 +358,20 @@ bool needs_serving(const Catalog& catalog, ItemId item);
 /// Ends a command: makes a first step in the queues of its books, and brings its outcome up to date.
 void serve_touched(Catalog& catalog, CatalogOutcome& outcome);
 CatalogOutcome decide(Catalog& catalog, const ServeQueues& command);
+
+// ---- embargo_rules.cpp ----
+
+/// ChangeTerms::day, or else the day in UTC.
+ShopDay day_of(const ChangeTerms& terms);
+/// Book::published if that is a day after `day`, and otherwise an empty text. Also empty without a `day`.
+std::string embargo_of(const Catalog& catalog, ItemId item, ShopDay day);
+/// Enters embargo_of() each line into its `facts`, and returns the last of those days.
+std::string note_embargoes(const Catalog& catalog, const std::vector<SoldLine>& lines,
+                           std::vector<LineFacts>& facts, ShopDay day);
+/// An open order whose lines of the book have another embargo than the book.
+std::optional<OrderNumber> outdated_embargo(const Catalog& catalog, ItemId item, ShopDay day);
+/// Gives that order the book's embargo.
+void follow_embargo(Catalog& catalog, OrderNumber order, ItemId item, const ServeQueues& step);
 
 // ---- invoices.cpp ----
 

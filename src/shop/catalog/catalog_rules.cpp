@@ -358,6 +358,7 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
     Entry entry;
     entry.at = terms.author.at == base::WallTime{} ? terms.at : terms.author.at;
     entry.by = terms.author.name;
+    catalog.touched.day = terms.day;
     if (terms.key.empty()) return catalog.journal.is_full() ? MemoryFull{} : change(catalog, command, entry);
     if (!is_idempotency_key(terms.key)) return InvalidCommand{};
     const std::string key = remembered_form(catalog, terms.key).value_or(terms.key);
@@ -434,6 +435,7 @@ CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command) {
     CatalogOutcome outcome =
         std::visit([&](const auto& specific) { return decide(catalog, specific); }, command);
     serve_touched(catalog, outcome);
+    catalog.touched.day = {};
     return outcome;
 }
 

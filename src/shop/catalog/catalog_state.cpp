@@ -194,6 +194,14 @@ bool CatalogState::needs_serving(const StoredBook& book) const {
     return shop::needs_serving(*impl_, book.id);
 }
 
+std::vector<ItemId> CatalogState::ordered_items(ItemId after, std::size_t limit) const {
+    return impl_->holdings.ordered_items(after, limit);
+}
+
+bool CatalogState::has_outdated_embargo(ItemId item, ShopDay day) const {
+    return outdated_embargo(*impl_, item, day).has_value();
+}
+
 const Reservation* CatalogState::find_reservation(EntryNumber id) const {
     return impl_->holdings.reservation(id);
 }

@@ -103,6 +103,7 @@ void enact_payment(Catalog& catalog, const Entry& entry) {
             : StrayPayment{entry.number,          entry.at, entry.payment_id, entry.total.value_or(0),
                            entry.currency.text(), "",       entry.reason};
     payment.entry = entry.number;
+    payment.test = entry.is_test();
     payment.status = stray_status::unmatched;
     if (entry.type == entry_type::payment_settled) payment.status = stray_status::settled;
     if (entry.type == entry_type::refund_failed) payment.reason = "refund_failed";

@@ -97,12 +97,13 @@ std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout&
     if (quota.client_max > 0 && count.of(quota.client) + free_orders >= quota.client_max)
         return Refused{Reason::client_limit};
     if (quota.all_max > 0 && count.all >= quota.all_max) return Refused{Reason::shop_limit};
-    const auto waits = [&](const SoldLine& line) {
-        return line.quantity > catalog.inventory.find(line.item)->on_sale();
+    const auto is_early = [&](const SoldLine& line) {
+        return line.quantity > catalog.inventory.find(line.item)->on_sale() ||
+               !embargo_of(catalog, line.item, checkout.day).empty();
     };
     if (quota.client_max > 0 && !pays_now &&
         waiting_orders_today(catalog, quota.client, now) >= WaitingCount::orders_max &&
-        std::ranges::any_of(lines, waits))
+        std::ranges::any_of(lines, is_early))
         return Refused{Reason::waiting_limit};
     return std::nullopt;
 }
@@ -148,6 +149,9 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     std::vector<LineFacts> facts;
     Quote quote = quote_for(catalog, std::move(lines), tariff, sale || entry.taxed ? &facts : nullptr);
     const bool waits = note_waiting(catalog, quote.lines, facts);
+    const std::string embargo =
+        command.checkout ? note_embargoes(catalog, quote.lines, facts, command.checkout->day) : "";
+    const bool is_early = waits || !embargo.empty();
     if (sale) {
         sale->lines = std::move(facts);
         sale->by_totals = catalog.rules_level() >= 11 || tariff.on_top || waits;
@@ -162,15 +166,16 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     entry.expires_at = later_by(entry.at, command.checkout ? command.checkout->seconds : command.expires_in);
     if (const auto& wanted = command.checkout) {
         const bool is_free = sale && quote.total == 0;
-        const bool pays_on_arrival = waits && wanted->method == payment_method::later;
-        if (sale && pays_on_arrival && !is_free) sale->pay_seconds = wanted->seconds;
-        if (is_free || pays_on_arrival) entry.expires_at.reset();
+        const bool pays_late = is_early && wanted->method == payment_method::later;
+        if (sale && pays_late && !is_free) sale->pay_seconds = wanted->seconds;
+        if (pays_late) entry.expires_at = moved_deadline(entry.at, wanted->seconds, entry.at, embargo);
+        if (is_free || (pays_late && waits)) entry.expires_at.reset();
         catalog.client = wanted->quota.client;
         entry.checkout = CheckoutTerms{wanted->method,       wanted->delivery, quote.shipping,
                                        std::move(quote.tax), wanted->currency, wanted->url,
                                        wanted->customer,     std::move(sale),  wanted->settings};
         if (wanted->method == payment_method::later || is_free) {
-            if (waits && wanted->quota.client_max > 0 && catalog.rules_level() >= 12)
+            if (is_early && wanted->quota.client_max > 0 && catalog.rules_level() >= 12)
                 count_waiting_order(catalog, wanted->quota.client, entry.at);
             entry.type = entry_type::order_placed;
             entry.order = OrderNumber{number(catalog.shop.orders) + 1};
@@ -193,6 +198,7 @@ CatalogOutcome note_payment(Catalog& catalog, const StrayPayment& payment, std::
     entry.total = payment.amount - payment.gone;
     entry.currency = payment.currency;
     entry.reason = payment.reason;
+    if (payment.test) entry.booking = Booking{.test = true};
     if (type == entry_type::payment_refunded || type == entry_type::refund_failed)
         entry.refund = payment.amount;
     if (type == entry_type::refund_failed) entry.refund_id = std::to_string(number(payment.refund));
@@ -211,6 +217,7 @@ CatalogOutcome adjust_payment(Catalog& catalog, const StrayPayment& payment,
     entry.total = payment.gone - gone;
     entry.currency = payment.currency;
     entry.reason = payment.status;
+    if (payment.test) entry.booking = Booking{.test = true};
     publish(catalog, entry);
     return Done{};
 }
@@ -391,6 +398,10 @@ CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command) {
         if (command.session == reservation.session)
             shop::release(catalog, reservation, is_over ? "expired" : "released", command.author);
         break;
+    case payment_failed:
+        if (command.session == reservation.session)
+            shop::release(catalog, reservation, entry_reason::payment_failed, command.author);
+        break;
     case force_release:
         shop::release(catalog, reservation, "forced", command.author);
         break;
@@ -427,8 +438,8 @@ CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment) {
     if (!own && (catalog.holdings.is_full() || catalog.journal.is_full())) return MemoryFull{};
     if (own && own->is_open()) release(catalog, *own, "other_amount", nobody);
     const std::string reason = !own ? "unknown_checkout" : fits ? "late" : "other_amount";
-    const StrayPayment stray{{}, payment.at, payment.payment_id, payment.amount, payment.currency,
-                             "", reason};
+    StrayPayment stray{{}, payment.at, payment.payment_id, payment.amount, payment.currency, "", reason};
+    stray.test = catalog.rules_level() >= 14 && payment.session.starts_with("cs_test_");
     return note_payment(catalog, stray,
                         payment.hold && !own ? entry_type::payment_unmatched : entry_type::payment_refunded,
                         nobody);

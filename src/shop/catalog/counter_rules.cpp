@@ -81,6 +81,7 @@ CatalogOutcome preview(const Catalog& catalog, const SellAtCounter& sale) {
 
     std::vector<LineFacts> facts;
     Quote quote = quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(lines)), sale.tariff, &facts);
+    note_embargoes(catalog, quote.lines, facts, day_of(sale.terms));
     quote.facts = std::move(facts);
     if (sale.expected_total.value_or(quote.total) != quote.total)
         return TotalChanged{std::move(quote.lines), quote.total};
@@ -96,6 +97,9 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     if (quoted == nullptr) return priced;
     Quote& quote = quoted->quote;
     if (const auto reason = obstacle_to_payments(catalog, sale, quote.total)) return Refused{*reason};
+    NeedsConfirmation asked{.embargo = note_embargoes(catalog, quote.lines, quote.facts, day_of(sale.terms))};
+    if (!asked.embargo.empty()) asked.ask(Question::embargo, sale.terms.confirmed);
+    if (!asked.questions.empty()) return asked;
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
 

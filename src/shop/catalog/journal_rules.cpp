@@ -299,10 +299,12 @@ void publish(Catalog& catalog, Entry& entry, bool reserves) {
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);
     note_restocking(catalog, entry);
-    if (catalog.holdings.queues().empty() && catalog.shortfalls.empty()) return;
+    const bool may_move_embargo = std::ranges::count(entry.changed, "published") > 0;
+    if (catalog.holdings.queues().empty() && catalog.shortfalls.empty() && !may_move_embargo) return;
     catalog.touched.at = entry.at;
     for (const ItemId item : changed_books(entry))
-        if ((catalog.holdings.queues().contains(item) || catalog.shortfall(item).copies > 0) &&
+        if ((catalog.holdings.queues().contains(item) || catalog.shortfall(item).copies > 0 ||
+             (may_move_embargo && outdated_embargo(catalog, item, catalog.touched.day))) &&
             std::ranges::count(catalog.touched.items, item) == 0)
             catalog.touched.items.push_back(item);
 }

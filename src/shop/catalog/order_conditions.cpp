@@ -106,7 +106,8 @@ std::vector<std::string> actions_of(const OrderView& order) {
         if (useful && !obstacle_to(action, order)) actions.emplace_back(name);
     };
     offer("pay", pay);
-    if (obstacle_to(pay, order) && !obstacle_to(pay, order, true, true)) actions.emplace_back("pay_more");
+    if (!order.is_test() && obstacle_to(pay, order) && !obstacle_to(pay, order, true, true))
+        actions.emplace_back("pay_more");
     offer("undo_payment", undo_payment);
     offer("ship", ship);
     offer("correct_tracking", correct_tracking, !order.at_counter);
@@ -120,7 +121,7 @@ std::vector<std::string> actions_of(const OrderView& order) {
     const auto by_staff = [](const Refund& refund) {
         return !refund.method.empty() && refund.method != money_method::stripe;
     };
-    offer("adjust", adjust, sum_of(order.charges) > 0);
+    offer("adjust", adjust, sum_of(order.charges) > 0 && sum_of(adjustable_amounts(order)) > 0);
     offer("write_off", adjust, customer_debt(order) > 0);
     offer("undo_refund", undo_refund, std::ranges::any_of(order.refunds, by_staff));
     offer("replace_invoice", replace_invoice, order.invoice() != nullptr);

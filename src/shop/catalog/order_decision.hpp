@@ -52,6 +52,8 @@ public:
     /// The order's papers add up to 0.
     CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing);
 
+    void change_embargo(ItemId item, const std::string& day);
+
     /// Pays a new order at the counter, and hands it over.
     OrderView complete_sale(const std::vector<Payment>& payments, const std::optional<Issuer>& issuer);
 
@@ -64,6 +66,11 @@ private:
 
     /// Undoes the handover and the payments, and cancels the order. No step can bring it back.
     CatalogOutcome void_sale(const StaffStep& handover);
+
+    // ---- embargo_rules.cpp ----
+
+    /// For a shipment or a "ready". It has no questions if the order may leave.
+    NeedsConfirmation questions_of_handover(const ChangeTerms& terms) const;
 
     // ---- order_rules.cpp ----
 
@@ -81,6 +88,8 @@ private:
     std::optional<Reason> take_copies_back(const Return& wanted, Entry& made) const;
     /// With a `method` the staff has paid the money back, so Stripe is not asked.
     CatalogOutcome take_back(const Return& wanted, const std::string& method, bool unavailable = false);
+    /// The shipping that the customer gets back when `returned` are the last copies of a withdrawn order.
+    std::int64_t shipping_of_withdrawal(const std::vector<ReturnedLine>& returned) const;
     /// The refund of a cancellation that the staff has not asked for. Kept money stays a debt, for them to
     /// decide.
     std::int64_t unasked_refund() const;
@@ -102,7 +111,10 @@ private:
     CatalogOutcome pay(Payment payment, std::optional<bool> for_returns = std::nullopt);
     /// Copies that came back without a refund leave the debt, as in an order that was never paid.
     CatalogOutcome undo_payment();
-    CatalogOutcome adjust(Adjustment adjustment);
+    /// `refund_method`: the lowered amount also goes back; by the ways that it came if the text is empty.
+    CatalogOutcome adjust(Adjustment adjustment, const std::optional<std::string>& refund_method = {});
+    /// Publishes `adjusted` and its refund as one step.
+    CatalogOutcome refund_adjustment(Entry adjusted, Booking booking, const std::string& method);
     CatalogOutcome undo_refund(const std::string& id);
     CatalogOutcome remove_refund(const Refund& refund, std::string_view reason);
     Entry refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const;
@@ -114,7 +126,7 @@ private:
     CatalogOutcome change_tax(const ChangeOrder& command);
     CatalogOutcome correct_tax_class(const ChangeOrder& command);
     /// Publishes tax.changed, and replaces the invoice.
-    CatalogOutcome replace_taxation(Taxation taxation, std::uint64_t billing);
+    CatalogOutcome replace_taxation(Taxation taxation);
 
     // ---- order_entries.cpp ----
 
@@ -140,8 +152,8 @@ private:
     CatalogOutcome commit_refund(Entry made, Booking booking, bool only_stripe = false);
     void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing);
     void credit(Invoice note);
-    /// After a credit note for the whole invoice. Without `billing` the recipient stays.
-    void invoice_again(std::uint64_t billing = 0);
+    /// After a credit note for the whole invoice.
+    void invoice_again();
 
     /// A refund by several methods. After each of its entries, the charges are those that a single entry
     /// would give, so that the methods do not change what the customer owes.
@@ -155,6 +167,7 @@ private:
     const Entry terms_;
     std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
     std::optional<Issuer> issuer_;             ///< of a new invoice
+    std::uint64_t billing_ = 0; ///< of an invoice that replaces another; 0: the recipient stays
     std::optional<base::WallTime> shipped_at_;
     bool has_rules_11_ = false;     ///< the rules of level 11 apply
     bool by_totals_ = false;        ///< the order has OrderView::by_totals, or gets it with the next entry

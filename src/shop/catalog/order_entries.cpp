@@ -102,6 +102,8 @@ OrderView OrderDecision::complete(Entry& made, Booking& booking) {
     if (by_totals_ && !made.undone) book_charges(made, booking, after);
     if (by_totals_ && catalog_.rules_level() >= 13) book_owed(made, booking, after);
     if (order_.prepays && after.is_open() && !after.waits()) booking.prepays = false;
+    if (after.embargo() != order_.embargo() && after.is_open() && !after.waits())
+        made.expires_at = deadline_after_wait(catalog_, terms_, after);
     if (auto step = std::exchange(step_, std::nullopt))
         made.step = recorded(std::move(*step), made, booking, after);
     return after;
@@ -171,9 +173,9 @@ void OrderDecision::credit(Invoice note) {
     issue(std::move(note), corrected->issuer, corrected->billing);
 }
 
-void OrderDecision::invoice_again(std::uint64_t billing) {
+void OrderDecision::invoice_again() {
     if (const Invoice* former = order_.invoice())
-        invoice(issuer_.value_or(former->issuer), billing != 0 ? billing : former->billing);
+        invoice(issuer_.value_or(former->issuer), billing_ != 0 ? billing_ : former->billing);
 }
 
 } // namespace bookstore::shop

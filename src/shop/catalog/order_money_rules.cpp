@@ -67,7 +67,7 @@ CatalogOutcome OrderDecision::undo_payment() {
     return commit(std::move(made), std::move(booking));
 }
 
-CatalogOutcome OrderDecision::adjust(Adjustment adjustment) {
+CatalogOutcome OrderDecision::adjust(Adjustment adjustment, const std::optional<std::string>& refund_method) {
     adjustment.surplus = adjustment.write_off && catalog_.rules_level() >= 13 ? keepable_surplus(order_) : 0;
     if (adjustment.surplus > 0) {
         Entry kept = entry(entry_type::order_adjusted);
@@ -92,9 +92,38 @@ CatalogOutcome OrderDecision::adjust(Adjustment adjustment) {
     const Charges charges = plus(order_.charges, adjustment.lowers, -1);
     if (adjustment.lowers.empty() || (!by_totals_ && std::ranges::min(charges) < 0))
         return Refused{Reason::above_price};
+    if (catalog_.rules_level() >= 14 && by_totals_ && !adjustment.write_off) {
+        const Charges limits = refund_method ? repayable_amounts(order_) : adjustable_amounts(order_);
+        if (limits.empty()) return Refused{Reason::not_settled};
+        if (!fits_charges(adjustment, order_, limits)) return Refused{Reason::charge_gone};
+    }
     Entry made = entry(entry_type::order_adjusted);
     made.adjustment = std::move(adjustment);
-    return commit(std::move(made), {.charges = change_to(charges)});
+    Booking booking{.charges = change_to(charges)};
+    if (refund_method) return refund_adjustment(std::move(made), std::move(booking), *refund_method);
+    return commit(std::move(made), std::move(booking));
+}
+
+CatalogOutcome OrderDecision::refund_adjustment(Entry adjusted, Booking booking, const std::string& method) {
+    if (method == money_method::stripe || !step_) return InvalidCommand{};
+    if (!by_totals_) return Refused{Reason::old_account};
+    // With tax on top, the bill can fall by a cent more than the adjustment says.
+    Entry trial = adjusted;
+    Booking trial_booking = booking;
+    const std::int64_t debt = shop_debt(OrderDecision(*this).complete(trial, trial_booking));
+    Entry refund = entry(entry_type::order_returned);
+    refund.refund = std::max(sum_of(adjusted.adjustment->lowers), debt - shop_debt(order_));
+    if (refund.refund > refund_max(order_)) return Refused{Reason::too_much_money};
+    if (!has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
+
+    if (method.empty())
+        std::ranges::transform(ways_back(order_, refund.refund), std::back_inserter(step_->methods),
+                               &Payment::method);
+    else
+        step_->methods = {method};
+    booking.continues = true;
+    commit(std::move(adjusted), std::move(booking));
+    return commit_refund(std::move(refund), {.method = method});
 }
 
 CatalogOutcome OrderDecision::undo_refund(const std::string& id) {
@@ -180,7 +209,7 @@ CatalogOutcome OrderDecision::change_tax(const ChangeOrder& command) {
     Taxation taxation = taxation_of(catalog_, lines, tariff, order_.tax_classes);
     taxation.country = command.text;
     taxation.unrated = command.unrated;
-    return replace_taxation(std::move(taxation), command.billing);
+    return replace_taxation(std::move(taxation));
 }
 
 /// The other lines keep their rates, although their books or the settings may have changed.
@@ -217,10 +246,10 @@ CatalogOutcome OrderDecision::correct_tax_class(const ChangeOrder& command) {
     taxation.collected = taxation.country.empty();
     taxation.unrated = order_.unrated;
     taxation.classes = std::move(classes);
-    return replace_taxation(std::move(taxation), 0);
+    return replace_taxation(std::move(taxation));
 }
 
-CatalogOutcome OrderDecision::replace_taxation(Taxation taxation, std::uint64_t billing) {
+CatalogOutcome OrderDecision::replace_taxation(Taxation taxation) {
     TaxChange change{{order_.country.value_or(""),
                       {},
                       order_.tax.value_or(std::vector<TaxPart>()),
@@ -240,7 +269,7 @@ CatalogOutcome OrderDecision::replace_taxation(Taxation taxation, std::uint64_t 
     if (sum_of(before.charges) == 0 && sum_of(order_.charges) == 0) return done();
     credit(has_rules_11_ ? missing_figures(without_charges(before))
                          : invoice_between(before, without_charges(before)));
-    invoice_again(billing);
+    invoice_again();
     return done();
 }
 

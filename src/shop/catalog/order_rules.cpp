@@ -56,6 +56,7 @@ CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
         command.action >= OrderAction::adjust || command.refunds_later || !payment.date.empty();
     if (needs_level_11 && order_.has_account() && !has_rules_11_) return NotReady{};
     if (command.action >= OrderAction::undo && catalog_.rules_level() < 12) return NotReady{};
+    if (command.refunds && catalog_.rules_level() < 14) return NotReady{};
     const bool keeps_surplus = command.action == OrderAction::adjust && command.adjustment &&
                                command.adjustment->write_off && catalog_.rules_level() >= 13 &&
                                keepable_surplus(order_) > 0;
@@ -65,12 +66,19 @@ CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
     if ((command.action == OrderAction::pay || !payment.method.empty()) &&
         !takes_method(catalog_, payment.method.empty() ? money_method::bank : payment.method))
         return Refused{Reason::method_off};
+    if (order_.is_test() && catalog_.rules_level() >= 14 &&
+        (command.action == OrderAction::pay || !payment.method.empty()))
+        return Refused{Reason::test_order};
     const bool hands_over = command.action == OrderAction::ship || command.action == OrderAction::ready;
     if ((hands_over || !command.returned.restock) && loses_copies(catalog_, order_))
         return hands_over ? CatalogOutcome(Refused{Reason::waiting}) : NotReady{};
+    if (hands_over)
+        if (NeedsConfirmation asked = questions_of_handover(command.terms); !asked.questions.empty())
+            return asked;
     if (const std::string_view kind = kind_of_step(command); !kind.empty() && catalog_.rules_level() >= 12)
         step_ = StaffStep{std::string(kind)};
     issuer_ = command.issuer;
+    billing_ = command.billing;
     shipped_at_ = command.shipped_at;
     return with_credit_note([&] { return act(command); });
 }
@@ -138,13 +146,16 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command) {
     case OrderAction::change_tax:
         return command.text.size() == 2 ? change_tax(command) : InvalidCommand{};
     case OrderAction::adjust:
-        return command.adjustment ? adjust(*command.adjustment) : InvalidCommand{};
+        if (!command.adjustment || (command.refunds && command.adjustment->write_off))
+            return InvalidCommand{};
+        if (command.refunds) return adjust(*command.adjustment, command.payment.value_or(Payment()).method);
+        return adjust(*command.adjustment);
     case OrderAction::undo_refund:
         return undo_refund(command.text);
     case OrderAction::replace_invoice:
         if (order_.invoice() == nullptr) return invoice(command.issuer.value_or(Issuer()), command.billing);
         credit(missing_figures(without_charges(order_)));
-        invoice_again(command.billing);
+        invoice_again();
         return done();
     case OrderAction::undo:
         return command.customer_erased ? Refused{Reason::customer_erased} : undo();
@@ -258,7 +269,21 @@ CatalogOutcome OrderDecision::take_back(const Return& wanted, const std::string&
     if (made.refund > 0 && !has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
     if (order_.has_account() && !by_purposes())
         booking.charges = change_to(charges_after_return(order_, made.returned, wanted.refund));
-    return commit_refund(std::move(made), std::move(booking), unavailable);
+    const std::int64_t shipping = wanted.later ? shipping_of_withdrawal(made.returned) : 0;
+    if (shipping == 0 || !step_) return commit_refund(std::move(made), std::move(booking), unavailable);
+    step_->adjustments = order_.adjustments.size() + 1;
+    booking.continues = true;
+    commit(std::move(made), std::move(booking));
+    return adjust({.shipping = true, .amount = -shipping, .reason = "withdrawn"});
+}
+
+std::int64_t OrderDecision::shipping_of_withdrawal(const std::vector<ReturnedLine>& returned) const {
+    // The shipping of an unpaid order leaves its bill with the last copy.
+    if (catalog_.rules_level() < 14 || !order_.is_withdrawn() || order_.is_unpaid() ||
+        order_.adjustments.size() >= Adjustment::count_max ||
+        sum_of(copies_by_line(order_, returned)) < copies_left(order_))
+        return 0;
+    return adjustable_amounts(order_).back();
 }
 
 std::int64_t OrderDecision::unasked_refund() const {
@@ -335,7 +360,7 @@ CatalogOutcome OrderDecision::undo() {
 CatalogOutcome OrderDecision::note_correction(const std::string& members) {
     Entry made = entry(entry_type::customer_changed);
     if (!members.empty()) boost::split(made.changed, members, [](char c) { return c == ' '; });
-    return commit(std::move(made));
+    return commit(std::move(made), {.outdates_invoice = billing_ != 0 && catalog_.rules_level() >= 14});
 }
 
 void invoice_new_order(Catalog& catalog, const Entry& placed) {

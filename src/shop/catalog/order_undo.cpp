@@ -146,7 +146,8 @@ bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& ord
     Undone& undone = entry.undone.emplace(
         Undone{step.kind, std::string(first_entry_type(step.kind)), step.entry, step.lines});
     if (undone.reopens()) undone.tracking = order.tracking;
-    if (undone.type == entry_type::order_adjusted && !order.adjustments.empty())
+    if (!order.adjustments.empty() &&
+        (undone.type == entry_type::order_adjusted || order.adjustments.size() == step.adjustments))
         undone.adjustment = order.adjustments.back();
     entry.step = step;
     const StaffStep merged = by_item(step);

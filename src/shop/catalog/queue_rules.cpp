@@ -84,6 +84,11 @@ void serve_step(Catalog& catalog, const ServeQueues& step, std::size_t orders_ma
             if (!order) break;
             serve_order(catalog, *order, *book, step.at);
         }
+        for (; orders_max > 0; --orders_max) {
+            const auto order = outdated_embargo(catalog, item, step.day);
+            if (!order) break;
+            follow_embargo(catalog, *order, item, step);
+        }
     }
     catalog.touched = {};
 }
@@ -148,24 +153,30 @@ QueueDelta& queue_again(Entry& entry, const OrderView& order, const OrderLine& l
 }
 
 /// The order's first deadline was the end of a day, so it moves by whole days.
+base::WallTime moved_deadline(base::WallTime at, std::int64_t pay_seconds, base::WallTime start,
+                              std::string_view first_day) {
+    constexpr std::int64_t day = 86'400;
+    // At noon in UTC, the day has begun in every time zone.
+    if (const auto out = base::parse_day(first_day))
+        start = std::max(start, later_by({}, out->time_since_epoch().count() * day + day / 2));
+    if (pay_seconds < day) return later_by(start, pay_seconds);
+    const std::int64_t waited = (static_cast<std::int64_t>(start) - static_cast<std::int64_t>(at)) / 1'000;
+    return later_by(at, pay_seconds + (waited - pay_seconds % day + day - 1) / day * day);
+}
+
 std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const Entry& entry,
                                                   const OrderView& order) {
-    constexpr std::int64_t day = 86'400;
     if (order.pay_seconds <= 0) return std::nullopt;
-    base::WallTime start = std::max(entry.at, order.at);
+    std::string first_day;
     for (const OrderLine& line : order.lines) {
         const StoredBook* book = catalog.inventory.find(line.item);
         const auto back = std::ranges::find(entry.returned, line.item, &ReturnedLine::item);
         const bool stays = line.left() > (back == entry.returned.end() ? 0 : back->quantity);
         if (catalog.rules_level() < 12 || book == nullptr || !stays) continue;
-        // At noon in UTC, the day has begun in every time zone.
-        if (const auto out = base::parse_day(book->book().arrives))
-            start = std::max(start, later_by({}, out->time_since_epoch().count() * day + day / 2));
+        for (const std::string& day : {book->book().arrives, line.embargo.text()})
+            if (base::parse_day(day)) first_day = std::max(first_day, day);
     }
-    if (order.pay_seconds < day) return later_by(start, order.pay_seconds);
-    const std::int64_t waited =
-        (static_cast<std::int64_t>(start) - static_cast<std::int64_t>(order.at)) / 1'000;
-    return later_by(order.at, order.pay_seconds + (waited - order.pay_seconds % day + day - 1) / day * day);
+    return moved_deadline(order.at, order.pay_seconds, std::max(entry.at, order.at), first_day);
 }
 
 std::int64_t copies_in_orders(const Catalog& catalog, ItemId item) {

@@ -59,6 +59,8 @@ std::int64_t unsent_after(const OrderView& before, const OrderView& after, std::
 void note_state_before(Payment& payment, const OrderView& order, std::uint64_t level);
 /// Adjustment::lowers; empty if all adjustments together would exceed the price.
 Charges lowered_by(const Adjustment& adjustment, const OrderView& order);
+/// Whether `adjustment` lowers no charge by more than its limit, such as adjustable_amounts().
+bool fits_charges(const Adjustment& adjustment, const OrderView& order, const Charges& limits);
 /// The money that stays charged for returned copies. The shop does not owe it.
 std::int64_t kept_money(const OrderView& order);
 

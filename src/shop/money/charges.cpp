@@ -62,6 +62,14 @@ Charges with_tax(const OrderView& order, Charges amounts) {
     return amounts;
 }
 
+/// The opposite of with_tax().
+Charges without_added_tax(const OrderView& order, Charges amounts) {
+    const Charges prices = ordered_prices(order);
+    for (std::size_t i = 0; i < amounts.size(); ++i)
+        amounts[i] = fraction(shown_price(order, i), amounts[i], prices[i]);
+    return amounts;
+}
+
 Charges shown_prices_of_rest(const OrderView& order) {
     Charges prices(order.lines.size() + 1, order.shipping.value_or(0));
     std::ranges::transform(order.lines, prices.begin(),
@@ -417,6 +425,30 @@ Charges lowered_by(const Adjustment& adjustment, const OrderView& order) {
     for (std::size_t i = 0; i < sums.size(); ++i)
         if (sums[i] > shown_price(order, i)) return {};
     return plus(adjusted_amounts(after), adjusted_amounts(order), -1);
+}
+
+Charges adjustable_amounts(const OrderView& order) {
+    if (order.is_cancelled() || !order.has_account()) return Charges(order.lines.size() + 1);
+    const Purposes purposes = present_purposes(order);
+    const Charges left = plus(beyond(shown_prices_of_rest(order), purposes.discounts),
+                              without_added_tax(order, free_kept(purposes)));
+    Charges shown(left.size());
+    for (std::size_t i = 0; i < shown.size(); ++i)
+        shown[i] = shown_price(order, i);
+    return lesser(left, beyond(shown, named_adjustments(order)));
+}
+
+Charges repayable_amounts(const OrderView& order) {
+    if (!order.by_totals || order.is_cancelled() || balance_of(order) > 0 || order.unsent > 0 ||
+        order.unexplained > 0 || forgiven_debt(order).value_or(0) > 0)
+        return {};
+    return lesser(adjustable_amounts(order), without_added_tax(order, order.charges));
+}
+
+bool fits_charges(const Adjustment& adjustment, const OrderView& order, const Charges& limits) {
+    OrderView after = order;
+    after.adjustments.push_back(adjustment);
+    return sum_of(beyond(plus(named_adjustments(after), named_adjustments(order), -1), limits)) == 0;
 }
 
 std::int64_t kept_money(const OrderView& order) {

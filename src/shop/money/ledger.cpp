@@ -269,6 +269,17 @@ std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool f
     return found;
 }
 
+std::int64_t amount_due(const OrderView& order) {
+    return order.is_withdrawn() ? 0 : std::max<std::int64_t>(balance_of(order), 0);
+}
+
+bool is_on_hold(const OrderView& order) {
+    const auto puts_in_doubt = [](const std::string& flag) {
+        return flag == "disputed" || flag == "refunded_open" || flag == "refund_unexplained";
+    };
+    return order.is_open() && (order.is_withdrawn() || std::ranges::any_of(flags_of(order), puts_in_doubt));
+}
+
 bool is_closed_dispute(std::string_view status) {
     constexpr std::array<std::string_view, 4> closed{"won", "lost", "warning_closed", "prevented"};
     return std::ranges::count(closed, status) > 0;
@@ -312,8 +323,7 @@ std::vector<std::string> flags_of(const OrderView& order) {
     const bool is_repaid = order.by_totals ? sum_of(order.charges) <= order.charged_back() &&
                                                  (order.total > 0 || !has_copies(order))
                                            : order.returns_since_withdrawal > 0 || !has_copies(order);
-    if (order.withdrawn_at && !order.withdrawal_settled_at && !order.is_cancelled() && !is_repaid)
-        flags.emplace_back("withdrawn");
+    if (order.is_withdrawn() && !order.is_cancelled() && !is_repaid) flags.emplace_back("withdrawn");
     const bool is_due = order.by_totals && !order.lapsed &&
                         (order.is_cancelled() || order.owed != order.unfunded ||
                          std::ranges::any_of(order.lines, &OrderLine::unsupplied));

@@ -103,7 +103,7 @@ void set_recovery(Scenario& s, base::Random& random) {
 
 void set_checkout(cluster::Config& config, base::Random& random) {
     config.credentials.administrators = {{"staff", "token of the staff"}};
-    config.stripe.secret_key = "sk_test_simulated";
+    config.stripe.secret_key = "sk_live_simulated";
     config.stripe.webhook_secret = "whsec_simulated";
     config.stripe.api_url = "http://stripe.invalid";
     config.mail.server = "smtp://127.0.0.1:1";

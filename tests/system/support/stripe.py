@@ -14,7 +14,7 @@ from urllib.parse import urlencode
 from . import http
 from .shop import BIN, Shop, free_ports, wait_until
 
-SECRET_KEY, WEBHOOK_SECRET = 'sk_test_stand_in', 'whsec_test_stand_in'
+SECRET_KEY, WEBHOOK_SECRET = 'sk_live_stand_in', 'whsec_test_stand_in'
 
 
 def events_of(shop: Shop) -> list[str]:
@@ -23,12 +23,15 @@ def events_of(shop: Shop) -> list[str]:
 
 
 class StripeStandIn:
-    """Runs from its construction until close(), or until the block is left."""
+    """Runs from its construction until close(), or until the block is left. Unless it is `live`, its orders are tests."""
 
-    def __init__(self, events: Iterable[str] = (), rate: int = 25) -> None:
+    def __init__(self, events: Iterable[str] = (), rate: int = 25, live: bool = True) -> None:
+        self.key = SECRET_KEY if live else 'sk_test_stand_in'
         self.address = f'127.0.0.1:{free_ports(1)[0]}'
         self.url = f'http://{self.address}'
         command = [str(BIN / 'bookstorectl'), 'stripe-stand-in', f'--listen={self.address}', f'--rate={rate}']
+        if live:
+            command.append('--live')
         if urls := ','.join(events):
             command.append(f'--events={urls}')
         self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
@@ -48,7 +51,7 @@ class StripeStandIn:
     def settings(self, folder: Path) -> dict[str, str]:
         """The keys of [stripe]. Writes the secrets into `folder`."""
         keys = {'api-url': self.url}
-        for key, secret in (('secret-key-file', SECRET_KEY), ('webhook-secret-file', WEBHOOK_SECRET)):
+        for key, secret in (('secret-key-file', self.key), ('webhook-secret-file', WEBHOOK_SECRET)):
             file = Path(folder) / f'stripe-{key}'
             file.touch(mode=0o600)
             file.write_text(secret + '\n')

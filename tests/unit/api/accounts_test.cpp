@@ -11,7 +11,7 @@ TEST_CASE_METHOD(Counter, "a line records what was sold, and goes back with its 
         R"({"lines": [{"variant": "signed", "isbn": "9781000000016", "tax_rate": "7"}, {"tax_rate": "19"}]})";
     by_card(book_and_map).expect(200, lines);
     CHECK(stripe.sessions().back().lines.at(0).name == "Book (signed)");
-    shows(merged(lines, R"({"currency": "EUR", "balance": 0, "invoices": [], "test": true})"));
+    shows(merged(lines, R"({"currency": "EUR", "balance": 0, "invoices": [], "test": false})"));
     post("shipment").expect(200);
     post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201, R"({"total": 2260, "balance": 0})");
     reports(R"({"copies": 1, "takings": 2260, "refunds": 1190, "tax": 70})");
@@ -48,7 +48,7 @@ TEST_CASE_METHOD(Counter, "a return that is repeated after a restore is refunded
     post("shipment").expect(200);
     post("invoices").expect(201);
     shop.back_up();
-    post("returns", one).expect(201, R"({"invoices": [{}, {"number": "TEST-2026-0002"}]})");
+    post("returns", one).expect(201, R"({"invoices": [{}, {"number": "2026-0002"}]})");
     shop.run_until([&] { return stripe.balance("eur") == 1070; });
     shop.settle();
     const bool staff_is_first = GENERATE(false, true);
@@ -240,9 +240,9 @@ TEST_CASE_METHOD(Counter, "invoices have one series a year, and outlast changes 
     post("payment").expect(200);
     shop.skip(std::chrono::days(334) + std::chrono::hours(10));
     by_card("{}");
-    shows(R"({"invoices": [{"number": "TEST-2026-0001"}]})");
+    shows(R"({"invoices": [{"number": "2026-0003"}]})");
     place("{}");
-    shows(R"({"invoices": [{"number": "2026-0003", "issuer": {"tax_number": "NEW"}}]})");
+    shows(R"({"invoices": [{"number": "2026-0004", "issuer": {"tax_number": "NEW"}}]})");
     shop.skip(std::chrono::hours(1)); // New Year in Berlin, but not in UTC
     place("{}");
     shows(R"({"invoices": [{"number": "2027-0001"}]})");

@@ -11,18 +11,20 @@ inline const std::string settings =
     "[shop]\ncurrency = EUR\ntime-zone = Europe/Berlin\n[checkout]\npayment = later\npayment = stripe\n"
     "url = https://books.example\ndelivery = pickup 0\ndelivery = post 3.90 DE AT\ntax = books 7\ntax = "
     "books 10 AT\ntax = goods 19\n";
+inline const std::string test_key = "sk_test_stand_in";
 inline const std::string book_and_map = R"({"lines": [{"item": 1}, {"item": 2}]})";
 
 /// The steps concern the order that was placed last.
 struct Counter {
     using Where = std::source_location;
 
-    explicit Counter(const std::string& more = "")
+    explicit Counter(const std::string& more = "", const std::string& stripe_key = ShopOptions().stripe_key)
         : shop({.settings = settings + more,
                 .books = "id,title,topic,price,stock,tax_class,variant,isbn\n"
                          "1,Book,t,10.70,10,,signed,9781000000016\n"
                          "2,Map,t,11.90,1,Goods,,\n"
-                         "3,Leaflet,t,0,10,,,\n"}) {}
+                         "3,Leaflet,t,0,10,,,\n",
+                .stripe_key = stripe_key}) {}
 
     Answer place(const std::string& changes) {
         Answer made = check_out(shop, cart(merged(R"({"delivery": "pickup"})", changes))).expect(201);

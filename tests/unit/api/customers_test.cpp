@@ -34,7 +34,7 @@ TEST_CASE_METHOD(OneOrder, "an erased customer stays erased, and the rest of the
     Json order = staff.get("/v1/orders/1").json();
     REQUIRE(order.as_object().erase("customer") == 1);
     REQUIRE(order.as_object().erase("address_lines") == 1);
-    staff.remove("/v1/orders/1/customer").expect(204);
+    staff.remove("/v1/orders/1/customer?confirm=open-order").expect(204);
     staff.remove("/v1/orders/1/customer").expect(204);
     staff.patch("/v1/orders/1/customer", other_customer).expect(409);
     customer.post("/v1/checkouts", cart()).expect(201, R"({"order": 1})");
@@ -128,8 +128,8 @@ TEST_CASE_METHOD(NamedOrders, "erased and corrected names are not found", "[api]
     for (int n = 0; n < 4; ++n)
         place("Former");
     shop.restart_all();
-    shop.staff.remove("/v1/orders/1/customer").expect(204);
-    shop.staff.remove("/v1/orders/2/customer?keep=invoices").expect(204);
+    shop.staff.remove("/v1/orders/1/customer?confirm=open-order").expect(204);
+    shop.staff.remove("/v1/orders/2/customer?keep=invoices&confirm=open-order").expect(204);
     shop.staff.patch("/v1/orders/3/customer", R"({"name": "Right"})").expect(200);
     for (int n = 0; n < 2; ++n) {
         CHECK(found("former") == "[4]");
@@ -141,7 +141,7 @@ TEST_CASE_METHOD(NamedOrders, "erased and corrected names are not found", "[api]
 TEST_CASE_METHOD(NamedOrders, "an erasure that is not on the disk yet hides no later name",
                  "[api][customers]") {
     place("Former");
-    shop.staff.remove("/v1/orders/1/customer").expect(204);
+    shop.staff.remove("/v1/orders/1/customer?confirm=open-order").expect(204);
     place("Later");
     CHECK(found("er") == "[2]");
 }

@@ -130,20 +130,21 @@ TEST_CASE("an erasure can keep the recipients of invoices, and nothing else", "[
     const std::string invoice = clerk.invoice();
     CHECK_THAT(invoice, Contains("=A School") && Contains("DE222") && !Contains("A Reader"));
     clerk.shop.staff.remove(clerk.path + "/customer?keep=all").expect(400);
-    clerk.shop.staff.remove(clerk.path + "/customer?keep=invoices").expect(204);
+    clerk.shop.staff.remove(clerk.path + "/customer?keep=invoices&confirm=open-order").expect(204);
     CHECK_THAT(clerk.shop.staff.get(clerk.path).response.body,
                !Contains("A Reader") && !Contains("reader@") && !Contains("phone"));
     CHECK(clerk.paper("2026-0001") == invoice);
-    clerk.shop.staff.remove(clerk.path + "/customer").expect(204);
+    clerk.shop.staff.remove(clerk.path + "/customer?confirm=open-order").expect(204);
     clerk.shop.staff.get("/v1/invoices").expect(200, R"({"invoices": [{"billing": null}]})");
 }
 
-TEST_CASE_METHOD(Clerk, "payments in Stripe's test mode use no real invoice number", "[api][invoices]") {
-    by_card("{}");
-    post("invoices").expect(201, R"({"number": "TEST-2026-0001"})");
-    post("cancellation").expect(200, R"({"invoices": [{}, {"number": "TEST-2026-0002"}]})");
-    place("{}");
-    post("invoices").expect(201, R"({"number": "2026-0001"})");
+TEST_CASE("payments in Stripe's test mode use no real invoice number", "[api][invoices]") {
+    Counter trial(seller, counter::test_key);
+    trial.by_card("{}");
+    trial.post("invoices").expect(201, R"({"number": "TEST-2026-0001"})");
+    trial.post("cancellation").expect(200, R"({"invoices": [{}, {"number": "TEST-2026-0002"}]})");
+    trial.place("{}");
+    trial.post("invoices").expect(201, R"({"number": "2026-0001"})");
 }
 
 TEST_CASE("invoices without the seller's details are a finding", "[api][invoices][findings]") {

@@ -74,22 +74,22 @@ std::string exported(Shop& shop) {
 }
 
 TEST_CASE("reports divide by country and method, and name the share of tests", "[api][ledger]") {
-    Shop shop({.settings = settings, .books = books});
+    Shop shop({.settings = settings, .books = books, .stripe_key = "sk_test_stand_in"});
     const std::string corrected = place(shop, cart_to("DE"));
     shop.staff.post(corrected + "/payment", R"({"method": "cash"})").expect(200);
     shop.staff.get(report + "country")
         .expect(200, R"({"rows": [{"country": "DE", "rate": "7", "tax": 96}], "test": null})");
     shop.staff.patch(corrected + "/customer", R"({"address": {"country": "AT"}})").expect(200);
     place(shop, cart_to("IT", R"({"payment": "stripe"})"));
-    shop.staff.get(report + "country").expect(200, R"({"rows": [
+    shop.staff.get(report + "country&test=true").expect(200, R"({"rows": [
         {"country": "AT", "rate": "10", "copies": 1, "takings": 1460, "tax": 133},
         {"country": "IT", "rate": "10", "copies": 1, "takings": 1460, "tax": 133}],
         "test": {"takings": 1460}, "total": {"takings": 2920}})");
-    shop.staff.get(report + "tax").expect(200, R"({"rows": [{"rate": "10", "takings": 2920}]})");
+    shop.staff.get(report + "tax&test=true").expect(200, R"({"rows": [{"rate": "10", "takings": 2920}]})");
 
     REQUIRE(shop.outside.stripe.dispute("pi_test_1", "lost", shop.now()));
     shop.settle();
-    CHECK(shop.staff.get(report + "method&format=csv").response.body.substr(3) ==
+    CHECK(shop.staff.get(report + "method&format=csv&test=true").response.body.substr(3) ==
           "method,copies,takings,refunds,tax,currency\r\ncash,1,14.60,0.00,1.33,EUR\r\nstripe,1,14.60,14.60,"
           "0.00,EUR\r\n");
 }

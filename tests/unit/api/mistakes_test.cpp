@@ -138,7 +138,7 @@ TEST_CASE("a refused undo names its reason", "[api][mistakes]") {
         at.post("undo", R"({"step": 1})").expect(400);
         at.staff.remove(at.path + "/customer?keep=invoices").expect(204);
         CHECK_THAT(refusal(), Contains("erased"));
-        at.staff.remove(at.path + "/customer").expect(204);
+        at.staff.remove(at.path + "/customer?confirm=open-order").expect(204);
         CHECK_THAT(refusal(), Contains("erased"));
         at.shows(R"({"status": "completed", "undoes": null})");
     }
@@ -154,8 +154,9 @@ TEST_CASE("an order whose shipment is undone is to be packed, and is not supplie
     at.post("undo").expect(200);
     at.staff.get("/v1/orders?needs=packing").expect(200, R"({"orders": [{"order": 1}]})");
     at.post("invoices", "{}").expect(201, R"({"supplied_at": null})");
-    at.post("payment", R"({"date": "2026-01-02"})").expect(200);
-    at.staff.get("/v1/reports/sales?from=2026-01-02&to=2026-01-02&basis=supply")
+    at.shop.skip(std::chrono::days(3));
+    at.post("payment", R"({"date": "2026-02-01"})").expect(200);
+    at.staff.get("/v1/reports/sales?from=2026-02-01&to=2026-02-01&basis=supply")
         .expect(200, R"({"total": {"takings": 1070}})");
 }
 
@@ -439,12 +440,12 @@ TEST_CASE("an interrupted correction has one entry, and a tag of its own", "[api
     for (int attempt = 0; attempt < 2; ++attempt)
         after.key("ship").post(at.path + "/shipment").expect(200);
 
-    // A key that is used again hides no correction.
-    clerk.patch(route, R"({"name": "A Reader"})").expect(200);
-    const Client last = at.staff.with("If-Match", clerk.patch(route, ann).expect(200).header("ETag"));
+    clerk.patch(route, R"({"name": "A Reader"})").expect(422);
+    at.staff.patch(route, R"({"name": "A Reader"})").expect(200);
+    const Client last = at.staff.with("If-Match", at.staff.patch(route, ann).expect(200).header("ETag"));
     CHECK(entries() == 5);
     for (int attempt = 0; attempt < 2; ++attempt)
-        last.remove(route).expect(204);
+        last.remove(route + "?confirm=open-order").expect(204);
 }
 
 TEST_CASE("a former e-mail address is told although its confirmation still waits", "[api][mistakes]") {
@@ -488,7 +489,7 @@ TEST_CASE("a former e-mail address is told, but gets neither the link nor person
                                                          !Contains("clerk"));
     }
     SECTION("unless the customer is erased") {
-        at.staff.remove(at.path + "/customer").expect(204);
+        at.staff.remove(at.path + "/customer?confirm=open-order").expect(204);
         CHECK(mails_after(250).empty());
     }
 }

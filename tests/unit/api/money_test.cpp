@@ -311,14 +311,18 @@ TEST_CASE_METHOD(Till, "only the staff gives a line a price, and only a lower on
     once.post("/v1/checkouts", at(800, 2190)).expect(422);
 }
 
-TEST_CASE_METHOD(Till, "the accountant's file has each country, and marks tests", "[api][money]") {
+struct Trial : Till {
+    Trial() : Till("", counter::test_key) {}
+};
+
+TEST_CASE_METHOD(Trial, "the accountant's file has each country, and marks tests", "[api][money]") {
     shop.staff.patch("/v1/settings", R"({"taxes": [{"class": "books", "rate": "7"}]})").expect(200);
     sell(by_post);
     shop.staff.patch(path + "/customer", R"({"address": {"country": "AT"}})").expect(200);
     sell(by_post);
     by_card(by_post);
     CHECK(
-        report("from=2026-01-31&to=2026-01-31&format=csv").response.body.substr(3) ==
+        report("from=2026-01-31&to=2026-01-31&format=csv&test=true").response.body.substr(3) ==
         "day,rate,takings,refunds,tax,currency,country,test\r\n2026-01-31,7,14.60,0.00,0.96,EUR,AT,false\r\n"
         "2026-01-31,7,14.60,0.00,0.96,EUR,DE,false\r\n2026-01-31,7,14.60,0.00,0.96,EUR,DE,true\r\n");
 }

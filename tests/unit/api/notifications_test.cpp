@@ -123,7 +123,7 @@ TEST_CASE("the staff mails a confirmation again, once for each key", "[api][mail
     shop.configure(without_mail);
     shop.restart_all();
     shop.staff.post("/v1/orders/1/confirmation").expect(409, R"({"type": "urn:bookstored:no-mail"})");
-    shop.staff.remove("/v1/orders/1/customer").expect(204);
+    shop.staff.remove("/v1/orders/1/customer?confirm=open-order").expect(204);
     shop.staff.post("/v1/orders/1/confirmation").expect(409, R"({"type": "urn:bookstored:no-email"})");
 }
 
@@ -170,7 +170,7 @@ TEST_CASE("stuck mail is shown, and continues without earlier orders and erased 
     shop.run_until([&] { return !stuck(shop).empty(); });
     CHECK_THAT(stuck(shop), Catch::Matches("mail is stuck .*cannot connect"));
 
-    shop.staff.remove("/v1/orders/2/customer").expect(204);
+    shop.staff.remove("/v1/orders/2/customer?confirm=open-order").expect(204);
     shop.outside.mail_server = working;
     shop.run_until([&] { return stuck(shop).empty(); });
     shop.settle();

@@ -74,8 +74,9 @@ TEST_CASE_METHOD(SixOrders, "the list has each order as it is, and replicas leav
     int number = 0;
     for (Json& order : orders.as_array()) {
         CHECK(staff.get(filled("/v1/orders/$", ++number)).json() == order);
-        for (const char* name : {"customer", "gross_by_rate", "decimals", "paid", "reduced_total",
-                                 "refundable", "actions", "address_lines", "delivery_label", "undoes"})
+        for (const char* name :
+             {"customer", "gross_by_rate", "decimals", "paid", "reduced_total", "refundable", "actions",
+              "address_lines", "delivery_label", "undoes", "due", "adjustable", "repayable"})
             order.as_object().erase(name);
         for (Json& line : order.at("lines").as_array())
             line.as_object().erase("line");

@@ -21,7 +21,9 @@ struct ReceivedMail {
 struct Outside {
     static constexpr const char* stripe_url = "http://127.0.0.1:3290";
 
-    outside::StripeStandIn stripe{{.url = stripe_url}};
+    explicit Outside(const std::string& stripe_key) : stripe({.secret_key = stripe_key, .url = stripe_url}) {}
+
+    outside::StripeStandIn stripe;
     std::vector<outside::HttpCall> stripe_calls;
     std::optional<outside::Reply> stripe_failure; ///< replaces every answer of `stripe`
 

@@ -40,7 +40,8 @@ struct Desk {
                                               keys),
                 .books = "id,title,variant,isbn,topic,price,stock,tax_class\n"
                          "1,The Salt Roads,,9781000000016,t,10.70,500,\n2,The Salt Roads,Signed,,t,14.90,9,\n"
-                         "3,A Map of Bonn,,,t,11.90,9,goods\n4,Our Catalogue,,,t,0,9,"}) {}
+                         "3,A Map of Bonn,,,t,11.90,9,goods\n4,Our Catalogue,,,t,0,9,",
+                .stripe_key = "sk_test_stand_in"}) {}
 
     Shop shop;
     const Client& staff = shop.staff;

@@ -504,27 +504,32 @@ TEST_CASE("after any corrections, an order takes changes, and a method without m
 
 TEST_CASE_METHOD(Clerk, "the day of a payment that is taken back keeps none of its sales", "[api][sales]") {
     place(book_and_map);
-    post("payment", R"({"amount": 1000, "method": "cash", "date": "2025-12-05"})").expect(200);
-    post("payment", R"({"method": "card", "date": "2025-12-06"})").expect(200);
+    shop.skip(std::chrono::days(2));
+    post("payment", R"({"amount": 1000, "method": "cash", "date": "2026-01-31"})").expect(200);
+    post("payment", R"({"method": "card", "date": "2026-02-01"})").expect(200);
     if (GENERATE(false, true)) post("shipment").expect(200);
-    const auto december_has = [&](const std::string& figures) {
+    const auto first_days_have = [&](const std::string& figures) {
         for (const std::string by : {"tax", "book", "method", "tax&basis=supply", "book&basis=supply"})
-            shop.staff.get("/v1/reports/sales?from=2025-12-01&to=2025-12-31&by=" + by)
+            shop.staff.get("/v1/reports/sales?from=2026-01-31&to=2026-02-01&by=" + by)
                 .expect(200, R"({"total": )" + figures + "}");
+    };
+    const auto today_has = [&](const std::string& figures) {
+        shop.staff.get("/v1/reports/sales?from=2026-02-02&to=2026-02-02&by=tax")
+            .expect(200, R"({"total": )" + figures + "}");
     };
     SECTION("after an owed return") {
         post("returns", copies_of(2, 1, later)).expect(201);
         shop.staff.remove(path + "/payment").expect(200);
-        december_has(R"({"copies": 0, "takings": 1000, "tax": 115})");
+        first_days_have(R"({"copies": 0, "takings": 1000, "tax": 115})");
         post("payment", R"({"amount": 1260, "method": "card"})").expect(200);
-        reports(R"({"copies": 1, "takings": 1260, "tax": 145})");
+        today_has(R"({"copies": 1, "takings": 1260, "tax": 145})");
     }
     SECTION("after a corrected tax class") {
         post("tax-class", R"({"item": 2, "tax_class": "books"})").expect(200);
         shop.staff.remove(path + "/payment").expect(200);
         shop.staff.remove(path + "/payment").expect(200);
-        december_has(R"({"copies": 0, "takings": 0, "tax": 0})");
-        reports(R"({"copies": 0, "takings": 0, "tax": 0})");
+        first_days_have(R"({"copies": 0, "takings": 0, "tax": 0})");
+        today_has(R"({"copies": 0, "takings": 0, "tax": 0})");
     }
 }
 

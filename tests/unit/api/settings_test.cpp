@@ -287,7 +287,7 @@ TEST_CASE("the checks of mail and Stripe say what is wrong", "[api][settings]") 
     check("stripe-check", "not-configured");
     shop.configure(pay_later + "payment = stripe\n" + mail_keys);
     shop.restart_all();
-    check("stripe-check", "test");
+    check("stripe-check", "live");
     check("test-mail", "no-recipient");
     shop.staff.post("/v1/settings/test-mail", R"({"to": "nobody"})").expect(400);
     save(shop, R"({"email": "owner@books.example"})");

@@ -210,10 +210,7 @@ struct Shop::Impl {
         add_hosts("catalog", options.catalogs);
         add_hosts("order", options.orders);
         add_hosts("frontend", options.frontends);
-        const outside::StripeStandIn::Options stripe;
-        stripe_section = std::string("[stripe]\napi-url = ") + Outside::stripe_url +
-                         "\nsecret-key-file = " + file_with(stripe.secret_key) +
-                         "\nwebhook-secret-file = " + file_with(stripe.webhook_secret) + "\n";
+        set_stripe_key(options.stripe_key);
         if (options.credentials)
             sections += "[cluster]\nsecret-file = " + file_with(cluster_token) +
                         "\nadmin-secret-file = " + file_with("alice: " + staff_token) + "\n";
@@ -222,6 +219,12 @@ struct Shop::Impl {
                         file_with("whsec_" + std::string(32, 'A')) + "\n";
         if (!options.books.empty())
             sections += "[process]\ncatalog-file = " + file_with(options.books) + "\n";
+    }
+
+    void set_stripe_key(const std::string& key) {
+        stripe_section = std::string("[stripe]\napi-url = ") + Outside::stripe_url +
+                         "\nsecret-key-file = " + file_with(key) + "\nwebhook-secret-file = " +
+                         file_with(outside::StripeStandIn::Options().webhook_secret) + "\n";
     }
 
     void add_hosts(const std::string& role, unsigned count) {
@@ -255,6 +258,7 @@ struct Shop::Impl {
 Shop::Shop(const ShopOptions& options)
     : staff(guest.with("Authorization", "Bearer " + staff_token)),
       peer(guest.with("Authorization", "Bearer " + cluster_token)),
+      outside(options.stripe_key),
       impl_(std::make_unique<Impl>(options, outside)) {
     base::log::set_level(options.log_level);
     restart_all();
@@ -455,6 +459,10 @@ void Shop::deliver_stripe_events() {
             .begin("POST", "/v1/stripe/events", event);
     impl_->world.schedule.after(std::max(poll_interval, impl_->world.clock.timer_slack),
                                 [this] { deliver_stripe_events(); });
+}
+
+void Shop::set_stripe_key(const std::string& key) {
+    impl_->set_stripe_key(key);
 }
 
 void Shop::lose_stripe_events() {

@@ -25,6 +25,7 @@ struct ShopOptions {
     bool credentials = true; ///< false: no secret files, so everybody is staff
     bool webhook = false;
     base::log::Level log_level = base::log::Level::off;
+    std::string stripe_key = "sk_live_stand_in";
 };
 
 /// Processes have the names that they have in logs, such as "order-1".
@@ -81,6 +82,9 @@ public:
     void cut_off(const std::string& process);
     /// Replaces ShopOptions::settings for processes that start from now on.
     void configure(const std::string& settings);
+
+    /// Replaces ShopOptions::stripe_key in the same way. The stand-in keeps its own.
+    void set_stripe_key(const std::string& key);
 
     /// The routes of a frontend, such as "GET /v1/books/{id}".
     std::vector<std::string> frontend_routes();

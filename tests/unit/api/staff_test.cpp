@@ -180,6 +180,7 @@ TEST_CASE("no route shows a person the key, code or token of another", "[api][st
             if (target != "POST " + path + "/payment") send("POST " + path + "/payment");
             if (target == "PATCH " + path + "/shipment" || (of_order && target.ends_with("/undo")))
                 send("POST " + path + "/shipment");
+            if (target == "DELETE " + path + "/customer") target += "?confirm=open-order";
             if (target.ends_with("/withdrawal/settlement")) send("POST " + path + "/withdrawal");
             if (target.ends_with("/refunds/{id}"))
                 boost::replace_all(

@@ -36,7 +36,7 @@ Checking<SoldCopies> recent_sales(const RouteContext& context, shop::ItemId afte
         wanted.first = *next;
         CO_TRY(page, co_await context.link.ask(method::read_sales, wanted, deadline));
         for (const SalesPart& part : page.parts)
-            sold[part.item] += part.figures.copies;
+            if (!part.test) sold[part.item] += part.figures.copies;
         next = page.next;
     }
     std::erase_if(sold, [](const auto& book) { return book.second <= 0; });

@@ -53,11 +53,11 @@ struct Cashier::Impl {
     }
 
     /// Stripe replays a failure for the same key. Another key is safe: a second session gets no customer.
-    Call<stripe::Session> create_session(shop::Reservation checkout, std::string email,
+    Call<stripe::Session> create_session(shop::Reservation checkout, std::string email, stripe::Labels labels,
                                          base::TimePoint deadline) {
         for (int attempt = 1; attempt <= idempotency_keys_max; ++attempt) {
             std::optional<stripe::Request> request =
-                stripe::create_session(checkout, email, attempt, context.gate->shop_id());
+                stripe::create_session(checkout, email, attempt, context.gate->shop_id(), labels);
             if (!request) co_return Errc::invalid_argument;
             auto session = co_await stripe_link->client().session(std::move(*request), deadline);
             const std::string& refusal = stripe_link->client().account_problem();
@@ -104,8 +104,8 @@ Cashier::Cashier(ShopLink& link) : impl_(std::make_unique<Impl>(link)) {}
 
 Cashier::~Cashier() = default;
 
-Call<shop::Reservation> Cashier::open(shop::Reservation checkout, std::string email,
-                                      base::TimePoint deadline) {
+Call<shop::Reservation> Cashier::open(shop::Reservation checkout, std::string email, base::TimePoint deadline,
+                                      stripe::Labels labels) {
     using Action = shop::ChangeReservation::Action;
     if (!checkout.is_open() || !checkout.session.empty()) co_return checkout;
     if (!impl_->stripe_link) co_return Errc::not_ready;
@@ -113,7 +113,8 @@ Call<shop::Reservation> Cashier::open(shop::Reservation checkout, std::string em
         auto expire = impl_->command(Action::expire, checkout);
         co_return co_await impl_->shop.change(std::move(expire), deadline);
     }
-    const auto session = co_await impl_->create_session(checkout, std::move(email), deadline);
+    const auto session =
+        co_await impl_->create_session(checkout, std::move(email), std::move(labels), deadline);
     if (!session && session.error() != Errc::invalid_argument) co_return session.error();
     auto command = impl_->command(session ? Action::open_session : Action::release, checkout);
     if (session) {

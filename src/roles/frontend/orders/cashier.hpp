@@ -6,6 +6,8 @@
 
 #include <bookstore/protocol/route.hpp>
 
+#include <bookstore/outside/stripe.hpp>
+
 #include "roles/link/shop_link.hpp"
 
 namespace bookstore::roles::payments {
@@ -19,7 +21,8 @@ public:
     /// Creates the session of an open checkout that has none, and commits it. Returns the checkout as it is
     /// then. invalid_argument: Stripe refuses it for good, e.g. below its minimum amount; its copies are
     /// released.
-    Call<shop::Reservation> open(shop::Reservation checkout, std::string email, base::TimePoint deadline);
+    Call<shop::Reservation> open(shop::Reservation checkout, std::string email, base::TimePoint deadline,
+                                 outside::stripe::Labels labels = {});
     /// Whether Stripe has refused the last new session because of the shop's account.
     bool account_is_refused() const;
 

@@ -11,6 +11,7 @@
 #include <bookstore/http/client_address.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/outside/stripe.hpp>
+#include <bookstore/papers/renderer.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 #include "roles/frontend/orders/checkout_json.hpp"
@@ -220,7 +221,15 @@ Checking<std::uint64_t> store_customer(const RouteContext& context, shop::StoreC
 /// Answers with a checkout that the catalog has made. Opens its session at Stripe if it needs one.
 Handling open_checkout(const RouteContext& context, shop::Reservation made, std::string email,
                        base::TimePoint deadline) {
-    const auto checkout = co_await context.cashier.open(std::move(made), std::move(email), deadline);
+    const std::string id = std::to_string(number(made.id));
+    outside::stripe::Labels labels;
+    if (made.is_open()) {
+        const std::string& locale = context.settings.last()->settings.locale;
+        labels = {papers::delivery_name(made.checkout->delivery, locale),
+                  papers::text_in(locale, "shop.tax")};
+    }
+    const auto checkout =
+        co_await context.cashier.open(std::move(made), std::move(email), deadline, std::move(labels));
     if (!checkout && checkout.error() == base::Errc::invalid_argument)
         co_return http::problem(
             422,
@@ -232,11 +241,12 @@ Handling open_checkout(const RouteContext& context, shop::Reservation made, std:
             "payment-refused");
     if (!checkout && checkout.error() == base::Errc::overloaded) context.selector.limits.reach("stripe_rate");
     if (!checkout)
-        co_return http::problem_from(base::Errc::not_ready,
-                                     "The copies are reserved, but Stripe has not answered yet. "
-                                     "Repeat the request with the same Idempotency-Key.");
-    co_return Reply(shown_checkout(*checkout), 201)
-        .with("Location", "/v1/checkouts/" + std::to_string(number(checkout->id)));
+        co_return refusal_response(
+            {503, "",
+             "The copies are reserved, but Stripe has not answered yet. "
+             "Repeat the request with the same Idempotency-Key, or give the checkout up."},
+            R"("checkout":)" + id);
+    co_return Reply(shown_checkout(*checkout), 201).with("Location", "/v1/checkouts/" + id);
 }
 
 /// Answers a repeated request. The catalog has no personal data, so the order group compares the customer.
@@ -408,6 +418,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
         shop::Reserve& reserve = *command.value;
         reserve.key = key;
         reserve.author.at = caller.now;
+        if (reserve.checkout) reserve.checkout->day = context.link.today(settings.time_zone);
         if (settings.always_invoices()) customer.customer.billing = customer.customer.as_billing();
         attempt = co_await make_checkout(context, *body, reserve, customer, known, request.deadline);
     }

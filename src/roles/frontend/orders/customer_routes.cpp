@@ -26,12 +26,22 @@ Handling erase_recipients(const RouteContext& context, const shop::OrderView& or
 
 struct Erasure : OrderPath {
     std::string keep;
+    Confirmation answers = {};
     // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
     void read(http::Parameters& given) {
         OrderPath::read(given);
         given.choice("keep", keep, {"invoices"});
+        answers.read(given);
     }
 };
+
+Checked<void> ask_before_erasure(const ReadOrderAnswer& found, shop::Questions confirmed) {
+    shop::NeedsConfirmation asked;
+    if (const auto& order = found.order;
+        order && found.customer && !found.erased && (order->is_open() || shop::balance_of(*order) != 0))
+        asked.ask(shop::Question::open_order, confirmed);
+    return asked.questions.empty() ? Checked<void>() : Rejection(change_response(asked, 0));
+}
 
 /// The patch that leaves only the recipient, if an invoice has it in the customer's own row.
 std::optional<std::string> reduce_to_recipient(const shop::OrderView& order,
@@ -95,6 +105,19 @@ Checking<void> store_former_email(const RouteContext& context, const shop::Chang
     co_return Checked<void>();
 }
 
+/// The id of the recipient of the order's invoice if the correction makes that recipient outdated; else 0.
+Checking<std::uint64_t> outdated_billing(const RouteContext& context, const shop::OrderView& order,
+                                         const shop::Customer& before, const shop::Customer& after,
+                                         base::TimePoint deadline) {
+    const shop::Invoice* invoice = order.invoice();
+    if (invoice == nullptr || invoice->outdated ||
+        (before.name == after.name && before.address == after.address))
+        co_return std::uint64_t{0};
+    CO_TRY(stored, co_await context.link.ask(method::read_billing, invoice->billing, deadline));
+    const shop::Billing named = stored.value_or(shop::Billing());
+    co_return named.name == before.name&& named.address == before.address ? invoice->billing : 0;
+}
+
 /// Enters the correction of `before` into the journal, and gives the order in `found` its new version. The
 /// entry precedes the change, so no failure can leave a change without one. Attempts with the same `secret`
 /// share their entry, unless another correction lies between them.
@@ -106,6 +129,8 @@ Checking<void> note_correction(const RouteContext& context, const http::Request&
                               boost::join(corrected_members(before, after), " ")};
     command.terms.author = author_of(context.node, request);
     const shop::OrderView known = *found.order;
+    CO_TRY(billing, co_await outdated_billing(context, known, before, after, request.deadline));
+    command.billing = billing;
     command.terms.key = base::sha256_hex(
         record::to_json(std::vector{secret, known.key, command.text, before.email, request.body}));
     command.terms.at = command.terms.author.at;
@@ -132,46 +157,62 @@ Checked<void> check_version(const http::Request& request, const ReadOrderAnswer&
     return http::problem(412, "The order has changed; read it again.");
 }
 
-/// Corrects the data with the merge patch in the body, or erases it.
-Handling edit_customer_of_order(const RouteContext& context, http::Request& request, Erasure path) {
-    std::optional<std::string> patch;
-    if (request.verb == http::Verb::patch) patch = request.body;
-    const bool is_conditional = request.header("If-Match").value_or("*") != "*";
-    const ReadOrder wanted{.number = path.order,
-                           .with_customer = patch || !path.keep.empty() || is_conditional,
-                           .with_erasure = !patch && is_conditional};
-    auto found = co_await context.link.read(wanted, request.deadline);
-    if (!found) co_return found.error();
-    CO_CHECK(check_version(request, *found));
-    if (patch) CO_CHECK(co_await check_address(context, request, *found));
-    if (patch) CO_CHECK(co_await tax_old_order(context, request, *found));
+Handling erase_customer(const RouteContext& context, http::Request& request, Erasure path) {
+    const ReadOrder wanted{.number = path.order, .with_customer = true, .with_erasure = true};
+    CO_TRY(found, co_await context.link.read(wanted, request.deadline));
+    CO_CHECK(check_version(request, found));
+    CO_CHECK(ask_before_erasure(found, path.answers.confirmed));
+    const shop::OrderView order = found.order.value_or(shop::OrderView());
+    EditCustomer edit{order.customer};
+    if (!path.keep.empty()) edit.patch = reduce_to_recipient(order, found.customer);
+    CO_TRY(answer, co_await context.link.ask(method::edit_customer, edit, request.deadline));
+    if (!answer.problem.empty()) co_return http::problem(400, answer.problem);
+    if (!path.keep.empty()) co_return no_content();
+    co_return co_await erase_recipients(context, order, request.deadline);
+}
 
-    const shop::OrderView order = found->order.value_or(shop::OrderView());
-    if (!path.keep.empty()) patch = reduce_to_recipient(order, found->customer);
-    EditCustomer edit{order.customer, patch, patch ? found->customer : std::nullopt};
+/// Applies the request's merge patch to the customer in `found`, unless `mark` shows that this has happened.
+/// Returns the customer as it is then.
+Checking<shop::Customer> apply_patch(const RouteContext& context, const http::Request& request,
+                                     ReadOrderAnswer& found, const std::string& mark) {
+    EditCustomer edit{found.order.value_or(shop::OrderView()).customer, request.body, found.customer, mark};
     // The journal gets a hash of this and of personal data, which a short key would let somebody guess.
     std::string secret(request.header("Idempotency-Key").value_or(""));
     if (secret.size() < secret_bytes_min) secret = context.node.random.uuid();
-    base::result<EditCustomerAnswer> answer;
-    for (bool again = true; again; edit.seen = answer ? answer->customer : std::nullopt) {
+    while (edit.seen) {
         const shop::Customer seen = edit.seen.value_or(shop::Customer());
-        if (edit.seen && path.keep.empty())
-            CO_CHECK(co_await note_correction(context, request, secret, seen, *found));
-        const auto call = edit.seen ? method::edit_seen_customer : method::edit_customer;
-        answer = co_await context.link.ask(call, edit, request.deadline);
-        again = answer && answer->outdated;
-        if (again && is_conditional) co_return http::problem(412, "The order has changed; read it again.");
+        const KeyUse use = use_of_key(seen, mark);
+        if (use == KeyUse::same_request) co_return seen;
+        if (use == KeyUse::other_request) co_return refusal_response(shop::KeyReused().refusal());
+        if (edit.seen != found.customer && request.header("If-Match").value_or("*") != "*")
+            co_return http::problem(412, "The order has changed; read it again.");
+        CO_CHECK(co_await note_correction(context, request, secret, seen, found));
+        CO_TRY(answer, co_await context.link.ask(method::edit_seen_customer, edit, request.deadline));
+        if (!answer.problem.empty()) co_return http::problem(400, answer.problem);
+        if (!answer.outdated && answer.customer) co_return answer.customer.value_or(shop::Customer());
+        edit.seen = answer.customer;
     }
-    if (!answer) co_return answer.error();
-    if (!answer->problem.empty()) co_return http::problem(400, answer->problem);
-    if (!path.keep.empty()) co_return no_content();
-    if (!edit.patch) co_return co_await erase_recipients(context, order, request.deadline);
-    if (!answer->customer)
-        co_return http::problem(409,
-                                "The order has no personal data to correct: it is erased, or there was none.",
-                                "order-state");
-    const shop::Address former = found->customer.value_or(shop::Customer()).address.value_or(shop::Address());
-    found->customer = answer->customer;
+    co_return http::problem(
+        409, "The order has no personal data to correct: it is erased, or there was none.", "order-state");
+}
+
+Handling correct_customer(const RouteContext& context, http::Request& request, OrderPath path,
+                          shop::ChangeTerms terms) {
+    const ReadOrder wanted{.number = path.order, .with_customer = true};
+    auto found = co_await context.link.read(wanted, request.deadline);
+    if (!found) co_return found.error();
+    // Order servers below level 14 cannot store a mark.
+    const bool has_mark = !terms.key.empty() && context.link.feature_level() >= 14;
+    const std::string mark = has_mark ? correction_mark(terms.key, request.body) : "";
+    const shop::Customer before = found->customer.value_or(shop::Customer());
+    if (use_of_key(before, mark) == KeyUse::none) {
+        CO_CHECK(check_version(request, *found));
+        CO_CHECK(co_await check_address(context, request, *found));
+        CO_CHECK(co_await tax_old_order(context, request, *found));
+    }
+    CO_TRY(corrected, co_await apply_patch(context, request, *found, mark));
+    const shop::Address former = before.address.value_or(shop::Address());
+    found->customer = corrected;
     auto taxed = co_await follow_country(context, request, *found, former);
     // Somebody else may have changed the order since it was read.
     for (int tries = 1; !taxed && taxed.error().status == 503 && tries < tax_tries_max; ++tries) {
@@ -180,12 +221,8 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
         taxed = co_await follow_country(context, request, *found, former);
     }
     if (!taxed) co_return taxed.error();
-    found->customer = std::move(answer->customer); // a repeated read may have a later correction
+    found->customer = std::move(corrected); // a repeated read may have a later correction
     co_return shown_order(context, std::move(*found), request);
-}
-
-Handling correct_customer(const RouteContext& context, http::Request& request, OrderPath path) {
-    return edit_customer_of_order(context, request, {path, ""});
 }
 
 } // namespace
@@ -194,7 +231,7 @@ std::uint64_t tag_number(const ReadOrderAnswer& found) {
     if (!found.order) return 0;
     const bool is_corrected = found.order->corrections > 0 && found.customer;
     // The number stays exact in JavaScript.
-    const std::uint64_t hash = is_corrected ? base::hash64(record::encode(found.customer)) >> 32U : 0;
+    const std::uint64_t hash = is_corrected ? base::hash64(record::to_json(found.customer)) >> 32U : 0;
     return hash * order_versions_max + found.order->version;
 }
 
@@ -203,7 +240,7 @@ void customer_routes(Routes& routes, const RouteContext& context) {
     rules.time = 2 * context.node.config.http.request_time; // it makes several writes to both groups in turn
     const auto route = routes.of(context);
     route(http::Verb::patch, "/v1/orders/{number}/customer", rules, &correct_customer);
-    route(http::Verb::delete_, "/v1/orders/{number}/customer", rules, &edit_customer_of_order);
+    route(http::Verb::delete_, "/v1/orders/{number}/customer", rules, &erase_customer);
 }
 
 } // namespace bookstore::roles::frontend

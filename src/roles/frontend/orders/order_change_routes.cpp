@@ -36,50 +36,103 @@ Checked<void> prepare_change(const RouteContext& context, const http::Request& r
     return level ? context.levels.refusal(*level) : Checked<void>();
 }
 
-/// Gives a payment with a date its time.
-Checked<void> set_time(shop::Payment& payment, const std::string& time_zone, base::WallTime now) {
+/// Gives a payment with a date its time. A day before the order's could change a report that is filed.
+Checked<void> set_time(shop::Payment& payment, const shop::OrderView& order, const std::string& time_zone,
+                       base::WallTime now) {
     if (payment.date.empty()) return {};
     const auto day = base::parse_day(payment.date);
-    if (!day || payment.date > base::local_day(now, time_zone))
-        return http::problem(400, "date must be a day since 1970, such as 2026-12-28, and not in the future");
+    const std::string first = base::local_day(std::min(order.at, now), time_zone),
+                      last = base::local_day(now, time_zone);
+    if (!day || payment.date < first || payment.date > last)
+        return http::problem(400, "date must be a day from the order's, " + first + ", to today, " + last);
     constexpr std::int64_t noon_seconds = std::int64_t{12} * 3'600;
     payment.at = shop::later_by(base::start_of_day(*day, time_zone), noon_seconds);
     return {};
 }
 
+/// Stores the recipient of an invoice, and returns the id for shop::Invoice::billing. Data that no invoice
+/// uses is erased.
+Checking<std::uint64_t> store_billing(const RouteContext& context, shop::OrderNumber order,
+                                      shop::Billing given, base::TimePoint deadline) {
+    // A repetition gets the same id. No checkout's key has a line break.
+    const std::uint64_t key_hash = base::hash64(std::to_string(number(order)) + "\n" + record::encode(given));
+    const shop::StoreCustomer command{key_hash, shop::Customer::of(given), context.node.scheduler.wall_now()};
+    CO_TRY(outcome, co_await context.link.ask(method::store_customer, command, deadline));
+    if (const auto* stored = std::get_if<shop::CustomerStored>(&outcome)) co_return stored->id;
+    co_return base::Errc::overloaded;
+}
+
+/// The recipient for an invoice that replaces the one in `found`: the customer as corrected since, if that
+/// invoice names the customer. Otherwise 0, and the recipient stays. `former` is the address before a
+/// correction that is under way.
+Checking<std::uint64_t> corrected_billing(const RouteContext& context, const ReadOrderAnswer& found,
+                                          std::optional<shop::Address> former, base::TimePoint deadline) {
+    const shop::Invoice* invoice = found.order ? found.order->invoice() : nullptr;
+    const shop::Customer customer = found.customer.value_or(shop::Customer());
+    if (invoice == nullptr || !(invoice->outdated || former) || customer.name.empty() || found.erased)
+        co_return std::uint64_t{0};
+    CO_TRY(stored, co_await context.link.ask(method::read_billing, invoice->billing, deadline));
+    shop::Billing billing = stored.value_or(shop::Billing());
+    if (!invoice->outdated && (billing.name != customer.name || billing.address != former))
+        co_return std::uint64_t{0};
+    billing.name = customer.name;
+    billing.address = customer.address;
+    co_return co_await store_billing(context, found.order->number, std::move(billing), deadline);
+}
+
+Call<ReadOrderAnswer> read_with_customer(const RouteContext& context, shop::OrderNumber order,
+                                         base::TimePoint deadline) {
+    return context.link.read({.number = order, .with_customer = true, .with_erasure = true}, deadline);
+}
+
+/// For a change that may give the order a new invoice.
+Checking<void> add_invoice_terms(const RouteContext& context, const shop::Settings& settings,
+                                 const ReadOrderAnswer& found, shop::ChangeOrder& command,
+                                 base::TimePoint deadline) {
+    command.issuer = issuer_of(settings, command.terms.author.at);
+    CO_TRY(billing, co_await corrected_billing(context, found, std::nullopt, deadline));
+    command.billing = billing;
+    co_return Checked<void>();
+}
+
 /// Sets the rates of the order's place, which must have the command's class.
-Checking<void> add_tax_rates(const RouteContext& context, shop::ChangeOrder& command,
-                             base::TimePoint deadline) {
-    const ReadOrder wanted{.number = command.order, .with_customer = true};
-    CO_TRY(found, co_await context.link.read(wanted, deadline));
-    if (!found.order) co_return unknown_order();
-    CO_TRY(view, co_await context.settings.read(deadline));
-    const std::string place = found.order->tax_place().value_or("");
-    shop::Destination to = destination_of(found.customer.value_or(shop::Customer()));
+Checked<void> add_tax_rates(const shop::Settings& settings, const shop::OrderView& order,
+                            const std::optional<shop::Customer>& customer, shop::ChangeOrder& command) {
+    const std::string place = order.tax_place().value_or("");
+    shop::Destination to = destination_of(customer.value_or(shop::Customer()));
     if (place.empty() || to.country != place.substr(0, 2)) // the address may be erased
         to = {place.substr(0, 2), place.substr(std::min<std::size_t>(place.size(), 3))};
-    const auto tariff = tariff_for(view->settings, "", to);
-    if (!tariff.value) co_return http::problem(400, tariff.problem);
+    const auto tariff = tariff_for(settings, "", to);
+    if (!tariff.value) return http::problem(400, tariff.problem);
     const std::vector<shop::TaxRate>& rates = tariff.value->rates;
     const std::string known = rates.empty() ? "" : rate_of(command.text, rates).tax_class;
     if (base::lower_ascii(known) != base::lower_ascii(command.text))
-        co_return http::problem(400, "tax_class must be one of the classes in the setting taxes");
+        return http::problem(400, "tax_class must be one of the classes in the setting taxes");
     command.tariff = tariff.value;
-    co_return Checked<void>();
+    return {};
 }
 
 Handling change_order(const RouteContext& context, const http::Request& request, shop::ChangeOrder command,
                       int status) {
     using enum shop::ChangeOrder::Action;
     CO_CHECK(prepare_change(context, request, command));
-    if (command.action == correct_tax_class)
-        CO_CHECK(co_await add_tax_rates(context, command, request.deadline));
+    if (command.action == ship || command.action == ready) {
+        CO_TRY(view, co_await context.settings.read(request.deadline));
+        command.terms.day = context.link.today(view->settings.time_zone);
+    }
     // An order that opens again, or gets other rates, gets a new invoice.
     if (command.action == pay || command.action == undo || command.action == correct_tax_class) {
         CO_TRY(view, co_await context.settings.read(request.deadline));
-        command.issuer = issuer_of(view->settings, command.terms.author.at);
+        const shop::Settings& settings = view->settings;
+        const auto found = co_await read_with_customer(context, command.order, request.deadline);
+        if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
+        const auto& order = found->order;
+        if (!order) co_return unknown_order();
+        if (command.action == correct_tax_class)
+            CO_CHECK(add_tax_rates(settings, *order, found->customer, command));
         if (command.payment)
-            CO_CHECK(set_time(*command.payment, view->settings.time_zone, command.terms.author.at));
+            CO_CHECK(set_time(*command.payment, *order, settings.time_zone, command.terms.author.at));
+        CO_CHECK(co_await add_invoice_terms(context, settings, *found, command, request.deadline));
     }
     if (command.action == withdraw) {
         const ReadOrder wanted{command.order};
@@ -95,45 +148,27 @@ Handling change_order(const RouteContext& context, const http::Request& request,
     co_return shown_order(context, std::move(made), request, status, change);
 }
 
-/// Stores the recipient of an invoice: the given one, or else the order's customer. Returns the id for
-/// shop::Invoice::billing, which is 0 without either, and for a replacement that keeps its recipient. Data
-/// that no invoice uses is erased.
-Checking<std::uint64_t> store_billing(const RouteContext& context, shop::OrderNumber order,
-                                      const json::NewInvoice& invoice, base::TimePoint deadline) {
-    std::optional<shop::Billing> given = invoice.billing;
-    if (!given) {
-        const ReadOrder wanted{.number = order, .with_customer = true};
-        CO_TRY(found, co_await context.link.read(wanted, deadline));
-        const auto& customer = found.customer;
-        if (!customer || (invoice.replace && found.order.value_or(shop::OrderView()).invoice() != nullptr))
-            co_return std::uint64_t{0};
-        given = customer->as_billing();
-    }
-    // A repetition gets the same id. No checkout's key has a line break.
-    const std::uint64_t key_hash =
-        base::hash64(std::to_string(number(order)) + "\n" + record::encode(*given));
-    const shop::StoreCustomer command{key_hash, shop::Customer::of(*given),
-                                      context.node.scheduler.wall_now()};
-    CO_TRY(outcome, co_await context.link.ask(method::store_customer, command, deadline));
-    if (const auto* stored = std::get_if<shop::CustomerStored>(&outcome)) co_return stored->id;
-    co_return base::Errc::overloaded;
-}
-
 /// Answers with the invoice instead of the order.
 Handling issue_invoice(const RouteContext& context, const http::Request& request, shop::ChangeOrder command,
                        json::NewInvoice wanted, int status) {
     if (wanted.replace) command.action = shop::ChangeOrder::Action::replace_invoice;
     CO_CHECK(prepare_change(context, request, command));
-    CO_TRY(billing, co_await store_billing(context, command.order, wanted, request.deadline));
-    command.billing = billing;
+    CO_TRY(found, co_await read_with_customer(context, command.order, request.deadline));
     CO_TRY(view, co_await context.settings.read(request.deadline));
-    command.issuer = issuer_of(view->settings, command.terms.author.at);
+    CO_CHECK(co_await add_invoice_terms(context, view->settings, found, command, request.deadline));
+    std::optional<shop::Billing> recipient = wanted.billing;
+    const bool replaces = wanted.replace && found.order && found.order->invoice() != nullptr;
+    if (!recipient && !replaces && found.customer) recipient = found.customer->as_billing();
+    if (recipient) {
+        CO_TRY(stored, co_await store_billing(context, command.order, *recipient, request.deadline));
+        command.billing = stored;
+    }
 
     CO_TRY(made, co_await make_order_change(context, command, request.deadline));
     const auto& order = made.order;
     const shop::Invoice* invoice = order ? order->invoice() : nullptr;
     if (invoice == nullptr) co_return order_change_failure(base::Errc::outcome_unknown, true);
-    if (wanted.billing && invoice->billing != billing) {
+    if (wanted.billing && invoice->billing != command.billing) {
         CO_TRY(named, co_await context.link.ask(method::read_billing, invoice->billing, request.deadline));
         if (named != wanted.billing)
             co_return http::problem(
@@ -148,19 +183,10 @@ Handling issue_invoice(const RouteContext& context, const http::Request& request
               "/v1/orders/" + std::to_string(number(command.order)) + "/papers/" + invoice->number);
 }
 
-/// The recipient for the invoice that replaces the one of `order`: the corrected customer if the invoice
-/// names that person at the former address, and otherwise 0.
-Checking<std::uint64_t> corrected_billing(const RouteContext& context, const shop::OrderView& order,
-                                          const shop::Customer& customer, const shop::Address& former,
-                                          base::TimePoint deadline) {
-    if (order.invoice() == nullptr) co_return std::uint64_t{0};
-    CO_TRY(stored, co_await context.link.ask(method::read_billing, order.invoice()->billing, deadline));
-    shop::Billing billing = stored.value_or(shop::Billing());
-    if (billing.name != customer.name || billing.address != former) co_return std::uint64_t{0};
-    billing.address = customer.address;
-    const json::NewInvoice corrected{std::move(billing)};
-    co_return co_await store_billing(context, order.number, corrected, deadline);
-}
+struct NoConfirmation {
+    shop::Questions confirmed{};
+    void read(http::Parameters& /*given*/) const {}
+};
 
 struct RefundPath : OrderPath {
     std::string id;
@@ -256,9 +282,11 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
     const auto route = routes.of(context);
     for_each_order_route([&]<typename Body>(OrderRoute<Body> row) {
         using Path = std::conditional_t<std::is_same_v<Body, json::OneRefund>, RefundPath, OrderPath>;
+        using Answers = std::conditional_t<requires { Body::is_asked; }, Confirmation, NoConfirmation>;
         // NOLINTBEGIN(performance-unnecessary-value-param): a handler that waits takes its inputs by value
         const auto handle = [&context, row](http::Request& request, OrEmpty<Body> body, Path path,
-                                            shop::ChangeTerms terms) {
+                                            Answers answers, shop::ChangeTerms terms) {
+            terms.confirmed = answers.confirmed;
             shop::ChangeOrder command{.action = row.action, .order = path.order, .terms = std::move(terms)};
             if constexpr (std::is_same_v<Body, json::NewInvoice>) {
                 return issue_invoice(context, request, std::move(command), std::move(body), row.status);
@@ -320,7 +348,7 @@ Checking<void> follow_country(const RouteContext& context, const http::Request& 
         (from == to && (!is_exact || (tariff->area == order.tax_area && (unrated || !order.unrated)))))
         co_return Checked<void>();
 
-    CO_TRY(billing, co_await corrected_billing(context, order, customer, former, request.deadline));
+    CO_TRY(billing, co_await corrected_billing(context, found, former, request.deadline));
     shop::ChangeOrder command{shop::ChangeOrder::Action::change_tax, order.number, to};
     command.terms.author = author_of(context.node, request);
     command.terms.expected.emplace(1, order.version); // a late copy must not undo a later correction

@@ -45,7 +45,8 @@ struct OrderFilter : ListOrders {
                              "must be text of 1 to " + std::to_string(sought_bytes_max) + " bytes in UTF-8");
         }
         given.flag("flagged", flagged);
-        given.choice("needs", needs, {"payment", "packing", "overdue", "refund", "books"});
+        given.choice("needs", needs, {"payment", "packing", "overdue", "refund", "books", "embargo"});
+        given.flag("test", with_tests);
         std::string sort = "number";
         given.choice("sort", sort, {"number", "newest"});
         newest = sort == "newest";
@@ -62,7 +63,7 @@ ListOrders for_replicas(ListOrders wanted) {
     wanted.flagged = wanted.flagged || wanted.needs == "refund";
     if (wanted.needs == "refund") wanted.needs.clear();
     if (wanted.needs == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
-    if ((wanted.needs == "packing" || wanted.needs == "books") && wanted.status.empty())
+    if (!wanted.needs.empty() && wanted.needs != "payment" && wanted.status.empty())
         wanted.status = shop::order_status::open;
     return wanted;
 }
@@ -80,6 +81,7 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
         books = record::own_json<json::FoundBooks>(answer.body).books;
         if (!books.empty()) filter.sought = books.front().title;
     }
+    if (filter.with_tests) CO_CHECK(co_await context.levels.require(14, request.deadline));
     ListOrders wanted = for_replicas(filter);
     OrderList found;
     do {
@@ -93,7 +95,7 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
         found = std::move(page);
     } while (searches && found.orders.empty() && found.next && clock.now() < stop);
     std::erase_if(found.orders, [&, now = context.node.scheduler.wall_now()](const ShownOrder& order) {
-        return !has_need(order, order.person, filter.needs) ||
+        return !has_need(order, order.person, filter.needs, filter.with_tests) ||
                (filter.needs == "overdue" && order.pay_by.value_or(now) >= now);
     });
     const auto view = co_await context.settings.read_or_last();
@@ -170,7 +172,7 @@ Handling compile_report(const RouteContext& context, const PendingReport& pendin
         if (!page && page.error() != base::Errc::too_large) co_return page.error();
         if (page)
             for (SalesPart& part : page->parts)
-                sum.add(std::move(part));
+                if (!part.test || pending.request.with_tests) sum.add(std::move(part));
         if (!page || sum.size() > SalesSum::parts_max)
             co_return report_too_large("The report has more than " + std::to_string(SalesSum::parts_max) +
                                        " rows.");
@@ -205,6 +207,7 @@ Handling answer_ledger(const RouteContext& context, http::Request& request, Ledg
     const std::string& time_zone = view->settings.time_zone;
     const ReadLedger read = wanted.in(time_zone);
     CO_TRY(page, co_await context.link.ask(method::read_ledger, read, request.deadline));
+    if (!wanted.with_tests) std::erase_if(page.transactions, std::mem_fn(&LedgerTransaction::test));
     for (LedgerTransaction& posted : page.transactions) {
         posted.day = base::local_day(posted.at, time_zone);
         if (posted.currency.empty()) posted.currency = context.config.currency;
@@ -227,6 +230,8 @@ Handling answer_invoices(const RouteContext& context, http::Request& request, In
     CO_TRY(view, co_await context.settings.read(request.deadline));
     filter.wanted.span = filter.days.in(view->settings.time_zone);
     CO_TRY(page, co_await context.link.ask(method::read_invoices, filter.wanted, request.deadline));
+    if (!filter.days.with_tests && filter.wanted.number.empty())
+        std::erase_if(page.invoices, std::mem_fn(&ListedInvoice::test));
     co_return Reply(page).with("Cache-Control", "no-store");
 }
 

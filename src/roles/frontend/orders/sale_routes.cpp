@@ -46,7 +46,7 @@ Checking<shop::OrderView> make_sale(const RouteContext& context, shop::SellAtCou
 }
 
 Handling sell_at_counter(const RouteContext& context, http::Request& request, json::NewSale body,
-                         SaleOptions options, shop::ChangeTerms terms) {
+                         SaleOptions options, Confirmation answers, shop::ChangeTerms terms) {
     if (terms.expected) co_return http::problem(400, "A sale takes neither If-Match nor If-None-Match.");
     CO_TRY(view, co_await context.settings.read(request.deadline));
     const shop::Settings& settings = view->settings;
@@ -57,9 +57,11 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
     sale.currency = context.config.currency;
     sale.settings.version = settings.version;
     if (!settings.is_saved()) sale.settings.seller = static_cast<const shop::Seller&>(settings);
+    sale.terms = keyed_terms(context.node, request, std::move(terms));
+    sale.terms.confirmed = answers.confirmed;
+    sale.terms.day = context.link.today(settings.time_zone);
     if (options.dry_run) co_return co_await price_sale(context, std::move(sale), request.deadline);
 
-    sale.terms = keyed_terms(context.node, request, std::move(terms));
     if (settings.always_invoices()) sale.invoice = issuer_of(settings, sale.terms.at);
     const std::string key = sale.terms.key;
     auto made = co_await make_sale(context, std::move(sale), request.deadline);

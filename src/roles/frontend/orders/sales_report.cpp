@@ -127,6 +127,7 @@ void ReportRequest::read(http::Parameters& given) {
     currency = code.value_or("");
     if (code && !base::is_currency(currency))
         given.refuse("currency", "must be a code of ISO 4217, such as EUR");
+    given.flag("test", with_tests);
 }
 
 SalesScope ReportRequest::scope(const std::string& time_zone) const {
@@ -212,6 +213,7 @@ void LedgerRequest::read(http::Parameters& given) {
             error != std::errc() || stop != end)
             given.refuse("after", "must be the \"next\" of the page before");
     }
+    given.flag("test", with_tests);
 }
 
 ReadLedger LedgerRequest::in(const std::string& time_zone) const {

@@ -15,7 +15,8 @@ struct ReportRequest {
     std::string by = "day";      ///< or book, tax, country or method
     std::string basis = "money"; ///< or supply
     bool as_csv = false;
-    std::string currency; ///< empty: see make_report()
+    bool with_tests = false; ///< the orders of Stripe's test mode count, too
+    std::string currency;    ///< empty: see make_report()
 
     void read(http::Parameters& given);
     SalesScope scope(const std::string& time_zone) const;
@@ -24,6 +25,7 @@ struct ReportRequest {
 struct LedgerRequest {
     std::optional<std::chrono::sys_days> first, last;
     std::int64_t after = LedgerTransaction::before_all;
+    bool with_tests = false;
 
     void read(http::Parameters& given);
     ReadLedger in(const std::string& time_zone) const;

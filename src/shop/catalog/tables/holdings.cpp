@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/record/codec.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
@@ -30,6 +31,11 @@ std::int64_t bytes_with(const auto& lines, std::size_t text_bytes) {
 
 void enter_or_leave(auto& index, const auto& value, std::int64_t sign) {
     sign > 0 ? void(index.insert(value)) : void(index.erase(value));
+}
+
+std::int64_t day_number(std::string_view day) {
+    return day.empty() ? 0
+                       : base::parse_day(day).value_or(std::chrono::sys_days()).time_since_epoch().count();
 }
 
 void add_to(auto& counts, const auto& key, std::int64_t more) {
@@ -101,6 +107,15 @@ const Holdings::Queue& Holdings::queue(ItemId item) const {
     static const Queue empty;
     const auto found = queues_.find(item);
     return found == queues_.end() ? empty : found->second;
+}
+
+std::optional<OrderNumber> Holdings::with_other_embargo(ItemId item, std::string_view day) const {
+    const auto first = embargoes_.lower_bound({item, INT64_MIN, {}});
+    const auto end = embargoes_.lower_bound({item, INT64_MAX, {}});
+    if (first == end) return std::nullopt;
+    for (const auto& line : {*first, *std::prev(end)})
+        if (std::get<std::int64_t>(line) != day_number(day)) return std::get<OrderNumber>(line);
+    return std::nullopt;
 }
 
 // ---- Changes ----
@@ -235,6 +250,8 @@ void Holdings::index(const HeldOrder& row, std::int64_t sign, const PackedOrder*
         add_to(ordered_copies_, line.item, sign * line.on_shelf());
         add_to(holders_, std::pair(line.item, row.number), sign * line.on_shelf());
         if (line.waiting > 0 || line.awaited || order.took_no_stock) add_to(awaiting_lines_, line.item, sign);
+        if (line.left() > 0)
+            enter_or_leave(embargoes_, std::tuple(line.item, day_number(line.embargo), row.number), sign);
         if (line.waiting == 0) continue;
         Queue& queue = queues_[line.item];
         queue.copies += sign * line.waiting;
@@ -244,7 +261,7 @@ void Holdings::index(const HeldOrder& row, std::int64_t sign, const PackedOrder*
         bytes_ += sign * queued_line_bytes;
     }
     all_.add(row, sign);
-    if (!order.waits()) due_.add(row, sign);
+    if (!order.is_early()) due_.add(row, sign);
     if (waits_without_money(order)) enter_or_leave(without_money_, row.number, sign);
     if (order.is_unpaid() && order.pay_by)
         enter_or_leave(unpaid_, std::pair(*order.pay_by, row.number), sign);
@@ -258,6 +275,16 @@ void Holdings::index(const StrayPayment& row, std::int64_t sign) {
 }
 
 // ---- Lists ----
+
+std::vector<ItemId> Holdings::ordered_items(ItemId after, std::size_t limit) const {
+    std::vector<ItemId> found;
+    while (found.size() < limit) {
+        const auto next = embargoes_.lower_bound({found.empty() ? after : found.back(), INT64_MAX, {}});
+        if (next == embargoes_.end()) break;
+        found.push_back(std::get<ItemId>(*next));
+    }
+    return found;
+}
 
 std::vector<Reservation> Holdings::payable(EntryNumber after, std::size_t limit) const {
     std::vector<Reservation> found;

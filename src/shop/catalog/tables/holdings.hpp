@@ -108,7 +108,7 @@ public:
     }
     std::int64_t needed_bytes() const { return bytes_ - released_bytes_; } ///< make_room() frees the rest
     const Count& open_checkouts() const { return open_checkouts_; }
-    // From level 12 on, orders that wait do not count.
+    // From level 12 on, orders do not count before their time to pay begins.
     const Count& unpaid_orders() const { return (shop_.level_12 ? due_ : all_).unpaid; }
     const Count& free_orders() const {
         return (shop_.level_12 ? due_ : all_).free;
@@ -125,8 +125,11 @@ public:
     bool was_awaited(ItemId item) const { return awaiting_lines_.contains(item); }
     const std::map<ItemId, Queue>& queues() const { return queues_; } ///< none is empty
     const Queue& queue(ItemId item) const;
+    /// An open order whose lines of the book have another OrderLine::embargo than `day`.
+    std::optional<OrderNumber> with_other_embargo(ItemId item, std::string_view day) const;
 
     // See CatalogState for these.
+    std::vector<ItemId> ordered_items(ItemId after, std::size_t limit) const;
     std::vector<Reservation> payable(EntryNumber after, std::size_t limit) const;
     std::vector<StrayPayment> payments(EntryNumber after, std::size_t limit) const;
     std::vector<CatalogCommand> expiries(base::WallTime now, std::size_t limit) const;
@@ -166,6 +169,8 @@ private:
     std::map<ItemId, std::int64_t> ordered_copies_, awaiting_lines_;
     absl::btree_map<std::pair<ItemId, OrderNumber>, std::int64_t> holders_;
     std::map<ItemId, Queue> queues_;
+    /// The books of all open orders, with OrderLine::embargo as a number, or 0.
+    absl::btree_set<std::tuple<ItemId, std::int64_t, OrderNumber>> embargoes_;
 };
 
 } // namespace bookstore::shop
