@@ -310,6 +310,32 @@ bool Story::lower(std::size_t who, std::size_t which, std::int64_t amount) {
     return check();
 }
 
+bool Story::goodwill(std::size_t who, std::size_t which, std::int64_t amount) {
+    Customer& customer = reality_.customers.at(who);
+    Pile& pile = customer.pile(which);
+    if (pile.copies == 0 || customer.charged_back > 0 || customer.is_forgiven ||
+        inspector_.balance(customer) != 0)
+        return false;
+    const double worth = reality_.with_tax(pile.rate, static_cast<double>(amount)),
+                 off = worth / static_cast<double>(pile.copies);
+    if (pile.tag - off < 100) return false;
+    const std::string path = filled("/v1/orders/$", customer.order);
+    const std::int64_t before = number_in(accepted(shop_.staff.get(path)), "refunded");
+    const Json order =
+        post(customer, "adjustments",
+             "{" + name_of(customer, pile) + filled(R"(, "amount": $, "refund": {}})", -amount));
+    const std::int64_t refund = number_in(order, "refunded") - before;
+    inspector_.compare(filled("order $, goodwill", customer.order), refund, worth, customer.slack + 1);
+    inspector_.compare(filled("order $, balance after goodwill", customer.order),
+                       inspector_.balance(customer), 0, 0);
+    customer.get_back(refund);
+    customer.has_later_step = true;
+    customer.end_promises();
+    pile.tag -= off;
+    ++customer.slack;
+    return check();
+}
+
 bool Story::lower_shipping(std::size_t who, std::int64_t amount) {
     Customer& customer = reality_.customers.at(who);
     double shown = 0;

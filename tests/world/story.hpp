@@ -74,6 +74,8 @@ public:
     bool pay(std::size_t who) { return transfer(who, inspector_.balance(reality_.customers.at(who))); }
     bool pay_back(std::size_t who, std::int64_t most = 1'000'000);
     bool lower(std::size_t who, std::size_t which, std::int64_t amount);
+    /// Lowers a price of a paid order, and refunds that in the same step.
+    bool goodwill(std::size_t who, std::size_t which, std::int64_t amount);
     bool lower_shipping(std::size_t who, std::int64_t amount);
     bool write_off(std::size_t who);
     bool keep_surplus(std::size_t who);

@@ -255,6 +255,7 @@ private:
             {"refund", 1, [=, &story] { return story.pay_back(who); }},
             {"part of a refund", 2, event(&Story::pay_back, who, cents)},
             {"discount", 3, event(&Story::lower, who, pile, cents)},
+            {"goodwill", 3, event(&Story::goodwill, who, pile, cents)},
             {"cheaper shipping", 4, event(&Story::lower_shipping, who, cents / 3)},
             {"write-off", 1, event(&Story::write_off, who)}};
         const Story::Event second = event(&Story::mistake, who, all[random_.below(all.size())].event);

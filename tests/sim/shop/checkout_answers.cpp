@@ -264,7 +264,9 @@ private:
         const std::size_t i = lines.size() - (is_line ? 1 : 0);
         const std::int64_t price =
             is_line ? lines[i].quantity * lines[i].cost : order.placed->checkout->shipping;
-        return state.named.at(i) - sent_.body.at("amount").as_int64() <= price;
+        const std::int64_t amount = -sent_.body.at("amount").as_int64(),
+                           gone = is_line ? copies_of(state.returned, lines[i].item) * lines[i].cost : 0;
+        return state.named.at(i) + amount <= price && state.discounts.at(i) + amount <= price - gone;
     }
 
     bool allows_undoing(const Ledger::Order& order, const Ledger::OrderState& state) const {

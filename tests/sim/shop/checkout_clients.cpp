@@ -89,6 +89,7 @@ http::Request request_of(const Exchange& exchange) {
     auto request =
         make_request(verb, std::move(path), {}, exchange.body.empty() ? "" : json::serialize(exchange.body));
     if (exchange.kind == force_release) request.query.emplace_back("force", "true");
+    if (exchange.kind == erase_customer) request.query.emplace_back("confirm", "open-order");
     if (exchange.kind == erase_customer && exchange.id % 2 == 0)
         request.query.emplace_back("keep", "invoices");
     if (exchange.kind == find_orders) request.query.emplace_back("email", exchange.key);
@@ -370,7 +371,8 @@ Exchange CheckoutClient::random_mending(const json::object& order, std::string_v
     } else {
         change.kind = Kind::pay;
         change.body = {{"amount", amount}, {"method", sim::pick(random, {"bank", "cash", "card"})}};
-        if (!context_.seen.clocks_jump && one_in(random, 2)) change.body["date"] = "2026-01-30";
+        if (!context_.seen.clocks_jump && one_in(random, 2))
+            change.body["date"] = order.at("at").as_string().subview(0, 10);
     }
     return change;
 }

@@ -62,6 +62,7 @@ struct SentChange {
     std::optional<verify::Instant> returned = {}; ///< none: the outcome is unknown
     int status = 0;
     boost::json::object answer = {};
+    bool confirms = false; ///< it has the answer to a question of the shop
 };
 
 /// A purchase that was answered with 404.

@@ -33,4 +33,7 @@ std::vector<Claim> claims_of(const Ledger& ledger, const SimStripe& stripe, cons
 void check_shelves(const Entries& entries, const Ledger& ledger, const Observations& seen,
                    const std::vector<shop::StoredBook>& books);
 
+/// For a settled shop that has begun at feature level 14. In embargoes.cpp.
+void check_embargoes(const Entries& entries, const Ledger& ledger, const Observations& seen);
+
 } // namespace bookstore::shopsim

@@ -112,6 +112,12 @@ private:
             return edit(item, R"({"stock":0,"orderable":9,"arrives":")" + to_string(copies) + R"("})");
         if (percent < 58) return edit(item, R"({"arrives":"never"})");
         if (percent < 70) return serve_school();
+        if (percent < 75)
+            return edit(to_string(random_number(1, books + 1)),
+                        R"({"published":")" +
+                            std::string(sim::pick(context_.random,
+                                                  {"2025-12-01", "2026-01-02", "2026-06-01", "2026-09-15"})) +
+                            R"("})");
         const auto& known = context_.seen.order_numbers;
         const std::uint64_t last = known.empty() ? 1 : *known.rbegin();
         return work_on(last - context_.random.below(std::min<std::uint64_t>(last, 30)), item,
@@ -138,7 +144,9 @@ private:
         const std::string path = "/v1/orders/" + to_string(order);
         for (; steps > 0; --steps) {
             const std::pair<std::string, std::string> step = random_step(item, steps <= 2);
-            const SentChange made = co_await send(path + step.first, step.second);
+            SentChange made = co_await send(path + step.first, step.second);
+            if (made.answer.contains("questions") && !sim::one_in(context_.random, 4))
+                made = co_await send(path + step.first, step.second, http::Verb::post, true);
             if (made.status == 0) co_return;
             if (!made.answer.contains("undoes") || !sim::one_in(context_.random, 3)) continue;
             co_await pause(time_to_notice);
@@ -165,7 +173,9 @@ private:
                               {"/returns", copy + R"(,"restock":false})"},
                               {"/returns", copy + R"(,"refund":)" + amount + "}"},
                               {"/adjustments", R"({"item":)" + item + R"(,"amount":-)" + amount + "}"},
+                              {"/returns", R"({"refund":"later"})"},
                               {"/adjustments", R"({"item":)" + item + R"(,"amount":-25})"},
+                              {"/adjustments", R"({"item":)" + item + R"(,"amount":-75,"refund":{}})"},
                               {"/adjustments", R"({"write_off":true})"}});
     }
 
@@ -230,11 +240,14 @@ private:
         co_await send("/v1/books/" + item, std::move(patch), http::Verb::patch);
     }
 
-    awaitable<SentChange> send(std::string path, std::string body, http::Verb verb = http::Verb::post) {
+    awaitable<SentChange> send(std::string path, std::string body, http::Verb verb = http::Verb::post,
+                               bool confirms = false) {
         SentChange sent{.body = boost::json::parse(body).as_object(),
                         .key = "key-of-a-waiting-client-" + to_string(number_) + "-" + to_string(++keys_),
-                        .call = now()};
+                        .call = now(),
+                        .confirms = confirms};
         http::Request wanted = make_request(verb, path, {}, std::move(body));
+        if (confirms) wanted.query.emplace_back("confirm", "embargo");
         wanted.headers.emplace_back("Idempotency-Key", sent.key);
         for (unsigned attempts = 0; sent.status == 0 && attempts < context_.scenario.attempts_max;
              ++attempts) {
@@ -354,6 +367,7 @@ Stats Simulation::check_preorders() {
         check_prepayments(entries, ledger);
         if (!seen_.may_forget()) check_unasked_refunds(entries, ledger);
         replica_checker_.compare_copies(ledger);
+        if (!scenario_.upgrade) check_embargoes(entries, ledger, seen_);
         stats.count_steps(entries);
         replica_checker_.audit(stripe_.get());
     }

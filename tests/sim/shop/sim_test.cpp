@@ -147,9 +147,9 @@ TEST_CASE("waiting orders are served in their order among faults", "[sim]") {
         REQUIRE_NOTHROW(total += Simulation({.seed = seed, .preorders = true}).run());
     }
     CHECK(total.steps["order.allocated"] > 50);
-    for (const char* step :
-         {"order.deallocated", "undone shipment", "undone cancellation", "undone return", "undone adjustment",
-          "corrected delivery", "undone import that orders had", "tax on top"}) {
+    for (const char* step : {"order.deallocated", "undone shipment", "undone cancellation", "undone return",
+                             "undone adjustment", "corrected delivery", "undone import that orders had",
+                             "tax on top", "embargo.changed", "adjustment with a refund"}) {
         INFO(step);
         CHECK(total.steps[step] > 0);
     }

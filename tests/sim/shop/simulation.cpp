@@ -82,13 +82,14 @@ void Stats::count_steps(const Entries& entries) {
     for (const auto& [id, entry] : entries) {
         if (entry.type == order_allocated || entry.type == order_deallocated ||
             entry.type == order_reopened || entry.type == withdrawal_settled ||
-            entry.type == supplier_ordered)
+            entry.type == supplier_ordered || entry.type == embargo_changed)
             ++steps[entry.type];
         if (is_counter_sale(entry)) ++steps["sale at the counter"];
         if (entry.type == order_returned && !entry.reason.empty()) ++steps["returned as " + entry.reason];
         if (entry.adjustment && entry.adjustment->surplus > 0) ++steps["kept surplus"];
         if (entry.type == order_cancelled && !entry.reason.empty()) ++steps["cancelled as " + entry.reason];
         if (entry.type == order_placed && !tax_added_by(entry).empty()) ++steps["tax on top"];
+        if (entry.adjustment && entry.booking->continues) ++steps["adjustment with a refund"];
         if (entry.undone) ++steps["undone " + entry.undone->step];
         if (entry.import && entry.import->replaces != shop::EntryNumber{}) ++steps["corrected delivery"];
         if (entry.import && entry.import->undoes != shop::EntryNumber{} && entry.shortfall)
