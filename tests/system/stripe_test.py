@@ -55,6 +55,7 @@ class Relay(ThreadingHTTPServer):
 
 class WithStripe(unittest.TestCase):
     """The tests of a class share one shop."""
+    live = True
 
     @classmethod
     def setUpClass(cls):
@@ -62,7 +63,7 @@ class WithStripe(unittest.TestCase):
         settings = (f'[shop]\ncurrency = EUR\n[checkout]\npayment = stripe\nurl = {URL}\n'
                     'delivery = pickup 0\ndelivery = post 3.90 DE\nmails-per-address-max = 0\n')
         cls.shop = stack.enter_context(Shop(1, 1, 1, settings=settings, books=BOOKS, credentials=True))
-        cls.stripe = stack.enter_context(StripeStandIn(events_of(cls.shop)))
+        cls.stripe = stack.enter_context(StripeStandIn(events_of(cls.shop), live=cls.live))
         cls.relay = stack.enter_context(Relay(cls.stripe))
         section = cls.stripe.section(cls.shop.folder, f'http://127.0.0.1:{cls.relay.server_port}')
         cls.shop.config.write_text(cls.shop.config.read_text() + section)
@@ -286,6 +287,21 @@ class Restore(WithStripe):
         self.wait_refunds(lost_url, [1200])
         self.wait_refunds(refunded_url, [1200])
         self.audit()
+
+
+class GoingLive(WithStripe):
+    live = False
+
+    def test_audit_with_the_live_key_leaves_the_tests_out(self) -> None:
+        self.paid()
+        self.assertRegex(self.audit(), '1 payments? at Stripe: clean')
+        with StripeStandIn(events_of(self.shop)) as self.stripe:
+            self.relay.target = self.stripe.address
+            self.stripe.settings(self.shop.folder)
+            for process in self.shop.processes.values():
+                process.stop()
+            self.shop.start()
+            self.assertIn('0 payments at Stripe: clean', self.audit())
 
 
 class Sale(unittest.TestCase):
