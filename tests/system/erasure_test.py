@@ -82,7 +82,7 @@ class ErasureTest(unittest.TestCase):
             self.wait_for_holders(mark, self.members | {'old.backup'})
 
         self.assertEqual(400, self.ask('PATCH', f'{kept}/customer', {'email': 'qqinvalid'}).status)
-        self.assertEqual(204, self.ask('DELETE', f'{erased}/customer').status)
+        self.assertEqual(204, self.ask('DELETE', f'{erased}/customer?confirm=open-order').status)
         self.assertEqual(409, self.ask('PATCH', f'{erased}/customer', customer('qqerased')).status)
         self.assertEqual(200, self.ask('PATCH', f'{corrected}/customer', customer('qqright')).status)
         self.assertEqual(erased, self.order('qqerased', key))     # a repetition brings nothing back
@@ -110,7 +110,7 @@ class ErasureTest(unittest.TestCase):
         self.wait_for_holders('qqerased', self.members)
         away = self.shop['order', 1]
         away.kill()
-        self.assertEqual(204, self.ask('DELETE', f'{erased}/customer').status)
+        self.assertEqual(204, self.ask('DELETE', f'{erased}/customer?confirm=open-order').status)
         self.wait_for_holders('qqerased', {'order-1'})
 
         # Its next start keeps this file for inspection.
@@ -124,7 +124,7 @@ class ErasureTest(unittest.TestCase):
 
         # The state that it has from a snapshot erases as well.
         self.wait_for_holders('qqkept', self.members)
-        self.assertEqual(204, self.ask('DELETE', f'{kept}/customer').status)
+        self.assertEqual(204, self.ask('DELETE', f'{kept}/customer?confirm=open-order').status)
         self.wait_for_holders('qqkept', set())
 
 

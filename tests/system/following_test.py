@@ -50,7 +50,7 @@ class FollowingTest(unittest.TestCase):
         wait_until(lambda: 'followed_timestamp_seconds{group="order"} 0' not in shop['order', 0].get('/metrics').text)
         ctl(shop, 'backup', shop.folder / 'daily.shop')
         self.assertIn('the following backup is up to', ctl(shop, 'doctor', status=None))
-        self.ask('DELETE', f'{erased}/customer')
+        self.ask('DELETE', f'{erased}/customer?confirm=open-order')
         follower.kill()
 
         self.ask('PATCH', f'{corrected}/customer', customer('right'))

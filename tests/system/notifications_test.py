@@ -101,7 +101,7 @@ class Mail(unittest.TestCase):
         filtered = self.check_out('filtered@mail.example')
         # Mail as a whole is not stuck if an earlier order's mail leaves after this one has failed.
         wait_until(lambda: '554 to the message' in decided(self.shop, 'GET', '/v1/mails').text, what='the reason')
-        decided(self.shop, 'DELETE', f'/v1/orders/{filtered["order"]}/customer')
+        decided(self.shop, 'DELETE', f'/v1/orders/{filtered["order"]}/customer?confirm=open-order')
 
         self.check_out('slow@mail.example')
         self.wait_mails('slow@mail.example')

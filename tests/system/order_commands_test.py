@@ -74,7 +74,7 @@ class OrderCommands(unittest.TestCase):
                 (['sales', '--by=method'], 'METHOD'),
                 (['receipt', number], r'Tides.*5\.00'),
                 (['set', 1, 'tax_class=boks'], "warning: the shop has no tax class 'boks'.*it has books"),
-                (['erase', number], 'warning: the order is still open.*still owed.*invoice')):
+                (['erase', number, '--confirm=open-order'], 'no name.*except on any invoice')):
             self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
 
     def test_a_payment_says_whether_it_is_for_returned_copies(self) -> None:
@@ -94,7 +94,7 @@ class OrderCommands(unittest.TestCase):
         number = json.loads(entered)['order']
         for arguments, expected in (
                 (['adjust', number, '1', '--amount=1.00', '--reason=a torn cover'], r'customer owes +13\.00\n'),
-                (['paid', number, '--amount=10.00', '--date=2026-01-02'], r'customer owes +3\.00\n'),
+                (['paid', number, '--amount=10.00', f'--date={json.loads(entered)["at"][:10]}'], r'customer owes +3\.00\n'),
                 (['adjust', number, 'write-off'], 'open, written off'),
                 (['order', number], 'undoes +write-off'),
                 (['undo', number, '--key=slip'], r'customer owes +3\.00\n'),
@@ -108,7 +108,7 @@ class OrderCommands(unittest.TestCase):
                 (['orders', '--owed'], f' {number} .*Ben'),
                 (['return', number, '--money-only', '--refund=suggested'], r'refunded +10\.00\n'),
                 (['sales', '--basis=supply'], 'DAY'),
-                (['erase', number, '--keep-invoices'], ''),
+                (['erase', number], ''),
                 (['export', 'invoices'], r',School,')):
             self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
         self.assertIn('There is no order', self.ctl('return', 999, '--refund=suggested', status=1))

@@ -142,7 +142,7 @@ class ShopId(unittest.TestCase):
         shop = self.shop(settings=CHECKOUT)
         shop.start()
         self.check_out(shop, 'Erased')
-        self.ask(shop, 'DELETE', '/v1/orders/1/customer')
+        self.ask(shop, 'DELETE', '/v1/orders/1/customer?confirm=open-order')
         self.ctl(shop, 'backup', shop.folder / 'early.shop')
         self.check_out(shop, 'Lost')
         self.ask(shop, 'POST', '/v1/orders/2/payment')

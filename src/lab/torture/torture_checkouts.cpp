@@ -352,7 +352,7 @@ private:
     awaitable<void> ship() {
         order_.status = "completed";
         order_.entries += effect_text("order.shipped", 0, 0, 0);
-        return change("shipment", "");
+        return change("shipment?confirm=test-order", "");
     }
 
     awaitable<void> cancel() {
@@ -398,7 +398,7 @@ private:
 
     awaitable<void> erase() {
         order_.erased = true;
-        auto request = as_staff(http::Verb::delete_, "customer", "");
+        auto request = as_staff(http::Verb::delete_, "customer?confirm=open-order", "");
         static_cast<void>(co_await session_.call(std::move(request)));
     }
 
