@@ -10,6 +10,7 @@
 
 #include <boost/algorithm/string/case_conv.hpp>
 
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/text.hpp>
 
 #include "cluster/checkout_keys.hpp"
@@ -165,6 +166,13 @@ void set_locale(Config& config, const std::string& text) {
     config.settings.locale = text;
 }
 
+void set_feature_level_max(Config& config, uint64_t level) {
+    if (level < base::feature_floor)
+        throw ConfigError("this release needs at least " + std::to_string(base::feature_floor) +
+                          "; remove the key");
+    config.feature_level_max = level;
+}
+
 /// Long, so that it is not set by accident.
 constexpr std::string_view unsafe_allowed = "for-measurement-only";
 
@@ -278,7 +286,7 @@ const std::array keys{
     Key{"consensus", "feature-level-max", "N", "1000", "", {1, 1'000}, "",
         "The highest feature level (version of stored data and messages) that this process supports. Before an upgrade "
         "that you may want to undo, set it to the level in use.",
-        [](Config& c, uint64_t v) { c.feature_level_max = v; }},
+        &set_feature_level_max},
     Key{"consensus", "heartbeat-ms", "MS", "50", "ms", {1, minute_ms}, "",
         "Interval between heartbeats of a leader. Less than half of election-ms.",
         [](Config& c, uint64_t v) { c.timings.peer_heartbeat = ms(v); }},

@@ -133,6 +133,12 @@ TEST_CASE("a currency may be in lower case; an unknown one gets a warning", "[cl
     CHECK_THAT(with_shop("currency = QQQ").warnings.at(0), Contains("such as USD"));
 }
 
+TEST_CASE("a feature level below the floor is refused with its remedy", "[cluster][config]") {
+    CHECK(checked(one_host, {"--consensus.feature-level-max=13"}).feature_level_max == 13);
+    CHECK_THROWS_WITH(checked(one_host, {"--consensus.feature-level-max=12"}),
+                      Contains("at least 13; remove the key"));
+}
+
 TEST_CASE("every key of release c3dabca but threads is accepted", "[cluster][config]") {
     const TemporaryFile secret("0123456789abcdef"), admin("fedcba9876543210");
     const Config config = checked(one_host + R"(
