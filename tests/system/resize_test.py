@@ -1,23 +1,21 @@
 """A shop grows and shrinks while it sells: replica lines are appended or retired, and the processes reload."""
-import os
 import re
 import shutil
 import socket
 import unittest
 from contextlib import suppress
-from pathlib import Path
 
 from reload_test import APPLIED, reload
 from support.history import History
 from support.network import Network, needs_network
 from support.promises import audited_orders, bookstorectl, check_promises
 from support.recorders import Recorders
-from support.shop import BIN, QUICK_ELECTIONS, ROLES, TIMEOUT_S, Process, Shop, free_ports, wait_until
+from support.shop import QUICK_ELECTIONS, ROLES, TIMEOUT_S, Process, Shop, free_ports, wait_until
 from support.vitals import metrics
 
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100 * i, 'stock': 100_000} for i in range(1, 13)]
 GROUPS = ('catalog', 'order')
-NO_ROSTER = 'has not reached feature level 9'
+NO_ROSTER = 'has not stored its members yet'
 
 
 class Operator:
@@ -312,54 +310,6 @@ class RemovedWhileDead(unittest.TestCase):
         for witness in (1, 2):
             shop.frontend(witness).kill()
         wait_until(lambda: frontend.get('/v1/findings').json()['findings'], what='its findings, once nobody says so')
-
-
-class Upgraded(unittest.TestCase):
-    def test_a_pair_of_an_earlier_release_grows_once_it_is_upgraded(self):
-        """LEVEL8_BIN: a folder with a bookstored of feature level 8. Without it, this program acts as one."""
-        shop = self.enterContext(Shop(catalogs=2, orders=1, frontends=2, books=BOOKS, settings=QUICK_ELECTIONS))
-        for process in shop.processes.values():
-            process.programs = Path(os.environ.get('LEVEL8_BIN', BIN))
-        shop.start('--consensus.feature-level-max=8')
-        operator = Operator(shop)
-        tie_breaker = wait_until(lambda: shop.voters('catalog'))[2]
-
-        def upgrade(process):
-            self.assertEqual(0, process.stop(), process.log_tail())
-            process.programs = BIN
-            shop.restart(process.role, process.id)
-            shop.bought((1, 1))
-        *upgraded, last = shop.processes.values()
-        upgrade(upgraded[0])
-        shop.config.write_text(operator.text(catalog=[*operator.lines['catalog'], '127.0.0.1:1']))
-        self.assertIn(NO_ROSTER, reload(upgraded[0]))
-        shop.config.write_text(operator.text())
-        for process in upgraded[1:]:
-            upgrade(process)
-        wait_until(lambda: operator.voters('catalog').get(128) == tie_breaker, what='the slot of the tie-breaker')
-
-        added, = operator.append(['catalog'])
-        operator.reload(upgraded)
-        wait_until(lambda: 'refuses a change: frontend-1 runs an earlier release' in operator.ctl('status'))
-        upgrade(last)
-        added.start()
-        operator.wait_until_done()
-        self.assertEqual([0, 1, 2], sorted(operator.voters('catalog')))
-        shop.kill('catalog', 0)
-        self.assertEqual(len(shop.processes), shop.bought((1, 1))['order'])
-
-    def test_new_lines_are_refused_before_the_upgrade_while_the_group_has_no_leader(self):
-        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, books=BOOKS, settings=QUICK_ELECTIONS))
-        shop.start('--consensus.feature-level-max=8')
-        operator = Operator(shop)
-        left, *others = shop.of('catalog')
-        wait_until(lambda: any(' ready ' in line and 'as=' in line for line in left.log_lines()),
-                   what='its first readiness')
-        for process in others:
-            process.kill()
-        wait_until(lambda: not left.ready(), what='the loss of the leader')
-        shop.config.write_text(operator.text(catalog=[*operator.lines['catalog'], '127.0.0.1:1']))
-        self.assertIn(NO_ROSTER, reload(left))
 
 
 if __name__ == '__main__':

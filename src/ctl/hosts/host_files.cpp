@@ -42,7 +42,8 @@ std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
             files.insert(key.values.front());
     for (const char* name : {"backup.env", "ca-key.pem"})
         if (const fs::path file = config.file.parent_path() / name; fs::exists(file)) files.insert(file);
-    files.insert(env_value(backup_env_in(config.file.parent_path()), "RESTIC_PASSWORD_FILE"));
+    for (const auto& [variable, file] : offsite_files(backup_env_in(config.file.parent_path())))
+        files.insert(file);
     files.erase("");
     return files;
 }

@@ -114,8 +114,6 @@ Call<std::string> ImageRoutes::read_anywhere(std::string hash, base::TimePoint d
 }
 
 Handling ImageRoutes::read(http::Request& request, ImagePath path) {
-    if (has_order_replica())
-        CO_CHECK(co_await context_.levels.require(base::feature_floor, request.deadline));
     const std::string& hash = path.hash;
     base::result<std::string> file = std::string();
     if (shop::is_image_url(std::string(shop::image_url_prefix) + hash))
