@@ -513,5 +513,35 @@ class Checkout(unittest.TestCase):
         check()
 
 
+class StripeIsDown(unittest.TestCase):
+    def test_the_customer_pays_otherwise_and_comes_back_from_the_receipt(self):
+        require_browser()
+        books = [{'title': 'Last Copy', 'topic': 'Sea', 'cost': 1000, 'stock': 1}]
+        shop = self.enterContext(Shop(1, 1, 1, books=books, settings=SETTINGS.format(url='https://books.example')))
+        with StripeStandIn() as stripe:
+            shop.arguments += stripe.options(shop.folder)
+            shop.start()
+        browser = self.enterContext(Browser(f'http://{shop.frontend().address}'))
+        browser.open('/?book=1')
+        browser.click('.actions .button', 'Add to cart')
+        browser.open('/?checkout')
+        browser.type('#name', 'Test Customer')
+        browser.type('#email', 'customer@example.com')
+        browser.click('[value=stripe]')
+        browser.click(BUTTON, '€10.00')
+        browser.find('[role=alert]', 'Online payment does not work at the moment.')
+        self.assertEqual(1, shop.get('/v1/books/1').json()['stock'])
+        browser.click('[value=later]')
+        browser.click(BUTTON, '€10.00')
+        browser.click('.order button', 'Receipt')
+        self.assertIn('Last Copy', browser.sheets()[0])
+        browser.back()
+        browser.find('.fact', 'How to pay')
+        browser.click('.withdrawal button')
+        browser.click('.withdrawal .main')
+        browser.find('.fact [role=status]')
+        wait_until(lambda: not browser.all('.fact', 'How to pay'), what='an order that asks for no money')
+
+
 if __name__ == '__main__':
     unittest.main()

@@ -187,6 +187,7 @@ function Outcome({quote}: {quote: Quote | undefined}) {
         'urn:bookstored:unknown-item': t.try_again,
         'urn:bookstored:shop-paused': t.closed,
         'urn:bookstored:too-many': t.too_many,
+        'urn:bookstored:stripe-away': t.stripe_away,
         'urn:bookstored:payment-refused': t.payment_refused,
     };
     return <Notice kind="warn"><p><strong>{now.is_certain ? t.not_ordered : t.not_accepted}</strong></p><p>{reasons[now.problem.type] ?? now.problem.detail}</p></Notice>;

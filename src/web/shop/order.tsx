@@ -7,11 +7,12 @@ import {billing_lines} from '../common/customer';
 import {Sheets, invoice_kind, is_collected, read_papers, is_written_off} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {repeat, request, request_keyed} from '../common/request';
-import {date, name, prices_in} from '../common/settings';
+import {date, locale, name, prices_in} from '../common/settings';
 import {signal} from '../common/signal';
 import {choices, days_text, delivery_name, offers_withdrawal} from './choices';
 import {ordering} from './ordering';
 import {Bill, BindingButton, TestMark, Trouble, waits} from './parts';
+import {go, keep, kept, route} from '../common/route';
 import {t} from './texts';
 
 /** The key in a link; null if no header can carry it. */
@@ -44,7 +45,7 @@ function State({order: {status, payment, refunded = 0, total, paid = total, read
             <span class={`pill ${status === 'cancelled' ? 'bad' : status === 'open' ? 'lead' : 'good'}`}>{progress}</span>
             {refunded > 0 ? <span class="pill">{refunded < paid ? t.states.partly_refunded : t.states.refunded}</span>
                 : payment === 'paid' ? !is_written_off(rest) && <span class="pill good">{t.states.paid}</span>
-                : payment === 'unpaid' && status !== 'cancelled' && <span class="pill warn">{t.states.unpaid}</span>}
+                : rest.due !== undefined && <span class="pill warn">{t.states.unpaid}</span>}
         </p>
     );
 }
@@ -55,6 +56,7 @@ function NextSteps({order, offered, collected}: Shown) {
     const steps = [
         email && t.next.mail(email),
         is_waiting && t.order_waits,
+        order.embargo && t.embargo(new Date(order.embargo).toLocaleDateString(locale, {dateStyle: 'long', timeZone: 'UTC'})),
         order.payment === 'unpaid' && !collected && t.next.pay,
         [collected ? t.next.prepare : t.next.ship, email && t.next.told, days && `${t.delivery_time} ${days_text(days)}`].filter(Boolean).join(' '),
     ].filter(Boolean);
@@ -71,9 +73,9 @@ function HowToPay({order, offered, collected}: Shown) {
     const ask = at_counter ? (bank.length > 0 ? t.please_pay_either : t.please_pay_there) : bank.length > 0 ? t.please_transfer : t.please_pay;
     return (
         <Fact title={t.how_to_pay}>
-            <p>{ask(prices_in(order)(order.balance ?? order.total))}</p>
+            <p>{ask(prices_in(order)(order.due!))}</p>
             {bank.length > 0 && <div class="bank"><Lines of={[...bank, `${t.reference} ${t.order(order.order)}`]} /></div>}
-            {waits(order.lines) && <p>{t.pay_when_complete}</p>}
+            {waits(order.lines) ? <p>{t.pay_when_complete}</p> : order.embargo && <p>{t.pay_when_out}</p>}
             {order.pay_by && order.status === 'open' && <p>{t.pay_by(date(order.pay_by))}</p>}
         </Fact>
     );
@@ -142,7 +144,7 @@ function Details(shown: Shown) {
         <div class="facts">
             {order.status === 'open' && !order.withdrawn_at && <NextSteps {...shown} />}
             {order.status === 'cancelled' && <Fact title={t.states.cancelled}><p>{order.payment === 'unpaid' ? t.cancelled_unpaid : t.cancelled}</p></Fact>}
-            {order.payment === 'unpaid' && order.status !== 'cancelled' && <HowToPay {...shown} />}
+            {order.due !== undefined && <HowToPay {...shown} />}
             {(refunded > 0 || is_failed) && (
                 <Fact title={t.refund}>
                     {refunded > 0 && <p>{(order.payment_method === 'stripe' ? t.refunded_online : t.refunded)(price(refunded))}</p>}
@@ -165,12 +167,13 @@ export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_
         (_, options) => request(`v1/orders/${number}`, {...options, headers: {'Idempotency-Key': key!}}));
     const offered = choices.use();
     const now = ordering.use();
-    const [paper, setPaper] = useState('');
+    // A paper has its own entry in the browser's history, so that Back leads to the order.
+    const paper = route.use() && kept<string>('paper'), setPaper = (name: string) => { go(location.href); keep('paper', name); };
     const is_new = now.state === 'ordered' && now.order === number;
     useEffect(() => { scrollTo(0, 0); }, [paper]);
     useEffect(() => () => { if (ordering.value.state === 'ordered') ordering.value = {state: 'idle'}; }, []);
     if (!key || refused) return <div class="single"><Heading>{t.order(number)}</Heading><p class="lead">{t.bad_link}</p></div>;
-    if (order && paper) return <Paper order={order} name={paper} close={() => setPaper('')} />;
+    if (order && paper) return <Paper order={order} name={paper} close={() => history.back()} />;
     const collected = order !== undefined && is_collected(order, {checkout: offered});
     return (
         <div class="narrow order">
@@ -186,7 +189,7 @@ export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_
                     <div class="checkout wide">
                         <Details order={order} offered={offered} collected={collected} />
                         <section class="card summary" aria-label={t.your_order}>
-                            <Bill {...order} />
+                            <Bill {...order} balance={order.due ?? Math.min(order.balance ?? 0, 0)} />
                             {order.payment_method === 'stripe' && <TestMark is_test={order.test} />}
                         </section>
                     </div>

@@ -24,6 +24,8 @@ export const ordering = signal<Ordering>({state: 'idle'});
 const repeat_ms = Math.min(retention_ms, 23 * 3_600_000);
 /** For requests that wait for Stripe. */
 const timeout_ms = 30_000;
+/** The page waits for Stripe so many times, or so long. */
+const stripe_attempts = 3, stripe_ms = 10_000;
 const key_length_min = 20;
 
 export const order_link = (order: number, key: string) => `${location.pathname}#/order/${order}/${encodeURIComponent(key)}`;
@@ -72,6 +74,15 @@ function body_of({form: filled, quote}: Attempt) {
     };
 }
 
+/** The shop has made the checkout that `failure` names, but Stripe does not open its payment. Giving the checkout up frees the
+ *  copies and the cart. Throws the refusal that the customer then sees. */
+async function end_without_stripe(failure: unknown, key: string) {
+    const checkout = failure instanceof Refusal && failure.temporary && failure.problem.checkout;
+    if (!checkout) return;
+    const is_released = await request(`v1/checkouts/${checkout}`, {method: 'DELETE', headers: {'Idempotency-Key': key}, timeout_ms}).then(() => true, () => false);
+    if (is_released) throw new Refusal({...failure.problem, type: 'urn:bookstored:stripe-away', status: 422});
+}
+
 async function send(sent: Attempt) {
     const {key} = sent;
     const is_pending = () => attempt.value?.key === key; // else another tab has had the answer
@@ -80,7 +91,10 @@ async function send(sent: Attempt) {
     const {answer, refusal} = await send_once({until: sent.since + repeat_ms, is_final, send: async attempts => {
         if (!is_pending()) return null;
         ordering.value = {state: 'sent', attempts};
-        return request_keyed<Checkout>('v1/checkouts', key, {method: 'POST', body: body_of(sent), timeout_ms});
+        return request_keyed<Checkout>('v1/checkouts', key, {method: 'POST', body: body_of(sent), timeout_ms}).catch(async (failure: unknown) => {
+            if (attempts >= stripe_attempts || Date.now() - sent.since > stripe_ms) await end_without_stripe(failure, key);
+            throw failure;
+        });
     }});
     if (refusal) return refuse(sent, refusal);
     if (answer && is_pending()) return accept(answer, key);
