@@ -8,6 +8,7 @@ import itertools
 import os
 import re
 import threading
+import time
 import unittest
 import uuid
 from pathlib import Path
@@ -36,7 +37,8 @@ tax-number = DE123456789
 CONFIRM = '.action .main:not([aria-disabled=true])'
 SELL = '.summary .main:not([aria-disabled=true])'
 UPC = '036000291452'
-F2, F4, F8, F10, DOWN, ENTER = '\ue032', '\ue034', '\ue038', '\ue03a', '\ue015', '\n'    # as WebDriver names them
+# As WebDriver names them.
+F2, F4, F8, F10, DOWN, BACKSPACE, ENTER = '\ue032', '\ue034', '\ue038', '\ue03a', '\ue015', '\ue003', '\n'
 # A click or a key that is no character counts as an action. So does a scanner's Enter, which the test subtracts.
 COUNT_ACTIONS = '''window.actions = 0;
 for (const type of ['click', 'keydown'])
@@ -94,7 +96,7 @@ class AtTheCounter(unittest.TestCase):
 
     def keys(self, *keys: str) -> None:
         for text in keys:
-            self.office.driver.switch_to.active_element.send_keys(text)
+            self.office.keys(text)
 
     def open_counter(self) -> None:
         self.office.go('Counter')
@@ -334,7 +336,7 @@ class Sales(AtTheCounter):
         office.find('.new-goods [name=cost]:focus')
         self.keys('5', ENTER)
         self.total('€15.70')
-        book, = self.ask('GET', f'/v1/books?isbn={isbn(6)}')['books']
+        book, = self.shop.get('/v1/books?q=looked').json()['books']    # customers find it, too
         self.assertEqual(('Looked up', ['A. Writer'], 1), (book['title'], book['authors'], book['stock']))
 
     def test_the_counter_offers_the_order_of_a_copy_that_is_put_aside(self) -> None:
@@ -356,25 +358,84 @@ class Sales(AtTheCounter):
         self.open_counter()
         self.assertEqual([], office.all('.scanned li'))
 
+    def test_a_sale_that_is_given_up_says_what_to_give_back(self) -> None:
+        office, item = self.office, self.add('Last Copy', stock=1, isbn=isbn(34))
+        self.open_counter()
+        office.scan(isbn(34))
+        self.total('€10.70')
+        office.fill(received='5\n')
+        office.find('.due', 'Still to pay: €5.70')
+        office.click('.scanned .remove')
+        office.refresh()
+        office.find('.notice', 'Give the customer back: Cash €5.00.')
+        office.click('.notice button', 'I have given it back')
+
+        number = self.place(item)
+        office.scan(isbn(34))
+        office.click('.scanned a', f'Order {number}')
+        office.find('h1', f'Order {number}')
+        self.open_counter()
+        self.assertEqual([], office.all('.scanned li, .counter .notice'))
+
+    def test_a_count_without_a_network_asks_again_for_a_book_that_was_sold(self) -> None:
+        office, sold = self.office, self.add('Gone', stock=3, isbn=isbn(35))
+        self.add('Untouched', isbn=isbn(36))
+        office.go('Stocktake')
+        office.find('#scan:focus')
+        office.run_offline(True)
+        self.addCleanup(office.run_offline, False)
+        added = time.time()
+        wait_until(lambda: time.time() > added + 2, what='a later second of the journal')
+        office.scan(isbn(35), isbn(36))
+        self.ask('POST', '/v1/sales', {'lines': [{'item': sold}], 'payments': [{'method': 'cash'}]})
+        office.find('.toast p')
+        office.run_offline(False)
+        office.find('.notice .book-name', 'Gone')
+        office.wait_lines([('Untouched', 1)])
+
+    def test_what_waits_is_sent_only_for_the_person_who_began_it(self) -> None:
+        office, item = self.office, self.add('Waiting', isbn=isbn(37))
+        self.join('Cy', 'staff')
+        self.open_counter()
+        office.scan(isbn(37))
+        self.total('€10.70')
+        self.ask('DELETE', '/v1/staff/Cy')
+        self.keys(F8)
+        office.find('.sign-in')
+        link = self.ask('POST', '/v1/staff', {'name': 'Di', 'role': 'staff'})['link']
+        office.run('location.hash = arguments[0]', link[link.index('#'):])      # the page is not loaded again
+        office.click('.join')
+        office.find('.notice', 'Cy began a sale')
+        self.open_counter()
+        self.look('left-behind')
+        self.assertEqual(([], 9), (office.all('.scanned li'), self.stock(item)))
+        self.join('Cy', 'staff')
+        wait_until(lambda: self.stock(item) == 8, what='the sale')
+        self.assertEqual('Cy', self.newest()['clerk'])
+
     def test_the_counter_and_ship_ask_before_the_day_of_publication(self) -> None:
         office = self.office
         item = self.add('Sequel', isbn=isbn(8), published=str(datetime.date.today() + datetime.timedelta(days=90)))
         self.open_counter()
         office.scan(isbn(8))
-        office.find('.scanned .notice', 'is not published until')
-        office.find('.summary .figure', '€10.70')
-        self.assertEqual([], office.all(SELL))
-        self.keys(ENTER, ENTER)
-        self.total('€10.70')
+        for answer in 'No', 'Yes':
+            self.total('€10.70')
+            self.keys(F8)
+            office.find('dialog', 'is not published yet')
+            self.assertEqual(9, self.stock(item))
+            office.click('dialog button', answer)
+        office.find('.notice', 'Sold for €10.70')
+        self.assertEqual(8, self.stock(item))
 
         office.open(f'/office?order={self.place(item, paid=1460, delivery="post")}')
         self.begin('Ship')
-        office.find('.action .notice', 'is not published until')
-        self.assertEqual([], office.all(CONFIRM))
-        office.click('[name=early]')
-        office.fill(tracking=f'{isbn(8)}\n')
+        office.fill(tracking=f'978-{isbn(8)[3:]}\n')
         office.find('.action .invalid', 'ISBN')
         office.scan('00340434')
+        office.click(CONFIRM)
+        office.find('dialog', 'is not published yet')
+        office.refresh()    # asks again
+        office.click('dialog button', 'Yes')
         office.find('.next-step .notice', 'The order is completed.')
         self.assertEqual('00340434', self.newest()['tracking'])
 
@@ -409,6 +470,8 @@ class Sales(AtTheCounter):
         self.begin('Take a return')
         office.fill(**{f'copies-{atlas}': '1'})
         office.find(CONFIRM, 'refund €11.90')
+        office.fill(refund=BACKSPACE + ENTER)
+        office.find('.action .invalid', 'Type the amount.')
         office.click('[name=money][value=owed]')
         self.look('return')
         self.confirm('taken out of the order')
@@ -422,14 +485,15 @@ class Sales(AtTheCounter):
         office.fill(refund='11.90')
         self.confirm('The refund is recorded.')
 
-        # The page is reloaded between the lower price and its refund.
+        # The page is reloaded before the answer. The returned books are not offered.
         self.begin('Refund money')
         office.click('.action .option', 'Shipping')
+        self.assertEqual([], office.all('.action .option', 'Map'))
         office.fill(refund='3.90')
         self.look('refund')
         held = Held()
         self.addCleanup(held.release)
-        self.proxy.faults['POST'].extend([lost, lambda forward: forward(), held])
+        self.proxy.faults['POST'].extend([lost, held])
         office.click(CONFIRM, 'Refund €3.90')
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
         office.refresh()
@@ -495,7 +559,7 @@ class Faults(AtTheCounter):
                 self.shop.restart(role, 0)
             if waits:
                 office.refresh()
-            wait_until(lambda: office.stored('office-sale') is None, what='the answer')
+            wait_until(lambda: office.stored('office-sale:Ann') is None, what='the answer')
             if not waits:
                 office.find('.notice', f'Order {count + 1}')
             self.assertEqual((1, True), (len(set(self.proxy.keys)), len(self.proxy.keys) > 1))

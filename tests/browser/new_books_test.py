@@ -69,7 +69,7 @@ class NewBooks(unittest.TestCase):
         wait_until(lambda: len(office.all('.new-book input')) == 10, what='ten fields for prices')
         office.find('.new-book', f'{MARKUP}\nA. Writer')
         office.enter('new-topic', 'Sea\n')
-        office.scan(*(f'{19 - n}.50' for n in range(10)))
+        office.keys(''.join(f'{19 - n}.50\n' for n in range(10)))
         wait_until(lambda: len(office.all('.new-book img')) == 10, what='ten covers')
         self.look('new-books')
         office.click(BOOK, 'Book the delivery')
@@ -149,7 +149,7 @@ class NewBooks(unittest.TestCase):
         self.order(other)
         office.open_book(other)
         office.fill(supplier='Quay & Co', minimum='4\n')
-        office.find('.supply .notice', 'Saved.')
+        office.find('.save-bar .notice', 'Saved.')
 
         def on_order() -> list[int]:
             return [self.ask('GET', f'/v1/books/{item}/supply')['on_order'] for item in (awaited, other)]
@@ -181,6 +181,53 @@ class NewBooks(unittest.TestCase):
         office.click('.reorder button:not([aria-disabled=true])', 'Strike off')
         wait_until(lambda: on_order() == [0, 1], what='three copies struck off')
 
+    def test_one_save_and_one_version_for_a_book_and_its_supplier(self) -> None:
+        office, item = self.office, self.add('Charts')
+        office.open_book(item)
+        office.fill(supplier='Wharf', publisher='Quay')
+        office.save()
+        self.assertEqual('Wharf', self.ask('GET', f'/v1/books/{item}/supply')['supplier'])
+        self.assertEqual('Quay', self.ask('GET', f'/v1/books/{item}')['publisher'])
+        office.fill(supplier='Pier')
+        self.ask('PATCH', f'/v1/books/{item}/supply', {'supplier': 'Dock'})
+        office.refresh()    # the draft keeps its version
+        office.save('Supplier → Dock')
+        self.assertEqual('Dock', self.ask('GET', f'/v1/books/{item}/supply')['supplier'])
+        self.look('book')
+
+    def test_a_suggestion_is_ordered_once_and_a_typed_number_ends_with_it(self) -> None:
+        office, item = self.office, self.add('Tides', stock=2, minimum=3, supplier='Jetty')
+        self.addCleanup(self.ask, 'PATCH', f'/v1/books/{item}/supply', {'minimum': 0, 'on_order': 0})
+        field = f'quantity-{item}'
+        office.open('/office?reorder')
+        office.enter(field, '7')
+        office.refresh()
+        self.assertEqual('7', office.value(field))
+        self.order(item)
+        office.refresh()
+        self.assertEqual('2', office.value(field))
+        self.ask('POST', '/v1/supplier-orders', {'lines': [{'item': item, 'quantity': 2}]})
+        office.click(f'.reorder:has([name={field}]) .main:not([aria-disabled=true])')
+        office.find('.notice', 'nothing was ordered')
+        wait_until(lambda: office.value(field) == '0', what='the new suggestion')
+        self.assertEqual(2, self.ask('GET', f'/v1/books/{item}/supply')['on_order'])
+
+    def test_a_price_of_0_is_asked_about(self) -> None:
+        office, code = self.office, isbn(600)
+        self.source.add(code, 'Leaflet')
+        self.open_scanner('delivery')
+        office.scan(code)
+        office.enter('new-topic', 'Free')
+        office.enter(f'price-{code}', '0')
+        office.click(BOOK)
+        office.find('dialog', '“Leaflet” has the price 0')
+        self.look('question')
+        office.click('dialog button', 'No')
+        self.assertEqual([], self.ask('GET', f'/v1/books?isbn={code}')['books'])
+        office.click(BOOK)
+        office.click('dialog button', 'Yes')
+        office.find('.notice', 'The delivery is booked')
+
     def test_a_book_that_comes_before_its_day(self) -> None:
         office, item = self.office, self.add('Spring Tide', published='2099-04-15', orderable=5)
         number = self.order(item)
@@ -196,7 +243,7 @@ class NewBooks(unittest.TestCase):
 
         row = f'.orders [href="?order={number}"]'
         office.open('/office?orders=pack')
-        office.find('.notice', f'held back until its books are out: Order {number}')
+        office.find('.notice', f'held back until their books are out: Order {number}')
         self.assertEqual([], office.all(row))
         office.click('.tabs a', 'New')
         office.click(f'[aria-label="Order {number}"]')
@@ -232,12 +279,17 @@ class NewBooks(unittest.TestCase):
         self.look('home')
         office.click('.top-topics a', 'Shelf 1')
         office.find('h1', 'Shelf 1')
+        office.click('.top-topics a', 'More topics')
+        office.find('.topics a', 'Shelf 9')
         office.resize(390, 844)
         office.open('/')
         office.find('.book button')
         self.assertLess(office.run('return document.documentElement.scrollHeight'), 5 * 844)
-        office.click('.whole-list a')
-        wait_until(lambda: len(office.all('.book')) == 48, what='a whole page of books')
+        for steps in ['.whole-list a'], ['.menu summary', '.menu-topics a'], ['.topics a']:
+            office.open('/')
+            for selector in steps:
+                office.click(selector, 'All books' if selector.endswith(' a') else '')
+            wait_until(lambda: len(office.all('#list .book')) == 48, what='a whole page of books')
 
 
 if __name__ == '__main__':

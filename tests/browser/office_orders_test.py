@@ -35,13 +35,15 @@ CONFIRM = '.action .main:not([aria-disabled=true])'
 addresses = (f'customer+{number}@example.org' for number in itertools.count(1))
 
 
-class Orders(unittest.TestCase):
+class ShopWithOrders(unittest.TestCase):
+    live = True
+
     @classmethod
     def setUpClass(cls):
         require_browser()
         books = [{'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 10}]
         cls.shop = shop = cls.enterClassContext(Shop(1, 1, 2, books=books, credentials=True, settings=SETTINGS))
-        cls.stripe = cls.enterClassContext(StripeStandIn(events=events_of(shop)[:1]))
+        cls.stripe = cls.enterClassContext(StripeStandIn(events=events_of(shop)[:1], live=cls.live))
         shop.arguments += cls.stripe.options(shop.folder)
         shop.start()
         cls.proxy = cls.enterClassContext(Proxy({'/books/': shop.frontend().address}))
@@ -111,6 +113,8 @@ class Orders(unittest.TestCase):
         refund, = wait_until(lambda: self.stripe.session(url)['refunds'][index:], what='the refund at Stripe')[:1]
         self.assertTrue(self.stripe.act(url, 'fail-refund', refund['id']))
 
+
+class Orders(ShopWithOrders):
     def test_from_new_to_refunded(self):
         office, proxy = self.office, self.proxy
         emma, dracula = self.add('Emma'), self.add('Dracula', cost=899)
@@ -137,6 +141,7 @@ class Orders(unittest.TestCase):
         self.begin('Ship')
         office.find('[name=tracking]:focus')
         office.scan('00340434')
+        office.keys('\n')
         office.find('.facts', '00340434')
 
         self.confirm('Correct the tracking number', 'Tracking number\n00340435', tracking='00340435')
@@ -229,7 +234,8 @@ class Orders(unittest.TestCase):
         self.assertEqual([], office.all('.scanned .book-name'))
         office.type('#scan', 'fl-2\n')
         office.find('.scanned .book-name', 'Flush worn')
-        office.run('sessionStorage.removeItem("bookstored:/books/office-order")')
+        office.click('.scanned .remove')
+        office.click('.scanned .remove')
 
     def test_a_refund_from_the_dashboard_is_not_suggested_again(self) -> None:
         item = self.add('Kim')
@@ -272,12 +278,14 @@ class Orders(unittest.TestCase):
     def test_a_price_is_lowered_and_the_rest_of_a_late_payment_written_off(self) -> None:
         number = self.checkout({self.add('Rob Roy'): 1})['order']
         self.open_order(number)
-        self.confirm('Lower a price', 'Rob Roy: price lowered by €1.00 · torn', amount='1', reason='torn')
+        self.begin('Lower a price')
+        self.office.click('[name=reason] option', 'Damaged')
+        self.office.fill(amount='1\n')
+        self.office.find('.order:not(:has(.action))', 'Rob Roy: price lowered by €1.00 · Damaged')
         self.begin('Mark as paid')
-        self.office.run('document.querySelector("#date").value = "2025-12-28";'
-                        'document.querySelector("#date").dispatchEvent(new Event("input"))')
+        self.assertEqual(self.office.value('date'), self.office.find('#date').get_attribute('min'))    # not before the order
         self.office.fill(amount='14.90\n')
-        self.office.find('.history', '€14.90 received · Bank transfer · came on Dec 28, 2025')
+        self.office.find('.history', '€14.90 received · Bank transfer')
         self.confirm('Write off the rest', '€0.50 written off')
         self.assertEqual('paid', self.order(number)['payment'])
 
@@ -354,7 +362,7 @@ class Orders(unittest.TestCase):
         number = self.checkout({item: 1}, 'pickup')['order']
         self.open_order(number)
         self.begin('Cancel the order')
-        office.fill(reason='asked by phone')
+        office.click('[name=reason] option', 'Not available')
         self.staff('POST', f'/v1/orders/{number}/payment', {})
         office.click(CONFIRM)
         office.find('.notice', 'This order has changed meanwhile')
@@ -362,7 +370,7 @@ class Orders(unittest.TestCase):
         self.assertEqual('open', self.order(number)['status'])
         office.click('[name=repaid]')
         office.click(CONFIRM)
-        office.find('.history li', 'Cancelled · asked by phone · €12.50 refunded')
+        office.find('.history li', 'Cancelled · Not available · €12.50 refunded')
         self.assertEqual(10, self.stock(item))
 
     def test_a_name_stays_text_until_it_is_corrected_and_erased(self):
@@ -389,10 +397,11 @@ class Orders(unittest.TestCase):
                          self.order(number)['customer'])
 
         self.begin('Erase')
-        office.find('.action', 'This order is still open.')
+        office.click(CONFIRM, 'Yes, erase')
+        office.find('dialog', 'This order is still open')
         self.assertIn('customer', self.order(number))
         self.proxy.faults['DELETE'].append(lost)
-        office.click(CONFIRM, 'Yes, erase')
+        office.click('dialog button', 'Yes')
         office.find('.notice', 'The customer is erased.')
         self.assertNotIn('customer', self.order(number))
         self.assertNotIn('Right Name', office.run('return document.body.innerText + JSON.stringify(sessionStorage)'))
@@ -476,7 +485,6 @@ class Orders(unittest.TestCase):
         office.find('.attention .alarm', 'Refund failed')
         office.click('.attention a', f'Order {number}')
         office.find('.balance', 'The shop owes\n€5.00')
-        office.find('.next-step', 'This is a test')
         self.begin('Refund money')
         office.click('[value=cash]')
         office.click(CONFIRM, 'Refund €5.00')
@@ -561,6 +569,31 @@ class Orders(unittest.TestCase):
         self.office.click('.order .button', 'Do not send')
         self.wait_texts('.order .notice', [])
         self.assertNotIn('unsent_mails', self.order(number))
+
+
+class WithTheTestKey(ShopWithOrders):
+    live = False
+
+    def test_tests_are_shown_apart(self):
+        office, checkout = self.office, self.checkout({self.add('Play Money', cost=777_700): 1}, 'pickup', 'stripe')
+        self.stripe.pay(checkout['payment_url'])
+        number = wait_until(lambda: self.staff('GET', f'/v1/checkouts/{checkout["checkout"]}').get('order'))
+        office.open('/office')
+        office.find('.day-takings tr', 'Tests')
+        office.go('Takings')
+        office.find('.tests .best-sellers tr', 'Play Money 1 €7,777.00')
+        self.assertEqual(1, len(office.all('.best-sellers', 'Play Money')))
+        office.go('Orders')
+        self.assertEqual(([], [number]), (self.listed('To pack', [number]), self.listed('Tests', [number])))
+        self.open_order(number)
+        self.begin('Hand over')
+        office.click(CONFIRM)
+        office.find('dialog', 'This order is a test')
+        office.click('dialog button', 'No')
+        office.click(CONFIRM)
+        self.assertEqual('open', self.order(number)['status'])
+        office.click('dialog button', 'Yes')
+        office.find('.notice', 'The order is completed.')
 
 
 if __name__ == '__main__':

@@ -146,7 +146,7 @@ class Work(unittest.TestCase):
         self.assertEqual([withdrawn, *collections], self.listed('status=open'))
         self.assertNotIn('Reader', office.run('return JSON.stringify([localStorage, sessionStorage, history.state])'))
         office.go('Today')
-        self.assertEqual('1', office.find('.tile.pack .figure').text)
+        self.assertEqual('0', office.find('.tile.pack .figure').text)     # nobody packs a withdrawn order
 
     def test_marking_names_its_failures_and_can_be_repeated(self) -> None:
         office, item = self.office, self.add('Kim', 2, authors=['Rudyard Kipling'], isbn=isbn(9))

@@ -5,7 +5,7 @@ import './orders/orders.css';
 import './settings/settings.css';
 import '../common/translated';
 import {render} from 'preact';
-import {useEffect, useState} from 'preact/hooks';
+import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {Notice} from '../common/parts';
 import {route} from '../common/route';
 import {name} from '../common/settings';
@@ -14,9 +14,11 @@ import {resume_sale} from './counter/counter_paying';
 import {resume_drafts} from './books/drafts';
 import {page_of, pages} from './pages';
 import {scan_lists} from './scanning/scans';
-import {is_personal, repeating, sign_out, token, useSignedIn} from './shared/session';
+import {forget_unanswered, is_personal, is_user_signed_in, repeating, sign_out, token, useAbsentSenders, useSignedIn} from './shared/session';
 import {useShop} from './shared/shop';
 import {JoinPage, SignInPage} from './sign_in';
+import {read_scans, refused_scan} from './scanning/reader';
+import {QuestionDialog} from './shared/questions';
 import {t} from './shared/texts';
 
 /** The bar at the bottom of a small screen has so many entries, and a button for the rest. */
@@ -55,10 +57,35 @@ function Menu({query, is_owner, secret}: {query: URLSearchParams; is_owner: bool
     );
 }
 
+/** Continues this person's changes that have no answer, also those of another tab. */
+function resume() {
+    resume_drafts();
+    resume_actions();
+    resume_sale();
+}
+
+function AbsentSenders() {
+    const people = useAbsentSenders();
+    return people.length > 0 && (
+        <div class="notice warn paused" role="alert">
+            <p>{t.staff.left_behind(people.map(person => person || t.staff.somebody).join(', '))}</p>
+            <button type="button" class="button compact" onClick={() => forget_unanswered('others')}>OK</button>
+        </div>
+    );
+}
+
 function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
     const is_repeating = repeating.use() > 0, shop = useShop(), shop_name = shop?.name ?? name;
     const person = useSignedIn(secret).value;
     const role = is_personal(secret) ? person?.role : 'owner', page = page_of(query); // no role until the shop has named it
+    const refused = refused_scan.use();
+    useLayoutEffect(read_scans, []);
+    useLayoutEffect(() => {
+        resume();
+        const watcher = () => { if (!document.hidden) resume(); };
+        document.addEventListener('visibilitychange', watcher);
+        return () => document.removeEventListener('visibilitychange', watcher);
+    }, []);
     return (
         <div class="office">
             <header>
@@ -67,10 +94,12 @@ function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
             </header>
             <main>
                 {shop?.paused && <p class="notice warn paused">{t.settings_links.is_paused}</p>}
+                <AbsentSenders />
                 {role === 'owner' || !page.for_owners ? page.show({query, shop, is_owner: role === 'owner', person: person?.name})
                     : role && <Notice kind="warn">{t.problems[403]}</Notice>}
             </main>
-            <div class="toast" role="status">{is_repeating && <p>{t.still_asking}</p>}</div>
+            <div class="toast" role="status">{refused ? <p>{t.refused_scan(refused)}</p> : is_repeating && <p>{t.still_asking}</p>}</div>
+            <QuestionDialog />
         </div>
     );
 }
@@ -78,7 +107,10 @@ function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
 function Office() {
     const query = route.use(), secret = token.use(), code = /^#\/join\/(\w*)/.exec(location.hash)?.[1];
     if (code !== undefined) return <JoinPage key={code} code={code} />;
-    return secret === null ? <SignInPage /> : <SignedIn key={secret} query={query} secret={secret} />;
+    if (secret === null) return <SignInPage />;
+    if (is_user_signed_in()) return <SignedIn key={secret} query={query} secret={secret} />;
+    location.reload(); // ends all that the former person has begun
+    return null;
 }
 
 // The second click of a double click could hit the button's next meaning, such as "Sell again" after "Stop selling".
@@ -88,16 +120,5 @@ addEventListener('click', event => {
     event.stopPropagation();
 }, {capture: true});
 
-// A scanner types wherever the focus is. Outside a field its code would be lost, and its Enter would press a button.
-addEventListener('keydown', event => {
-    if (!/^[\da-z]$/i.test(event.key) || event.ctrlKey || event.metaKey || event.altKey || document.activeElement?.matches('input, textarea')) return;
-    if (/\D/.test(event.key) && document.activeElement?.matches('.new-goods select')) return; // a letter chooses the tax class
-    const field = document.querySelector<HTMLInputElement>('[data-scanner]');
-    field?.focus();
-    field?.select();
-});
-
-resume_drafts();
-resume_actions();
-resume_sale();
+if (is_user_signed_in()) forget_unanswered('own'); // those that continue note themselves again
 render(<Office />, document.getElementById('page')!);

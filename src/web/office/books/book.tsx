@@ -5,7 +5,7 @@ import type {Book} from '../../common/api';
 import {Cover, is_uploaded} from '../../common/cover';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
-import {DraftId, begin_with_isbn, change_draft, change_stock, discard, edited_fields, give_up, save, set_listed, set_report, type_into, useDraft} from './drafts';
+import {DraftId, begin_with_isbn, change_draft, change_stock, discard, edited_fields, give_up, read_book, save, set_listed, set_report, type_into, useDraft} from './drafts';
 import {FieldName, Texts, is_day, shown_value, text_of} from '../shared/fields';
 import {ImageButtons} from './images';
 import {detail_names, look_up, useLookups} from '../scanning/lookups';
@@ -14,15 +14,11 @@ import {LookupNews} from '../scanning/new_books';
 import {count_text, parse_copies, parse_isbn} from '../shared/numbers';
 import {Confirm} from '../shared/order_parts';
 import {Card, Explained, Field, HiddenCovers, PageHead, Switch, TopicList, focus_scanner} from '../shared/parts';
-import {SupplyCard} from '../stock/reorder';
 import {useShop} from '../shared/shop';
 import {t} from '../shared/texts';
 import {PutAside, TakeQuestion} from '../shared/waiting';
 
-const input_modes = {cost: 'decimal', stock: 'numeric', orderable: 'numeric', minimum: 'numeric', cover: 'url'} as const;
-
-/** A scanner ends an ISBN or a SKU with Enter, which must not save the form. */
-const ignore_enter = (event: KeyboardEvent) => { if (event.key === 'Enter') event.preventDefault(); };
+const input_modes = {cost: 'decimal', stock: 'numeric', orderable: 'numeric', minimum: 'numeric', on_order: 'numeric', cover: 'url'} as const;
 
 function SaveReport({id}: {id: DraftId}) {
     const {draft, report: {action, done, problem, conflicts}} = useDraft(id);
@@ -86,11 +82,9 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
     const {ask, news} = useCompletion(id, book, text, locked);
     useEffect(() => { if (scanned) ask(scanned, false); }, []);
     const on_isbn_key = (event: KeyboardEvent) => {
-        ignore_enter(event);
         if (event.key !== 'Enter' || !is_new) return;
-        const input = event.currentTarget as HTMLInputElement;
-        ask(input.value, false);
-        input.select(); // the next scan replaces it
+        event.preventDefault();
+        ask((event.currentTarget as HTMLInputElement).value, false);
     };
     const completion = (
         <>
@@ -111,11 +105,11 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
         <Field name={name} label={t.fields[name]} value={text(name)} change={typed => type_into(id, book, name, typed)}
             hint={t.hints[name]} problem={report.invalid?.[name]} locked={Boolean(draft.sent)}
             lines={name === 'description' ? 5 : undefined} list={name === 'topic' ? 'topics' : name === 'tax_class' ? 'tax-classes' : undefined}
-            inputMode={input_modes[name as keyof typeof input_modes]} onKeyDown={name === 'isbn' ? on_isbn_key : name === 'sku' ? ignore_enter : undefined}
-            data-scanner={name === 'isbn' && is_new ? '' : undefined} />
+            inputMode={input_modes[name as keyof typeof input_modes]} onKeyDown={name === 'isbn' ? on_isbn_key : undefined}
+            data-scanner={name === 'isbn' && is_new ? '' : undefined} data-code={name === 'isbn' || name === 'sku' ? '' : undefined} />
     );
     return (
-        <form class="stack book-form" onSubmit={event => { event.preventDefault(); save(id); }}>
+        <form class="stack book-form" onSubmit={event => { event.preventDefault(); void save(id); }}>
             <Card>
                 {is_new && field('isbn')}
                 {completion}
@@ -149,7 +143,7 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
                 <datalist id="tax-classes">{classes.map(name => <option key={name} value={name} />)}</datalist>
                 {is_class_unknown && <Notice kind="warn">{t.unknown_tax_class(classes.join(', '))}</Notice>}
             </Card>
-            {is_new && !is_untracked && <Card title={t.reorder.title}><div class="row">{field('supplier')}{field('minimum')}</div></Card>}
+            {!(is_new ? is_untracked : book?.untracked) && <Card title={t.reorder.title}><div class="row">{field('supplier')}{field('minimum')}{!is_new && field('on_order')}</div></Card>}
             <Card>
                 {(['counter_only', 'untracked'] as const).map(name => (
                     <Switch key={name} name={name} label={t.fields[name]} hint={t.hints[name]!} checked={Boolean(text(name))} change={on => tick(name, on)} />
@@ -230,7 +224,7 @@ function Listing({book}: {book: Book}) {
 }
 
 export function BookPage({id}: {id: number}) {
-    const {value, refused, trouble} = useAnswer<Book>(`v1/books/${id}`);
+    const {value, refused, trouble} = useAnswer(`book ${id}`, (_, options) => read_book(id, options));
     const {report} = useDraft(id);
     const book = report.book && report.book.version > (value?.version ?? 0) ? report.book : value;
     useEffect(() => () => set_report(id, {}), []);
@@ -245,7 +239,7 @@ export function BookPage({id}: {id: number}) {
                 <BookForm id={id} book={book} />
                 <div class="stack">
                     <Listing book={book} /><Awaited book={book} />
-                    {!book.untracked && <><Stock book={book} />{report.action === 'stock' && <PutAside />}<SupplyCard book={book} /></>}
+                    {!book.untracked && <><Stock book={book} />{report.action === 'stock' && <PutAside />}</>}
                 </div>
                 <Movements book={book} />
             </div>

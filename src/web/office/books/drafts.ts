@@ -1,10 +1,12 @@
 /** Changes to one book. Typed texts and a change without an answer stay in the browser, also when the tab is closed. */
 import type {Book, Problem} from '../../common/api';
-import {signal, stored} from '../../common/signal';
+import {signal} from '../../common/signal';
 import {FieldName, Texts, field_names, parse_field, text_of} from '../shared/fields';
 import {parse_copies} from '../shared/numbers';
-import {Change, Key, make, new_key, persist, staff_request} from '../shared/session';
+import {Change, Key, make, new_key, persist, personal, staff_request} from '../shared/session';
 import {t} from '../shared/texts';
+import {allows_free} from '../shared/questions';
+import {Options} from '../../common/request';
 import {Served, orders_could_help, remember_put_aside, stock_change} from '../shared/waiting';
 
 /** The id of a book, or 'new'. */
@@ -34,7 +36,7 @@ export interface Report {
 /** Every sale changes the version of a book. A correction is sent again so often while its own fields are untouched. */
 const versions_max = 5;
 
-const drafts = stored<Record<string, Draft>>('office-drafts', {}, (value): value is Record<string, Draft> => value instanceof Object);
+const drafts = personal<Record<string, Draft>>('office-drafts', {}, (value): value is Record<string, Draft> => value instanceof Object);
 const reports = signal<Record<string, Report>>({});
 
 const draft_of = (id: DraftId) => drafts.value[id] ?? {typed: {}};
@@ -72,7 +74,7 @@ export function begin_with_isbn(isbn: string) {
 export const edited_fields = ({typed, base}: Draft) => field_names.filter(name => name in typed && typed[name] !== text_of(base, name));
 
 /** Adds the new book, or sends the fields that were edited. */
-export function save(id: DraftId) {
+export async function save(id: DraftId) {
     const draft = draft_of(id);
     const body: Record<string, unknown> = id === 'new' ? {stock: 0} : {};
     const invalid: Texts = {};
@@ -82,6 +84,8 @@ export function save(id: DraftId) {
         else if (value !== null || id !== 'new') body[name] = value;
     }
     if (Object.keys(invalid).length > 0) return set_report(id, {action: 'save', invalid});
+    const text = (name: FieldName) => draft.typed[name] ?? text_of(draft.base, name);
+    if (body['cost'] === 0 && !text('untracked') && !await allows_free([text('title')])) return;
     if (id === 'new') send(id, 'save', {method: 'POST', path: 'v1/books', body});
     else if (Object.keys(body).length > 0) send(id, 'save', {method: 'PATCH', path: `v1/books/${id}`, body, version: draft.base!.version});
 }
@@ -117,15 +121,18 @@ const followed = new Set<string>();
 export function resume_drafts() {
     for (const [id, {sent, key}] of Object.entries(drafts.value)) if (sent && !followed.has(key!.key)) void finish(id === 'new' ? id : Number(id), true);
 }
-document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_drafts(); });
 
-const read_book = (id: DraftId) => persist(() => staff_request<Book>(`v1/books/${id}`)).catch(() => undefined);
+/** The book with its supplier, minimum and copies on order, which have its version. A change between the two requests makes a save compare the fields. */
+export async function read_book(id: number, options?: Options): Promise<Book> {
+    return {...await staff_request<Book>(`v1/books/${id}`, options), ...await staff_request<object>(`v1/books/${id}/supply`, options)};
+}
 
 async function finish(id: DraftId, sent_before: boolean, versions = 1): Promise<void> {
     const draft = draft_of(id), sent = draft.sent!, {action} = sent, {key} = draft.key!;
     followed.add(key);
     const outcome = await make<Book & Served & {books: Book[]}>(sent, draft.key!, action === 'stock' ? 'books' : 'version', sent_before);
-    const book = id !== 'new' ? await read_book(id) : outcome.problem ? undefined : outcome.answer;
+    const answered = outcome.problem ? undefined : outcome.answer, item = id === 'new' ? answered?.id : id;
+    const book = item === undefined ? undefined : await persist(() => read_book(item)).catch(() => undefined);
     followed.delete(key);
     // Another tab has had the answer, so the draft may be a later one.
     if (draft_of(id).key?.key !== key) return set_report(id, {action, book, done: !outcome.problem, problem: outcome.problem?.status === 412 ? undefined : outcome.problem});

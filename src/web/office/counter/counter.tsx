@@ -6,8 +6,7 @@ import {is_collected} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {price} from '../../common/settings';
-import {CounterField, ParkedSale, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form} from './counter_paying';
-import {is_embargoed} from '../shared/fields';
+import {CounterField, GiveBack, ParkedSale, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form} from './counter_paying';
 import {GoodsButtons, NewGoods, useButtons} from './goods';
 import {count_text, parse_order_number, parse_price, price_text} from '../shared/numbers';
 import {Trouble, sum, useFresh} from '../shared/order_parts';
@@ -15,7 +14,7 @@ import {PageHead, focus_scanner} from '../shared/parts';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, book_of, is_mistyped} from '../scanning/scans';
 import {staff_request} from '../shared/session';
-import {Shop, day_text} from '../shared/shop';
+import {Shop} from '../shared/shop';
 import {Shortage, Unlisted, holders_max, is_refused} from './shortage';
 import {t} from '../shared/texts';
 import {held_copies, read_open_orders} from '../shared/waiting';
@@ -37,25 +36,22 @@ function LinePrices({line, book}: {line: Line; book: Book}) {
     return (
         <div class="line-price">
             <p><strong>{price(sent.cost ?? book.cost)}</strong> {!book.untracked && <span class="soft small">· {t.fields.stock}: {count_text(book.stock)}</span>}</p>
-            <CounterField name="price" label={words.own_price} value={line.price ?? ''} inputMode="decimal" problem={price_problem} change={text => list.edit(line.id, {price: text})} />
-            <CounterField name="line-discount" label={words.discount} value={line.discount ?? ''} problem={discount_problem} change={text => list.edit(line.id, {discount: text})} />
+            <CounterField name="price" label={words.own_price} value={line.price ?? ''} inputMode="decimal" problem={price_problem} change={text => list.edit(line.id, {price: text || undefined})} />
+            <CounterField name="line-discount" label={words.discount} value={line.discount ?? ''} problem={discount_problem} change={text => list.edit(line.id, {discount: text || undefined})} />
         </div>
     );
 }
 
 /** The answer holds for all copies of the book in this sale. */
-const answer_button = (name: string, label: string) =>
-    <button type="button" class="button" data-question onClick={() => { set_form(name, 'yes'); focus_scanner(); }}>{label}</button>;
-
 function PutAsideQuestion({line, book, orders}: {line: Line; book: Book; orders: Order[]}) {
     return (
         <Notice kind="warn">
             <p><strong>{words.is_it_theirs}</strong></p>
             <div class="buttons">
-                {answer_button(`other-${book.id}`, words.other_customer)}
-                {orders.slice(0, holders_max).map(({order, customer, balance = 0}) => (
-                    <a key={order} class="button" href={link({order})} onClick={() => list.remove(line.id)}>
-                        {[t.orders.order(order), customer?.name, balance > 0 ? t.orders.pills.unpaid : t.orders.pills.paid].filter(Boolean).join(' · ')}
+                <button type="button" class="button" data-question onClick={() => { set_form(`other-${book.id}`, 'yes'); focus_scanner(); }}>{words.other_customer}</button>
+                {orders.slice(0, holders_max).map(holder => (
+                    <a key={holder.order} class="button" href={link({order: holder.order})} onClick={() => list.lower(line, held_copies([holder], book))}>
+                        {[t.orders.order(holder.order), holder.customer?.name, (holder.balance ?? 0) > 0 ? t.orders.pills.unpaid : t.orders.pills.paid].filter(Boolean).join(' · ')}
                     </a>
                 ))}
             </div>
@@ -69,7 +65,7 @@ function ReturnField() {
     const open = () => order ? go(link({order, action: 'return'})) : setChecked(true);
     return (
         <section class="card padded counter-return">
-            <CounterField name="receipt" label={words.receipt_number} value={typed} inputMode="numeric" any_digits change={setTyped} done={open} problem={is_checked && !order ? words.bad_receipt : undefined} />
+            <CounterField name="receipt" label={words.receipt_number} value={typed} inputMode="numeric" change={setTyped} done={open} problem={is_checked && !order ? words.bad_receipt : undefined} />
             <button type="button" class="button" onClick={open}>{t.orders.actions.return}</button>
         </section>
     );
@@ -106,13 +102,11 @@ function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {sh
 
     const is_short = (book: Book) => !priced.current && is_refused(book, copies_of(book));
     const holders = (book: Book) => form[`other-${book.id}`] || !open.current ? [] : open.value!.orders.filter(order => is_collected(order, shop) && held_copies([order], book) > 0);
-    const is_early = (book: Book) => is_embargoed(book) && !form[`early-${book.id}`];
-    const has_question = scanned.some(line => line.books && !book_of(line)) || known.some(({book}) => is_short(book) || holders(book).length > 0 || is_early(book));
+    const has_question = scanned.some(line => line.books && !book_of(line)) || known.some(({book}) => is_short(book) || holders(book).length > 0);
     const is_ready = priced.current && !has_question && known.length === scanned.length && !scanned.some(is_mistyped) && (open.current || open.trouble || Boolean(open.refused));
     const question = (line: Line, book: Book) => {
-        if (is_short(book)) return book.listed === false ? <Unlisted list={list} book={book} /> : <Shortage list={list} book={book} copies={copies_of(book)} />;
-        if (holders(book).length > 0) return <PutAsideQuestion line={line} book={book} orders={holders(book)} />;
-        return is_early(book) && <Notice kind="warn"><p><strong>{words.embargo(book.title, day_text(book.published!))}</strong></p>{answer_button(`early-${book.id}`, words.sell_early)}</Notice>;
+        if (is_short(book)) return book.listed === false ? <Unlisted list={list} book={book} /> : <Shortage list={list} line={line} book={book} copies={copies_of(book)} />;
+        return holders(book).length > 0 && <PutAsideQuestion line={line} book={book} orders={holders(book)} />;
     };
     const details = (line: Line, book: Book) => <><LinePrices line={line} book={book} />{line === scanned.find(one => book_of(one)?.id === book.id) && question(line, book)}</>;
     return (
@@ -121,6 +115,7 @@ function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {sh
                 <ScannedBooks list={list} details={details} adding={line => <NewGoods line={line} classes={tax_classes} />} />
                 {known.length > 0 && is_typed && !known.some(({book}) => is_short(book)) && <Trouble {...priced} />}
                 <Receipt has_next={!is_empty} is_priced={priced.current} />
+                <GiveBack />
                 <ParkedSale />
                 <ClearButton list={list} />
                 <GoodsButtons buttons={buttons} classes={tax_classes} />

@@ -6,13 +6,14 @@ import {added_tax} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {price, rate_text} from '../../common/settings';
-import {signal, stored} from '../../common/signal';
+import {signal} from '../../common/signal';
 import {ended} from '../shared/actions';
-import {parse_price, price_text, split_scan} from '../shared/numbers';
+import {parse_price, price_text} from '../shared/numbers';
 import {OrderProblem, method_label, sum} from '../shared/order_parts';
 import {Field, focus_scanner} from '../shared/parts';
 import {Line, Tender, book_of, scan_lists} from '../scanning/scans';
-import {Key, Outcome, make, new_key} from '../shared/session';
+import {Change, Key, Outcome, make, new_key, personal} from '../shared/session';
+import {confirmed, questions_of} from '../shared/questions';
 import {t} from '../shared/texts';
 
 const words = t.counter;
@@ -34,17 +35,12 @@ export function focus_field(selector: string) {
     return field !== null;
 }
 
-/** Enter calls `done`, unless it ends a scan: a barcode is no price, and must not finish a sale. With `any_digits`, only an ISBN is a scan. */
-export function CounterField({done = focus_scanner, any_digits, ...field}: ComponentProps<typeof Field> & {done?: () => void; any_digits?: boolean}) {
+/** Enter calls `done`. */
+export function CounterField({done = focus_scanner, ...field}: ComponentProps<typeof Field> & {done?: () => void}) {
     const follow_enter = (event: KeyboardEvent) => {
-        const {value} = event.currentTarget as HTMLInputElement;
-        if (event.key !== 'Enter' || event.isComposing || split_scan(value).isbn) return; // the list takes an ISBN out of any field
+        if (event.key !== 'Enter' || event.isComposing) return;
         event.preventDefault(); // the key would go on to the element that gets the focus
-        const [, rest = '', code] = /^(.*?)(\d{8,})$/.exec(value) ?? [];
-        if (!code || any_digits) return done();
-        field.change(rest);
-        list.scan(code);
-        focus_scanner();
+        done();
     };
     return <Field {...field} onKeyDown={follow_enter} />;
 }
@@ -58,17 +54,23 @@ export function parse_discount(typed = '', most = Infinity): {discount?: {percen
 }
 
 /** The browser stores it before the first attempt, so that a reload repeats it with the same key. */
-interface Sale { body: object; key: Key }
+interface Sale { body: object; key: Key; path?: string }
 
-const pending = stored<Sale | null>('office-sale', null, (value): value is Sale => value instanceof Object && 'body' in value);
+const pending = personal<Sale | null>('office-sale', null, (value): value is Sale => value instanceof Object && 'body' in value);
 let is_sending = false;
 const latest = signal<Outcome<Order> | null>(null);
 
-async function finish(sale: Sale, sent_before: boolean) {
+async function finish(sale: Sale, sent_before: boolean): Promise<void> {
     pending.value = sale;
     latest.value = null;
     is_sending = true;
-    const outcome = await make<Order>({method: 'POST', path: 'v1/sales', body: sale.body}, sale.key, 'order', sent_before);
+    const change: Change = {method: 'POST', path: sale.path ?? 'v1/sales', body: sale.body}, outcome = await make<Order>(change, sale.key, 'order', sent_before);
+    const is_asked = questions_of(outcome.problem).length > 0, next = is_asked && await confirmed(change, outcome.problem!);
+    if (next && pending.value?.key.key === sale.key.key) { // else another tab has answered
+        const key = new_key();
+        if (list.state.value.key?.key === sale.key.key) list.change({key});
+        return finish({...sale, path: next.path, key}, false);
+    }
     is_sending = false;
     if (pending.value?.key.key === sale.key.key) pending.value = null;
     const {sent, key, parked = []} = list.state.value;
@@ -76,7 +78,7 @@ async function finish(sale: Sale, sent_before: boolean) {
         const refused = outcome.problem && {lines: sent.lines, form: sent.form, tenders: sent.tenders, key: outcome.open_key};
         list.change({sent: undefined, key: undefined, ...refused && list.lines.length > 0 ? {parked: [...parked, refused]} : refused});
     }
-    latest.value = outcome;
+    latest.value = is_asked ? null : outcome;
     ++ended.value;
 }
 
@@ -85,7 +87,6 @@ export function resume_sale() {
     const {sent, key} = list.state.value, sale = pending.value ?? (sent?.body && key && {body: sent.body, key});
     if (sale && !is_sending) void finish(sale, true);
 }
-document.addEventListener('visibilitychange', () => { if (!document.hidden) resume_sale(); });
 
 function send(body: object) {
     const {lines, form, tenders, key: open_key} = list.state.value, key = open_key ?? new_key();
@@ -108,6 +109,17 @@ export function ParkedSale() {
         <Notice kind="warn">
             <p>{words.parked(first.lines.map(line => book_of(line)?.title ?? line.code).join(', '))}</p>
             <button type="button" class="button" onClick={exchange}>{words.show_parked}</button>
+        </Notice>
+    );
+}
+
+/** The part payments of a sale that was given up. The shop has recorded none of them. */
+export function GiveBack() {
+    const {give_back = []} = list.state.use();
+    return give_back.length > 0 && (
+        <Notice kind="warn">
+            <p><strong>{words.give_back(give_back.map(({method, amount}) => `${method_label(method)} ${price(amount)}`).join(', '))}</strong></p>
+            <button type="button" class="button" onClick={() => { list.change({give_back: undefined}); focus_scanner(); }}>{words.given_back}</button>
         </Notice>
     );
 }

@@ -11,9 +11,10 @@ import {CounterField, focus_field, list} from './counter_paying';
 import {parse_field} from '../shared/fields';
 import {parse_isbn} from '../shared/numbers';
 import {useFresh} from '../shared/order_parts';
-import {Explained, focus_scanner} from '../shared/parts';
+import {Explained, TopicList, focus_scanner} from '../shared/parts';
 import {Line, book_of} from '../scanning/scans';
 import {staff_request} from '../shared/session';
+import {allows_free} from '../shared/questions';
 import {t} from '../shared/texts';
 
 const words = t.counter;
@@ -32,21 +33,22 @@ function useLookUp(isbn?: string) {
     return found;
 }
 
-/** With `line`, the item gets that line's barcode. Otherwise it becomes a button, which may lack a price. */
+/** With `line`, the item gets that line's barcode. With an ISBN it is a book like any other. Without `line` it becomes a button, which may lack a price. */
 export function NewGoods({line, classes, close}: {line?: Line; classes: string[]; close?: () => void}) {
     const isbn = line && parse_isbn(line.code), subject = `goods ${line?.id ?? 'button'}`, {sent, result} = useAction(subject);
     const {title: found_title = '', authors, publisher, published, description, cover} = useLookUp(isbn), box = useRef<HTMLDivElement>(null);
     const [typed, setTyped] = useState<Record<string, string>>({}), [has_stock, setHasStock] = useState(Boolean(isbn)), [is_checked, setChecked] = useState(false);
-    const texts = {title: typed['title'] ?? found_title, cost: typed['cost'] ?? ''}, locked = Boolean(sent);
-    const title = parse_field('title', texts.title), cost = parse_field('cost', texts.cost.trim() || (line ? '' : '0'));
+    const texts = {title: typed['title'] ?? found_title, cost: typed['cost'] ?? '', topic: typed['topic'] ?? (isbn ? words.book_topic : words.topic)}, locked = Boolean(sent);
+    const title = parse_field('title', texts.title), cost = parse_field('cost', texts.cost.trim() || (line ? '' : '0')), topic = parse_field('topic', texts.topic);
     const asks_class = classes.length > 1 && !isbn, lacks_class = asks_class && !typed['tax_class']; // the default class is that of books
     const focus = (name: string) => box.current!.querySelector<HTMLElement>(`[name=${name}]`)!.focus();
-    const add = () => {
+    const add = async () => {
         setChecked(true);
-        if (title.problem || cost.problem || lacks_class) return focus(title.problem ? 'title' : cost.problem ? 'cost' : 'tax_class');
+        if (title.problem || cost.problem || topic.problem || lacks_class) return focus(title.problem ? 'title' : cost.problem ? 'cost' : topic.problem ? 'topic' : 'tax_class');
+        if (isbn && cost.value === 0 && !await allows_free([texts.title])) return focus('cost');
         const codes = isbn ? {isbn, authors, publisher, published, description, cover} : {sku: line?.code};
         act(subject, {name: 'add', method: 'POST', path: 'v1/books', expected: 'id', body: {
-            title: title.value, cost: cost.value, topic: words.topic, tax_class: typed['tax_class'], ...codes, counter_only: true, untracked: !has_stock, stock: has_stock ? line!.copies : 0,
+            title: title.value, cost: cost.value, topic: topic.value, tax_class: typed['tax_class'], ...codes, counter_only: !isbn, untracked: !has_stock, stock: has_stock ? line!.copies : 0,
         }});
         focus_scanner();
     };
@@ -69,11 +71,13 @@ export function NewGoods({line, classes, close}: {line?: Line; classes: string[]
                     locked={locked} change={change('title')} done={() => focus('cost')} />
                 <CounterField name="cost" label={t.fields.cost} value={texts.cost} inputMode="decimal" hint={line ? undefined : words.open_price} problem={is_checked ? cost.problem : undefined}
                     locked={locked} change={change('cost')} done={() => lacks_class ? focus('tax_class') : add()} />
+                {isbn && <><CounterField name="topic" label={t.fields.topic} list="topics" value={texts.topic} problem={is_checked ? topic.problem : undefined}
+                    locked={locked} change={change('topic')} done={add} /><TopicList /></>}
                 {classes.length > 1 && (
                     <div class="labelled">
                         <label for={subject}>{t.fields.tax_class}</label>
                         <select id={subject} name="tax_class" class="field" disabled={locked} aria-invalid={is_checked && lacks_class} onChange={event => change('tax_class')(event.currentTarget.value)}
-                            onKeyDown={event => { if (event.key === 'Enter') { event.preventDefault(); add(); } }}>
+                            onKeyDown={event => { if (event.key === 'Enter') { event.preventDefault(); void add(); } }}>
                             {asks_class && <option value="">–</option>}
                             {classes.map(name => <option key={name} value={name}>{name}</option>)}
                         </select>
@@ -84,7 +88,6 @@ export function NewGoods({line, classes, close}: {line?: Line; classes: string[]
                 <button type="button" class="button" aria-disabled={locked} onClick={add}>{locked ? t.saving : words.add}</button>
                 {close && <button type="button" class="button quiet" disabled={locked} onClick={close}>{t.orders.back}</button>}
                 {line && !isbn && <label class="option"><input type="checkbox" name="has_stock" checked={has_stock} disabled={locked} onChange={() => setHasStock(!has_stock)} />{words.has_stock}</label>}
-                {isbn && <span class="soft small">{words.only_counter}</span>}
             </div>
             <Explained problem={result?.problem} />
         </div>

@@ -6,7 +6,7 @@ import {act, forget_result, useAction} from '../shared/actions';
 import {count_text} from '../shared/numbers';
 import {OrderLinks, Trouble} from '../shared/order_parts';
 import {Explained, focus_scanner} from '../shared/parts';
-import {ScanList} from '../scanning/scans';
+import {Line, ScanList} from '../scanning/scans';
 import {t} from '../shared/texts';
 import {held_copies, useOpenOrders} from '../shared/waiting';
 
@@ -40,7 +40,7 @@ export function Unlisted({list, book}: Props) {
 }
 
 /** Added copies would go to the orders that wait for the book, so those rule a correction out. */
-export function Shortage({list, book, copies}: Props & {copies: number}) {
+export function Shortage({list, line, book, copies}: Props & {line: Line; copies: number}) {
     const open = useOpenOrders([book]), delta = copies - book.stock;
     const holders = open.value?.orders.filter(order => held_copies([order], book) > 0) ?? [];
     const is_promised = holders.length > 0 || Boolean(book.reserved) || open.value?.has_more;
@@ -51,7 +51,11 @@ export function Shortage({list, book, copies}: Props & {copies: number}) {
         <Notice kind="warn">
             <p><strong>{words.in_stock(book.stock)}</strong></p>
             <Trouble {...open} />
-            {holders.slice(0, holders_max).map(({order, customer}) => <p key={order}>{words.put_aside} <OrderLinks orders={[order]} /> <bdi>{customer?.name}</bdi></p>)}
+            {holders.slice(0, holders_max).map(holder => (
+                <p key={holder.order}>
+                    {words.put_aside} <span onClick={() => list.lower(line, held_copies([holder], book))}><OrderLinks orders={[holder.order]} /></span> <bdi>{holder.customer?.name}</bdi>
+                </p>
+            ))}
             {(holders.length > holders_max || open.value?.has_more) && <p><a href="?orders=new">{words.more_holders}</a></p>}
             {book.reserved ? <p><a href="?payments">{t.reserved(count_text(book.reserved))}</a> · {t.reserved_hint}</p> : null}
             {book.waiting ? <p><a href="?orders=books">{t.waiting.customers_wait(t.copies(book.waiting, count_text(book.waiting)))}</a> {words.awaited} <a href="?delivery">{t.delivery.menu}</a></p> : open.current && !went_to_reservation && (

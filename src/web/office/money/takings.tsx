@@ -13,7 +13,7 @@ import {count_text} from '../shared/numbers';
 import {Trouble} from '../shared/order_parts';
 import {More, PageHead, save_file} from '../shared/parts';
 import {staff_request} from '../shared/session';
-import {today} from '../shared/shop';
+import {today, useShop} from '../shared/shop';
 import {t} from '../shared/texts';
 
 interface Report<Row> extends Currency { rows: (Row & SalesFigures)[]; total: SalesFigures; test?: SalesFigures; other_currencies?: string[] }
@@ -50,9 +50,20 @@ export function usual_periods(): Record<keyof typeof texts.periods, Period> {
 type Asked = Period & {currency?: string; basis?: 'supply'};
 const report_path = (period: Asked, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
 
+/** The shop reports with or without the tests, so theirs are the differences. */
+function tests_of<Row>(all: Report<Row>, real: Report<Row>): Report<Row> {
+    const names = ['takings', 'refunds', 'tax', 'copies'] as const, key_of = (row: object) => JSON.stringify(row, ['day', 'item', 'rate', 'country', 'method']);
+    const real_rows = new Map(real.rows.map(row => [key_of(row), row]));
+    const rows = all.rows.map(row => ({...row, ...Object.fromEntries(names.map(name => [name, row[name] - (real_rows.get(key_of(row))?.[name] ?? 0)]))}));
+    return {...all, rows: rows.filter(row => names.some(name => row[name])), total: all.test ?? {takings: 0, refunds: 0, tax: 0, copies: 0}, other_currencies: undefined};
+}
+
 /** A supply has no method. */
-async function read_reports(period: Asked, options: Options) {
-    const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: report_ms});
+async function read_reports(period: Asked, options: Options, of_tests = false) {
+    const read = async <Row,>(by: string) => {
+        const ask = (query = '') => staff_request<Report<Row>>(report_path(period, by) + query, {...options, timeout_ms: report_ms});
+        return of_tests ? tests_of(await ask('&test=true'), await ask()) : ask();
+    };
     const [days, books, rates, countries, methods] = await Promise.all([
         read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax'),
         read<{country: string; rate: string}>('country'), !period.basis && read<{method: keyof typeof t.money_methods}>('method'),
@@ -139,7 +150,6 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
     const figure = (label: string, text: string) => <li class="card"><p class="soft small">{label}</p><p class="figure number">{text}</p></li>;
     return (
         <>
-            {days.test && <Notice kind="warn">{texts.test_share(price(days.test.takings), price(days.test.refunds))}</Notice>}
             {days.other_currencies?.map(currency => <Notice key={currency} kind="info"><a href={link({takings: '', ...period, currency})}>{texts.other_currency(currency)}</a></Notice>)}
             <ul class="counts sums">
                 {figure(texts.takings, price(takings))}
@@ -170,6 +180,7 @@ export function TakingsPage({from, to}: {from: string | null; to: string | null}
     const basis = route.use().get('basis') === 'supply' ? {basis: 'supply' as const} : undefined;
     const days = from === null || to === null ? usual_periods().days : {from, to, ...currency && {currency}}, period = {...days, ...basis}, valid = is_valid(period);
     const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, options));
+    const tests = useAnswer(useShop()?.checkout?.test_mode && valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, options, true));
     const [has_failed, setFailed] = useState(false);
     const save = () => {
         setFailed(false);
@@ -193,6 +204,9 @@ export function TakingsPage({from, to}: {from: string | null; to: string | null}
                 {has_failed && <Notice kind="bad">{texts.download_failed}</Notice>}
                 {valid ? <Trouble {...answer} /> : <Notice kind="warn">{texts.bad_period}</Notice>}
                 {valid && answer.value && <div class={answer.current ? 'stack' : 'stack outdated'} aria-busy={!answer.current}><Figures {...answer.value} /></div>}
+                {tests.current && tests.value?.days.test && (
+                    <section class="stack tests"><h2>{texts.tests}</h2><Notice kind="warn">{texts.about_tests}</Notice><Figures {...tests.value} /></section>
+                )}
             </div>
         </>
     );

@@ -39,7 +39,8 @@ const invoice_name = (paper: Invoice) => t.papers[invoice_kind(paper)](paper.num
 
 function adjustment_text({item, write_off, amount = 0, surplus, reason}: NonNullable<JournalEntry['adjustment']>, order: Order) {
     const {history, bill} = t.orders, line = order.lines.find(one => one.item === item), lowered = prices_in(order)(-amount);
-    return [surplus ? history.surplus_kept(prices_in(order)(surplus)) : write_off ? history.written_off(lowered) : history.adjusted(line ? full_title(line) : bill.shipping, lowered), reason];
+    return [surplus ? history.surplus_kept(prices_in(order)(surplus)) : write_off ? history.written_off(lowered) : history.adjusted(line ? full_title(line) : bill.shipping, lowered),
+        reason === 'withdrawn' ? t.orders.flags['withdrawn']!.label : reason];
 }
 
 /** Copies that had not arrived can neither go back into stock nor stay out of it. */
@@ -68,6 +69,7 @@ function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_o
         case 'order.undone': return [undoing_of(entry.undone?.step, collected, order)?.entry ?? t.orders.done.undo];
         case 'customer.changed': return [history.corrected((entry.changed ?? []).map(part => (t.orders.forms.parts as Record<string, string>)[part] ?? part).join(', '))];
         case 'order.rescheduled': return (entry.queue?.lines ?? []).map(({item, arrives}) => history.rescheduled(title_in(order, item), arrival_text(arrives)));
+        case 'embargo.changed': return [history.embargo(title_in(order, entry.booking!.embargo!.item)), entry.booking!.embargo!.day ? t.embargo.out_on(day_text(entry.booking!.embargo!.day)) : history.is_out];
         case 'order.adjusted': return adjustment_text(entry.adjustment!, order);
         case 'refund.undone': return [history.refund_undone(price(entry.refund ?? 0)), method];
         case 'order.unpaid': return [history.unpaid(price(entry.total ?? 0)), method];
@@ -152,7 +154,7 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     const [opened, setOpened] = useState<{name: OrderAction; version?: number} | undefined>(asked && {name: asked, version: order.version});
     useEffect(() => { if (asked) go(link({order: order.order}), {replace: true}); }, []);
     // In an order that has changed, the same button would undo another step.
-    const is_settled = result && (!result.problem || result.lacks_refund || (result.name === 'undo' && order.version !== opened?.version));
+    const is_settled = result && (!result.problem || (result.name === 'undo' && order.version !== opened?.version));
     const is_over = opened && current && !sent && (is_settled || !allows(order, opened.name));
     useEffect(() => { if (is_over) setOpened(undefined); }, [is_over]);
     useEffect(() => () => forget_result(subject), []);
@@ -185,7 +187,7 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
                 refusal={result?.problem?.type} send={send} close={() => open()} />,
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
             : current && result && is_among(names, result.name) && result.problem?.type !== unclear_payment &&
-                (result.lacks_refund ? <Notice kind="bad">{t.orders.lacks_refund}</Notice> : result.problem ? <OrderProblem problem={result.problem} />
+                (result.problem ? <OrderProblem problem={result.problem} />
                     : <><Notice kind="info">{done_text(result.name as OrderAction, order)}</Notice><MovedCopies {...result.answer} /></>),
     };
 }
@@ -193,12 +195,13 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
 interface CardProps { order: TaggedOrder; shop: Shop; forms: ReturnType<typeof useForms> }
 
 function situation(order: Order, collected: boolean) {
-    const {situations} = t.orders, is_unpaid = order.payment === 'unpaid';
+    const {situations} = t.orders, is_unpaid = Boolean(order.due);
     if (order.status === 'cancelled') return situations.cancelled;
     if (order.test) return situations.test;
     if (order.status !== 'open') return is_unpaid ? situations.sent_unpaid : situations.completed;
     if (order.flags?.length) return situations.flagged;
     if (is_waiting(order)) return situations.waiting;
+    if (order.embargo) return situations.embargo(day_text(order.embargo));
     if (!is_unpaid) return collected ? situations.hand_over : situations.ship;
     const waiting = collected ? situations.pays_at_counter : situations.unpaid;
     return order.pay_by ? `${waiting} ${situations.pay_by(time_text(order.pay_by))}` : waiting;
@@ -216,7 +219,7 @@ function StepsAndBooks({order, shop, forms: {button, form, report, done}}: CardP
     const names = (Object.keys(order_actions) as OrderAction[]).filter(name => name !== (collected ? 'correct_tracking' : 'ready'));
     const labels = {...actions, undo: undoing_of(order.undoes, collected, order)?.button ?? actions.undo, ...balance < 0 && {write_off: actions.keep},
         ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
-    const main = balance < 0 ? 'refund' : order.flags?.length || order.test || is_waiting(order) ? undefined
+    const main = balance < 0 ? 'refund' : order.flags?.length || order.test || order.embargo || is_waiting(order) ? undefined
         : collected && !order.ready_at && allows(order, 'ready') ? 'ready' : balance > 0 ? 'pay' : 'ship';
     const allowed = names.filter(name => allows(order, name)), further = allowed.filter(name => name !== main && !first_actions.includes(name));
     const buttons = (some: OrderAction[]) => some.map(name => button(name, labels[name], name === main)), opened = form(names);

@@ -4,19 +4,17 @@ import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
 import type {Order} from '../../common/api';
 import {is_too_long, tidy} from '../../common/customer';
-import {full_title, is_written_off} from '../../common/order';
+import {full_title} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {prices_in, rate_text} from '../../common/settings';
 import type {Action} from '../shared/actions';
-import {is_embargoed} from '../shared/fields';
 import {count_text, parse_isbn, parse_price, price_text} from '../shared/numbers';
 import order_routes from './order_actions.json';
 import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, sum, useChecked} from '../shared/order_parts';
 import {Field} from '../shared/parts';
 import {address_parts, usePerson} from '../shared/person';
-import {books_by_id} from '../scanning/scans';
 import {Change, staff_request} from '../shared/session';
-import {Shop, day_text, today} from '../shared/shop';
+import {Shop, day_of, today} from '../shared/shop';
 import {t} from '../shared/texts';
 
 export interface FormProps {
@@ -49,22 +47,16 @@ function named_lines(order: Order) {
     }));
 }
 
-/** The lines and the shipping, each with the amount by which its price can still be lowered. */
-function lowerable_parts(order: Order) {
-    const lowered = (item?: number, line?: number) => sum((order.adjustments ?? []).filter(one => !one.write_off && one.item === item && one.line === line).map(one => one.amount ?? 0));
-    const is_shared = (item: number) => order.lines.filter(line => line.item === item).length > 1;
-    return [
-        ...named_lines(order).map(({name, label, item, id, cost, quantity}) => ({name, label, most: cost * quantity + lowered(item, is_shared(item) ? id : undefined)})),
-        ...order.shipping ? [{name: {shipping: true}, label: t.orders.bill.shipping, most: order.shipping + lowered()}] : [],
-    ];
-}
+/** The lines and the shipping that have an amount in `limits`, which is one of the order's lists. */
+const parts_within = (order: Order, limits: number[] = []) =>
+    [...named_lines(order), {name: {shipping: true}, label: t.orders.bill.shipping}].map(({name, label}, at) => ({name, label, most: limits[at] ?? 0})).filter(({most}) => most > 0);
 
 const by_index = (parts: {label: string}[]) => Object.fromEntries(parts.map(({label}, index) => [index, label]));
 
 /** An amount in the order's currency, which follows `suggested` until the staff types another. An empty field is 0. */
 function useAmount({decimals}: Order, suggested: number) {
-    const [typed, change] = useState<string>();
-    const value = typed ?? (suggested > 0 ? price_text(suggested, undefined, decimals) : '');
+    const [typed, setTyped] = useState<string>();
+    const usual = suggested > 0 ? price_text(suggested, undefined, decimals) : '', value = typed ?? usual, change = (text: string) => setTyped(text === usual ? undefined : text);
     const amount = parse_price(value.trim() || '0', decimals);
     return {amount, is_typed: typed !== undefined, field: {value, change, inputMode: 'decimal' as const}, unreadable: t.bad_price(value.trim(), price_text(1250, undefined, decimals))};
 }
@@ -82,12 +74,19 @@ function Tick({name, label, hint, value, change, locked}: TickProps & {name: str
 
 const Restock = (props: TickProps) => <Tick name="restock" label={texts.restock} hint={texts.restock_hint} {...props} />;
 
-function useReason(locked: boolean) {
-    const [typed, change] = useState(''), problem = length_problem('reason', typed);
-    return {
-        reason: tidy(typed) || undefined, problem,
-        field: <Field name="reason" label={t.why} hint={texts.reason_hint} value={typed} change={change} problem={problem} locked={locked} />,
-    };
+/** The journal keeps a reason for good, also after the customer is erased. So the staff chooses one, and types none. */
+function useReason(kind: keyof typeof texts.reasons, locked: boolean) {
+    const [reason, change] = useState('');
+    const field = (
+        <div class="labelled">
+            <label for="reason">{t.why}</label>
+            <select id="reason" name="reason" class="field" value={reason} disabled={locked} onChange={event => change(event.currentTarget.value)}>
+                <option value="">–</option>
+                {Object.values(texts.reasons[kind]).map(text => <option key={text} value={text}>{text}</option>)}
+            </select>
+        </div>
+    );
+    return {reason: reason || undefined, field};
 }
 
 function Pay({order, shop, collected, refusal, send, ...rest}: FormProps) {
@@ -112,7 +111,7 @@ function Pay({order, shop, collected, refusal, send, ...rest}: FormProps) {
                 problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />
             <div class="labelled">
                 <label for="date">{texts.paid_on}</label>
-                <input id="date" name="date" class="field" type="date" required min="2000-01-01" max={today()} value={day} readOnly={rest.locked} onInput={event => setDay(event.currentTarget.value)} />
+                <input id="date" name="date" class="field" type="date" required min={day_of(order.at)} max={today()} value={day} readOnly={rest.locked} onInput={event => setDay(event.currentTarget.value)} />
             </div>
             {asks && (
                 <Notice kind="warn">
@@ -139,37 +138,17 @@ function Ready({order: {customer}, send, ...rest}: FormProps) {
 
 function useTracking(order: Order, locked: boolean, send: (tracking: string) => void) {
     const [tracking, setTracking] = useState(order.tracking ?? '');
-    const is_book = /^\d{13,18}$/.test(tidy(tracking)) && parse_isbn(tracking) !== undefined;
+    const is_book = tracking.replace(/\D/g, '').length >= 13 && parse_isbn(tracking) !== undefined;
     const problem = is_book ? texts.tracking_is_isbn : length_problem('tracking', tracking), {submit} = useChecked(!problem, () => send(tidy(tracking)));
-    return {
-        submit: () => {
-            if (is_book) document.querySelector<HTMLInputElement>('[name=tracking]')!.select(); // the next scan replaces it
-            submit();
-        },
-        field: <Field name="tracking" label={t.orders.facts.tracking} hint={texts.tracking_hint} value={tracking} change={setTracking} problem={problem} locked={locked} />,
-    };
+    return {submit, field: <Field name="tracking" data-scanner label={t.orders.facts.tracking} hint={texts.tracking_hint} value={tracking} change={setTracking} problem={problem} locked={locked} />};
 }
 
 function Ship({order, collected, send, ...rest}: FormProps) {
     const {balance = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send(tracking ? {tracking} : {}));
-    const books = useAnswer('books', () => books_by_id(order.lines.flatMap(line => line.returned === line.quantity ? [] : line.item))), early = books.value?.filter(is_embargoed) ?? [];
-    const [is_allowed, setAllowed] = useState(false), [is_asked, setAsked] = useState(false), blocked = early.length > 0 && !is_allowed;
-    const is_unread = !books.current && !books.refused;
-    useEffect(() => { // a scanner's Enter may come before the books
-        if (!is_asked || is_unread) return;
-        setAsked(false);
-        if (!blocked) submit();
-    }, [is_asked, is_unread]);
     return (
-        <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} blocked={blocked} submit={() => setAsked(true)}>
+        <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} submit={submit}>
             {balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}
             {!collected && field}
-            {early.length > 0 && (
-                <Notice kind="warn">
-                    {early.map(book => <p key={book.id}><strong>{t.counter.embargo(book.title, day_text(book.published!))}</strong></p>)}
-                    <div><Tick name="early" label={texts.ship_early} value={is_allowed} change={setAllowed} locked={rest.locked} /></div>
-                </Notice>
-            )}
         </Confirm>
     );
 }
@@ -180,11 +159,11 @@ function CorrectTracking({order, send, ...rest}: FormProps) {
 }
 
 function Cancel({order, send, ...rest}: FormProps) {
-    const {reason, problem, field} = useReason(rest.locked), {refundable = 0} = order;
+    const {reason, field} = useReason('cancel', rest.locked), {refundable = 0} = order;
     const [restock, setRestock] = useState(true);
     const [is_repaid, setRepaid] = useState(false);
     const can_wait = refundable > 0 && (!order.payment_id || Boolean(order.payments?.some(({method}) => method !== 'stripe')));
-    const {submit} = useChecked(!problem, () => send({reason, ...!restock && {restock}, ...can_wait && !is_repaid && {refund: 'later'}}));
+    const submit = () => send({reason, ...!restock && {restock}, ...can_wait && !is_repaid && {refund: 'later'}});
     return (
         <Confirm {...rest} dangerous title={texts.cancel} button={texts.cancel_button} submit={submit}>
             {refundable > 0 && <p>{texts.gets_back(prices_in(order)(refundable))} {(order.payment_id || !can_wait) && way_back(order)} {can_wait && texts.back_later}</p>}
@@ -209,7 +188,7 @@ function useRefundMethod({order, shop}: Pick<FormProps, 'order' | 'shop'>) {
     const [method, setMethod] = useState(is_mixed ? undefined : '');
     return {
         method: method || undefined, is_chosen: method !== undefined, hint: method ? texts.back_by_hand : way_back(order),
-        field: (checked: boolean, locked: boolean) => !is_plain(order) && (
+        field: (checked: boolean, locked: boolean) => !is_plain(order) && !order.test && (
             <>
                 <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered}} value={method ?? 'none'} change={setMethod} locked={locked} />
                 {is_mixed && method === '' && <p class="soft">{texts.last_first(refundable_tenders(order))}</p>}
@@ -228,7 +207,7 @@ function useRefund(order: Order, way_hint: string, copies?: string, usual = 0) {
     const refund = most > 0 ? amount : 0, problem = refund === undefined ? unreadable : refund > most ? texts.too_much(price(most)) : undefined;
     const hint = [texts.refund_hint(price(most)), order.shipping && texts.with_shipping(price(order.shipping + (order.added_tax?.at(-1) ?? 0))), way_hint].filter(Boolean).join(' ');
     return {
-        refund, problem, shown: refund && !problem ? price(refund) : '',
+        refund, problem, is_emptied: is_typed && amount === 0, shown: refund && !problem ? price(refund) : '',
         blocked: path !== null && !suggested.current && !is_typed,
         field: (checked: boolean, locked: boolean, other_problem?: string) => most > 0 && (
             <>
@@ -249,9 +228,10 @@ function Return({order, send, ...rest}: FormProps) {
     const count = sum(lines.map(line => line.quantity)), copies = t.copies(count, count_text(count));
     const is_unpaid = order.payment === 'unpaid', words = order.status === 'open' ? texts.remove : texts.take_back, has_money = Boolean(order.refundable), is_now = money === 'now';
     const way = useRefundMethod({order, ...rest}), query = `${chosen[0]?.name.line ? 'line' : 'lines'}=${chosen.map(({id, quantity}) => `${id}:${quantity}`).join()}`;
-    const {refund, problem, shown, blocked, field} = useRefund(order, way.hint, count > 0 ? query : undefined);
+    const {refund, problem, is_emptied, shown, blocked, field} = useRefund(order, way.hint, count > 0 ? query : undefined);
     const body = {lines, restock, ...is_now ? {refund, method: refund ? way.method : undefined} : {refund: money === 'owed' ? 'later' : 0}};
-    const {checked, submit} = useChecked(!(is_now && (problem || (refund && !way.is_chosen))) && count > 0 && !counts.includes(undefined), () => send(body));
+    const lacks_amount = is_emptied && has_money && !is_unpaid ? texts.lacks_amount : undefined;
+    const {checked, submit} = useChecked(!(is_now && (problem || lacks_amount || (refund && !way.is_chosen))) && count > 0 && !counts.includes(undefined), () => send(body));
     const {now, owed, kept} = texts.return_money;
     return (
         <Confirm {...rest} title={words.title} button={is_now && shown ? words.with_refund(copies, shown) : words.button(copies)} blocked={is_now && blocked} submit={submit}>
@@ -261,27 +241,26 @@ function Return({order, send, ...rest}: FormProps) {
             </ul>
             <Restock value={restock} change={setRestock} locked={rest.locked} />
             {has_money && !is_unpaid && <Choice name="money" label={texts.refund} options={{now, ...can_owe && {owed}, kept}} value={money} change={setMoney} locked={rest.locked} />}
-            {is_now ? <>{field(checked, rest.locked)}{has_money && way.field(checked, rest.locked)}</> : <p class="soft">{money === 'owed' ? texts.owed_hint : texts.kept_hint}</p>}
+            {is_now ? <>{field(checked, rest.locked, lacks_amount)}{has_money && way.field(checked, rest.locked)}</> : <p class="soft">{money === 'owed' ? texts.owed_hint : texts.kept_hint}</p>}
             {is_unpaid && <p class="soft">{texts.lowers_debt}</p>}
             {checked && count === 0 && <Notice kind="warn">{texts.empty_return}</Notice>}
         </Confirm>
     );
 }
 
-/** Money for a book or the shipping lowers that charge first, so that the tax and the papers follow. */
+/** Money for a book or the shipping also lowers that charge, so that the tax and the papers follow. */
 function Refund({order, send, ...rest}: FormProps) {
     const way = useRefundMethod({order, ...rest}), title = t.orders.actions.refund, price = prices_in(order), {balance = 0, refundable = 0} = order;
-    // In other orders, a lower price would not become a debt of the shop, or the refund repeats an earlier one.
-    const asks = Boolean(order.actions?.includes('adjust')) && balance <= 0 && !is_written_off(order) && !order.flags?.some(flag => flag === 'refund_unexplained' || flag === 'refund_failed');
+    const asks = Boolean(order.actions?.includes('adjust') && order.repayable);
     // A debt comes first: a lower price for the book that is owed would pay for that book twice.
-    const owed = -balance, parts = asks && owed === 0 ? lowerable_parts(order) : [], [picked, pick] = useState<string>();
+    const owed = -balance, parts = asks && owed === 0 ? parts_within(order, order.repayable) : [], [picked, pick] = useState<string>();
     const debt = useRefund(order, way.hint, asks ? undefined : 'lines=', asks ? owed : 0);
     const purpose = picked ?? (!asks || owed > 0 ? 'debt' : ''), part = purpose === '' ? undefined : parts[Number(purpose)];
     const {amount, field, unreadable} = useAmount(order, 0), most = Math.min(part?.most ?? 0, refundable), is_net = order.added_tax !== undefined;
     const wrong = amount === undefined ? unreadable : amount === 0 ? t.required : amount > most ? texts.refund_hint(price(most)) : undefined;
-    const beyond_debt = asks && (debt.refund ?? 0) > owed ? texts.beyond_debt(price(owed)) : undefined, path = `v1/orders/${order.order}`;
+    const beyond_debt = asks && (debt.refund ?? 0) > owed ? texts.beyond_debt(price(owed)) : undefined;
     const {checked, submit} = useChecked(way.is_chosen && (part ? !wrong : purpose === 'debt' && !debt.problem && !beyond_debt && debt.refund !== 0), () => part
-        ? send({...part.name, amount: -amount!}, 'order', '', {path: `${path}/adjustments`, then_refund: {path: `${path}/returns`, method: way.method, amount: is_net ? undefined : amount, balance}})
+        ? send({...part.name, amount: -amount!, refund: {method: way.method}}, 'order', '', {path: `v1/orders/${order.order}/${order_routes.adjust.path}`})
         : send({lines: [], refund: debt.refund, method: way.method}));
     const button = part ? !wrong && (is_net ? texts.refund_net_button : texts.refund_button)(price(amount!)) : purpose === 'debt' && debt.shown && texts.refund_button(debt.shown);
     return (
@@ -296,10 +275,10 @@ function Refund({order, send, ...rest}: FormProps) {
 }
 
 function Adjust({order, send, ...rest}: FormProps) {
-    const price = prices_in(order), {amount, field, unreadable} = useAmount(order, 0), {reason, problem, field: why} = useReason(rest.locked);
-    const parts = lowerable_parts(order), [chosen, choose] = useState('0'), {name, most} = parts[Number(chosen)]!;
+    const price = prices_in(order), {amount, field, unreadable} = useAmount(order, 0), {reason, field: why} = useReason('adjust', rest.locked);
+    const parts = parts_within(order, order.adjustable), [chosen, choose] = useState('0'), {name, most = 0} = parts[Number(chosen)] ?? {};
     const wrong = amount === undefined ? unreadable : amount === 0 ? t.required : amount > most ? texts.refund_hint(price(most)) : undefined;
-    const {checked, submit} = useChecked(!problem && !wrong, () => send({...name, amount: -amount!, reason}));
+    const {checked, submit} = useChecked(!wrong, () => send({...name, amount: -amount!, reason}));
     return (
         <Confirm {...rest} title={t.orders.actions.adjust} button={wrong ? t.orders.actions.adjust : texts.adjust_button(price(amount!))} submit={submit}>
             <Choice name="part" label={t.orders.actions.adjust} options={by_index(parts)} value={chosen} change={choose} locked={rest.locked} />
@@ -311,12 +290,11 @@ function Adjust({order, send, ...rest}: FormProps) {
 
 /** Ends the customer's debt, or keeps a surplus. */
 function WriteOff({order, send, ...rest}: FormProps) {
-    const {reason, problem, field} = useReason(rest.locked), {submit} = useChecked(!problem, () => send({write_off: true, reason}));
-    const {balance = 0} = order, keeps = balance < 0;
+    const {reason, field} = useReason('write_off', rest.locked), {balance = 0} = order, keeps = balance < 0;
     return (
-        <Confirm {...rest} dangerous title={(keeps ? texts.keep : texts.write_off)(prices_in(order)(Math.abs(balance)))} button={keeps ? texts.keep_button : texts.write_off_button} submit={submit}>
+        <Confirm {...rest} dangerous title={(keeps ? texts.keep : texts.write_off)(prices_in(order)(Math.abs(balance)))} button={keeps ? texts.keep_button : texts.write_off_button} submit={() => send({write_off: true, reason})}>
             <p>{keeps ? texts.keep_hint : texts.write_off_hint}</p>
-            {field}
+            {!keeps && field}
         </Confirm>
     );
 }
@@ -406,8 +384,6 @@ function Erase({order, send, ...rest}: FormProps) {
     return (
         <Confirm {...rest} dangerous title={texts.erase} button={texts.erase_button} submit={() => send(undefined, null, keeps ? '?keep=invoices' : '')}>
             <p>{texts.erase_hint} {texts.final}</p>
-            {order.status === 'open' && <Notice kind="warn">{texts.erase_open}</Notice>}
-            {Boolean(order.balance) && <Notice kind="warn">{texts.erase_owing}</Notice>}
             {has_invoices && can_keep && <Tick name="invoices" label={texts.erase_recipients} hint={texts.recipients_hint} value={is_whole} change={setWhole} locked={rest.locked} />}
             {has_invoices && !keeps && <Notice kind="warn">{texts.erase_invoice}</Notice>}
         </Confirm>

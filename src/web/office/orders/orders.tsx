@@ -8,9 +8,8 @@ import {Options, Refusal} from '../../common/request';
 import {go, link} from '../../common/route';
 import {prices_in} from '../../common/settings';
 import {stored} from '../../common/signal';
-import {with_embargoes} from './embargo';
 import {parse_order_number} from '../shared/numbers';
-import {OrderLinks, Pills, Trouble, delivery_text, is_plain, sums_text, useFresh} from '../shared/order_parts';
+import {OrderLinks, Pills, Trouble, copies_left, delivery_text, is_plain, sums_text, useFresh} from '../shared/order_parts';
 import {More, PageHead} from '../shared/parts';
 import {usePlace, useSteps} from '../shared/place';
 import {deselect, select, selected, selected_max} from './selection';
@@ -33,34 +32,34 @@ const tabs = {
     new: {status: 'open', sort: 'newest'},
     unpaid: {needs: 'payment', sort: 'newest'},
     pack: {needs: 'packing', sort: 'number'},
+    tests: {needs: 'packing', test: 'true', sort: 'number'},
     books: {needs: 'books', sort: 'number'},
     overdue: {needs: 'overdue', sort: 'number'},
     owed: {needs: 'refund', sort: 'number'},
     all: {sort: 'newest'},
 } satisfies Record<string, Filter>;
 export type Tab = keyof typeof tabs;
-export const tab_names = Object.keys(tabs) as Tab[];
+const tab_names = Object.keys(tabs) as Tab[];
 /** These show the balance of each order in place of its total. */
 const debt_tabs: Tab[] = ['overdue', 'owed'];
 export const debt_of = ({balance = 0}: Order) => Math.abs(balance);
+export const offered_tabs = ({checkout}: Shop) => tab_names.filter(name => name !== 'tests' || checkout?.test_mode);
 
 const flagged: Filter = {flagged: 'true', sort: 'newest'};
 
 /** A mail server that is down flags every new order, so the others are looked for further back. */
 const flagged_steps = 10, mail_rows_max = 3;
 
-/** `held`: the orders that are left out of a list for packing, because one of their books is not out yet. */
-export interface Found { orders: Order[]; has_more: boolean; held?: Order[] }
+export interface Found { orders: Order[]; has_more: boolean }
 
 /** Reads `steps` times as much as a list shows at first. A page of the shop may be short or empty although more follow. */
 async function read_orders(query: Filter, steps: number, options: Options): Promise<Found> {
-    const orders: Order[] = [], held: Order[] = [];
+    const orders: Order[] = [];
     const parameters = new URLSearchParams({...query, limit: String(page_orders)});
     for (let requests = 1; ; ++requests) {
         const page = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${parameters}`, options);
-        if (query !== tabs.pack) orders.push(...page.orders);
-        else for (const order of await with_embargoes(page.orders)) (order.out_on ? held : orders).push(order);
-        if (page.next === null || orders.length >= steps * page_orders || requests >= steps * step_requests_max) return {orders, held, has_more: page.next !== null};
+        orders.push(...page.orders.filter(order => query !== tabs.tests || order.test));
+        if (page.next === null || orders.length >= steps * page_orders || requests >= steps * step_requests_max) return {orders, has_more: page.next !== null};
         parameters.set('after', String(page.next));
     }
 }
@@ -129,7 +128,8 @@ function SelectionBar({found: {orders, has_more}}: {found: Found}) {
 }
 
 function Row({order, shop, amount, selects}: {order: Order; shop: Shop; amount: number; selects?: boolean}) {
-    const titles = order.lines.map((line, at) => <span key={at}>{at > 0 && ', '}{line.quantity > 1 && `${line.quantity} × `}<bdi>{full_title(line)}</bdi></span>);
+    const left = order.lines.map(line => ({...line, quantity: copies_left(line)})).filter(line => line.quantity > 0), lines = left.length > 0 ? left : order.lines;
+    const titles = lines.map((line, at) => <span key={at}>{at > 0 && ', '}{line.quantity > 1 && `${line.quantity} × `}<bdi>{full_title(line)}</bdi></span>);
     const name = order.customer?.name ?? (is_plain(order) || order.at_counter ? '' : t.orders.erased);
     return (
         <li>
@@ -151,9 +151,15 @@ export const latest_list = stored<number[]>('office-list', [], Array.isArray, 's
 export function Rows({orders, shop, debts, selects, rows_max}: {orders: Order[]; shop: Shop; debts?: boolean; selects?: boolean; rows_max?: number}) {
     return (
         <ul class="orders" onClick={() => { latest_list.value = orders.map(({order}) => order); }}>
-            {orders.slice(0, rows_max).map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.total} selects={selects} />)}
+            {orders.slice(0, rows_max).map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.reduced_total ?? order.total} selects={selects} />)}
         </ul>
     );
+}
+
+/** The orders that the shop leaves out of "To pack" until their books are out. */
+function HeldOrders() {
+    const found = useFresh(`held ${useTicks()}`, options => read_orders({needs: 'embargo', sort: 'number'}, 1, options)).value, numbers = found?.orders.map(({order}) => order) ?? [];
+    return numbers.length > 0 && <Notice kind="info"><p>{t.embargo.held} <OrderLinks orders={numbers.slice(0, held_links_max)} />{numbers.length > held_links_max && ', …'}</p></Notice>;
 }
 
 function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
@@ -165,12 +171,12 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
     return (
         <>
             <Trouble {...answer} />
-            {found?.held?.length ? <Notice kind="info"><p>{t.embargo.held(found.held.length)} <OrderLinks orders={found.held.slice(0, held_links_max).map(({order}) => order)} />{found.held.length > held_links_max && ', …'}</p></Notice> : null}
             {found && selects && <SelectionBar found={found} />}
             {found?.orders.length === 0 && <div class="empty"><p>{found.has_more ? t.orders.none_yet : words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
             {found && <Rows orders={found.orders} shop={shop} debts={debts} selects={selects} />}
             {debts && Boolean(found?.orders.length) && <p class="list-sum number">{t.orders.sum(sums_text(found!.orders, debt_of))}</p>}
             <More shown={found?.has_more} more={show_more} />
+            {tab === 'pack' && !words && <HeldOrders />}
         </>
     );
 }
@@ -212,14 +218,15 @@ export function OverdueOrders() {
 export function Search({page, words, label}: {page: string; words: string; label: string}) {
     const [typed, setTyped] = useState(words);
     useEffect(() => setTyped(words), [words]);
-    const submit = (event: SubmitEvent) => {
+    const submit = (event: Event) => {
+        const text = (event.currentTarget as HTMLElement).closest('form')!.querySelector('input')!.value.trim();
         event.preventDefault();
-        go(typed.trim() ? link({[page]: '', q: typed.trim()}) : `?${page}`);
+        go(text ? link({[page]: '', q: text}) : `?${page}`);
     };
     return (
         <form role="search" class="find" onSubmit={submit}>
-            <input class="field" type="search" maxLength={254} autocapitalize="off" aria-label={label} placeholder={label} value={typed}
-                onInput={event => setTyped(event.currentTarget.value)} />
+            <input class="field" type="search" data-scanner maxLength={254} autocapitalize="off" aria-label={label} placeholder={label} value={typed}
+                onInput={event => setTyped(event.currentTarget.value)} onKeyDown={event => { if (event.key === 'Enter' && !event.isComposing) submit(event); }} />
             <button class="button">{t.enter}</button>
         </form>
     );
@@ -228,7 +235,7 @@ export function Search({page, words, label}: {page: string; words: string; label
 export const OrderSearch = ({words, shop}: {words: string; shop: Shop}) => <Search page="orders" words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />;
 
 export function OrdersPage({chosen, words, shop}: {chosen: string; words: string; shop: Shop}) {
-    const tab = shop.checkout ? tab_names.find(name => name === chosen) ?? 'new' : 'all';
+    const tab = shop.checkout ? offered_tabs(shop).find(name => name === chosen) ?? 'new' : 'all';
     return (
         <>
             <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
@@ -245,7 +252,7 @@ export function OrdersPage({chosen, words, shop}: {chosen: string; words: string
                         <OrderSearch words={words} shop={shop} />
                         {shop.checkout && (
                             <div class="tabs">
-                                {tab_names.map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}
+                                {offered_tabs(shop).map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}
                             </div>
                         )}
                     </div>

@@ -6,9 +6,8 @@ import {Options, Refusal} from '../../common/request';
 import {signal} from '../../common/signal';
 import {ended} from '../shared/actions';
 import {csv_name, save_csv} from '../uploads/csv';
-import {with_embargoes} from './embargo';
 import order_routes from './order_actions.json';
-import {TaggedOrder, is_waiting, read_order, sum} from '../shared/order_parts';
+import {TaggedOrder, copies_left, is_waiting, read_order, sum} from '../shared/order_parts';
 import {deselect, has_changed, selected} from './selection';
 import {make, new_key, persist} from '../shared/session';
 import {Shop} from '../shared/shop';
@@ -17,13 +16,11 @@ import {t} from '../shared/texts';
 export type Step = 'ship' | 'ready';
 const parallel_requests = 4;
 
-export const copies_left = (line: Order['lines'][number]) => line.quantity - (line.returned ?? 0);
-
 /** Why an order is left out of the papers, the addresses and the marking. */
-export function obstacle_of(order: Order & {out_on?: string}) {
+export function obstacle_of(order: Order) {
     if (order.status !== 'open') return 'closed';
     if (order.flags?.length || order.test || order.dispute === 'lost' || is_waiting(order)) return 'flagged';
-    if (order.out_on) return 'embargo';
+    if (order.embargo) return 'embargo';
     if (order.country && !order.customer?.address) return 'no_address';
     if (order.ready_at && !order.customer?.address) return 'ready';
     return has_changed(order) ? 'changed' : undefined;
@@ -46,7 +43,7 @@ export async function read_selected(options: Options) {
             missing.push(number);
         }
     });
-    return {orders: await with_embargoes(orders.sort((a, b) => a.order - b.order)), missing};
+    return {orders: orders.sort((a, b) => a.order - b.order), missing};
 }
 
 /** A failure without a problem is an obstacle. */

@@ -6,7 +6,6 @@ import {Sheets, read_papers} from '../../common/order';
 import {Heading, Notice} from '../../common/parts';
 import {Options} from '../../common/request';
 import {link, route} from '../../common/route';
-import {with_embargoes} from './embargo';
 import {Trouble} from '../shared/order_parts';
 import {note_seen, selected_max} from './selection';
 import {staff_request} from '../shared/session';
@@ -22,8 +21,7 @@ export const read_slips_of = async (orders: Order[], options: Options) =>
 
 async function read_slips(after: string | null, options: Options): Promise<Printed> {
     const query = new URLSearchParams({needs: 'packing', sort: 'number', limit: String(selected_max), ...after && {after}});
-    const {orders: all, next} = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${query}`, options);
-    const orders = (await with_embargoes(all)).filter(order => !order.out_on);
+    const {orders, next} = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${query}`, options);
     note_seen(orders);
     return {next, page: await read_slips_of(orders, options)};
 }

@@ -1,6 +1,7 @@
 /** The orders that the staff has selected for packing. The browser keeps their numbers and checksums, but no customer's data. */
 import type {Order} from '../../common/api';
 import {stored} from '../../common/signal';
+import {checksum_of} from '../shared/session';
 
 /** The shop makes so many slips at a time. */
 export const selected_max = 100;
@@ -10,10 +11,9 @@ export const selected = stored<number[]>('office-selected', [], Array.isArray);
 /** This outlives the selection: selecting an order again must not hide that its printed label is out of date. */
 const seen = stored<[order: number, checksum: number][]>('office-seen', [], Array.isArray);
 
-/** FNV-1a of what goes into the parcel, to whom, and whether it is paid. */
+/** Covers what goes into the parcel, to whom, and whether it is paid. */
 function checksum({customer, lines, balance = 0}: Order) {
-    const text = JSON.stringify([customer, lines.map(line => [line.item, line.quantity - (line.returned ?? 0)]), customer?.address && balance > 0]);
-    return [...text].reduce((hash, letter) => Math.imul(hash ^ letter.codePointAt(0)!, 16777619), 2166136261);
+    return checksum_of(JSON.stringify([customer, lines.map(line => [line.item, line.quantity - (line.returned ?? 0)]), customer?.address && balance > 0]));
 }
 
 const seen_of = ({order}: Order) => seen.value.find(([number]) => number === order)?.[1];

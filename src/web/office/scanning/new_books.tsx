@@ -4,19 +4,20 @@ import {useEffect} from 'preact/hooks';
 import type {Book, Problem} from '../../common/api';
 import {Cover} from '../../common/cover';
 import {link} from '../../common/route';
-import {signal, stored} from '../../common/signal';
+import {signal} from '../../common/signal';
 import {parse_field} from '../shared/fields';
 import {Lookup, details_of, look_up, repeat_failed_lookups, useLookups} from './lookups';
 import {parse_isbn} from '../shared/numbers';
 import {Explained, Field, TopicList, focus_scanner} from '../shared/parts';
 import {Line, ScanList, books_by_id} from './scans';
-import {make, new_key, persist} from '../shared/session';
+import {make, new_key, persist, personal} from '../shared/session';
+import {allows_free} from '../shared/questions';
 import {t} from '../shared/texts';
 
 const words = t.lookups;
 
 /** The prices by ISBN, and the topic. */
-const typed = stored<Record<string, string>>('office-new-books', {}, (value): value is Record<string, string> => value instanceof Object);
+const typed = personal<Record<string, string>>('office-new-books', {}, (value): value is Record<string, string> => value instanceof Object);
 const adding = signal<{is_sent?: boolean; was_tried?: boolean; problem?: Problem}>({});
 
 const is_new = ({books, code}: Line): boolean => books?.length === 0 && parse_isbn(code) === code;
@@ -56,6 +57,11 @@ export async function add_new_books(list: ScanList): Promise<boolean> {
     adding.value = {is_sent: is_valid, was_tried: true};
     if (!is_valid) {
         setTimeout(() => document.querySelector<HTMLElement>('.labelled [aria-invalid=true]')?.focus());
+        return false;
+    }
+    const free = priced.filter(({cost}) => cost.value === 0).map(({code}) => details_of(code)!.title!);
+    if (free.length > 0 && !await allows_free(free)) {
+        adding.value = {};
         return false;
     }
     let problem: Problem | undefined;

@@ -1,5 +1,4 @@
-/** The scanner's field and the list of scanned books. A barcode scanner acts as a keyboard: it types digits and Enter into
- *  whatever has the focus, so every field here passes an ISBN on to the list. */
+/** The scanner's field and the list of scanned books. reader.ts hands each scan to that field. */
 import {ComponentChildren} from 'preact';
 import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
@@ -10,7 +9,7 @@ import {link} from '../../common/route';
 import {price} from '../../common/settings';
 import {is_special_copy} from './codes';
 import {NewBook, NewBooks} from './new_books';
-import {parse_copies, parse_isbn, split_scan} from '../shared/numbers';
+import {parse_copies, parse_isbn} from '../shared/numbers';
 import {BookName, Explained, focus_scanner} from '../shared/parts';
 import {Line, ScanList, StockList, book_of, is_mistyped, scan_lists} from './scans';
 import {staff_request} from '../shared/session';
@@ -51,7 +50,7 @@ function Scanner({list}: {list: ScanList}) {
     const submit = (event: Event) => {
         event.preventDefault();
         const field = (event.currentTarget as Element).parentElement!.querySelector('input')!;
-        const text = field.value.trim(), code = is_barcode(text) ? text : split_scan(text).isbn ?? text;
+        const code = field.value.trim();
         field.value = '';
         if (code) list.scan(code);
     };
@@ -77,17 +76,14 @@ function Copies({list, line}: {list: ScanList; line: Line}) {
         return () => clearTimeout(timer);
     }, [typed]);
     const commit = (field: HTMLInputElement) => {
-        const {rest, isbn} = split_scan(field.value);
-        const copies = parse_copies(rest);
-        const is_only_scan = is_barcode(rest) || (isbn !== undefined && rest === '');
+        const copies = parse_copies(field.value);
         if (copies === undefined || copies < least) {
-            list.edit(line.id, {copies: before.current, ...!is_only_scan && {mistyped: rest.trim()}});
+            list.edit(line.id, {copies: before.current, mistyped: field.value.trim()});
         } else if (copies !== line.copies || is_mistyped(line)) {
             list.edit(line.id, {copies, mistyped: undefined});
         }
         field.value = line.mistyped ?? String(line.copies);
         setTyped(undefined);
-        if (isbn || is_barcode(rest)) list.scan(isbn ?? rest);
     };
     const step = (change: number) => list.edit(line.id, {copies: line.copies + change, mistyped: undefined});
     return (
@@ -154,25 +150,9 @@ function Lines({list, ...drawn}: ListProps) {
     return lines.length > 0 && <ul class="card scanned">{lines.map(line => <ScannedLine key={line.id} list={list} line={line} {...drawn} />)}</ul>;
 }
 
-/** Takes a scanned ISBN out of any other field of the page, such as a note or a price. */
-function take_scan(list: ScanList, {key, target: field}: KeyboardEvent) {
-    if (key !== 'Enter' || !(field instanceof HTMLInputElement) || !field.matches('.labelled input:read-write')) return;
-    const {rest, isbn} = split_scan(field.value);
-    if (!isbn) return;
-    field.value = rest;
-    field.dispatchEvent(new Event('input'));
-    list.scan(isbn);
-    focus_scanner();
-}
-
 /** `children` stand between the field and the list. */
 export function ScannedBooks({list, children, ...drawn}: ListProps & {children?: ComponentChildren}) {
-    useLayoutEffect(() => {
-        const listener = (event: KeyboardEvent) => take_scan(list, event);
-        focus_scanner();
-        addEventListener('keydown', listener);
-        return () => removeEventListener('keydown', listener);
-    }, []);
+    useLayoutEffect(focus_scanner, []);
     return <><div class="card padded"><Scanner list={list} /></div><Explained problem={list.report.use().problem} />{children}{adds_books(list) && <NewBooks list={list} />}<Lines list={list} {...drawn} /></>;
 }
 

@@ -1,12 +1,12 @@
 /** A list of scanned books: of a sale, a telephone order, a delivery or a shelf count. A scan enters the list at once, and its book is
  *  looked up afterwards. The browser stores the list, so it outlives its page and a reload. */
-import type {Book, Problem} from '../../common/api';
+import type {Book, JournalEntry, Problem} from '../../common/api';
 import {Refusal, random_key} from '../../common/request';
-import {signal, stored} from '../../common/signal';
+import {signal} from '../../common/signal';
 import {after_success} from '../shared/actions';
 import {books_with_sku, is_special_copy} from './codes';
 import {parse_isbn} from '../shared/numbers';
-import {Key, make, new_key, persist, staff_request} from '../shared/session';
+import {Key, make, new_key, persist, personal, staff_request} from '../shared/session';
 import {t} from '../shared/texts';
 import {Served, orders_could_help, remember_put_aside, stock_change} from '../shared/waiting';
 
@@ -19,6 +19,7 @@ export interface Line {
     price?: string; ///< of one copy, as typed
     discount?: string; ///< as typed
     version?: number; ///< of the book, when its count began
+    at?: number;    ///< the time of the first scan
     books?: Book[]; ///< those with this code; undefined until the shop has answered
 }
 
@@ -29,6 +30,7 @@ interface State {
     note: string;
     form?: Record<string, string>; ///< the other fields of a telephone order or a sale
     tenders?: Tender[]; ///< that have paid a part of a sale
+    give_back?: Tender[]; ///< of sales that were given up
     recount?: Book[]; ///< they changed between their count and its booking
     key?: Key;
     /** These lines were sent and have no answer yet. Further scans go to `lines`. */
@@ -39,6 +41,7 @@ interface State {
 
 /** The shop's limits for one request. */
 const lookups_max = 100, changes_max = 500;
+const late_ms = 1000;
 
 /** An ISBN alone does not name a used or signed copy. */
 export const book_of = ({books = [], code}: Line) => books.length === 1 && !(books[0]!.isbn === code && is_special_copy(books[0]!)) ? books[0] : undefined;
@@ -58,7 +61,7 @@ function joined(lines: Line[], asks_each = false) {
         const name = has_own_price ? line.id : book_of(line)?.id ?? (asks_each && (!line.books || line.books.length > 1) ? line.id : line.code), first = result.get(name);
         const mistyped = first?.mistyped ?? line.mistyped, price = first?.price ?? line.price;
         const version = line.version ?? first?.version ?? book_of(line)?.version;
-        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price, version} : {...line, version});
+        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price, version, at: line.at ?? first.at} : {...line, version});
     }
     return [...result.values()];
 }
@@ -80,6 +83,26 @@ export async function books_by_id(ids: number[]) {
     return books;
 }
 
+/** The shop's clock dates the journal, and the Date of its answer tells how that clock differs from the browser's. */
+async function has_changed_since(item: number, time: number) {
+    const read = async (response: Response) => ({...await response.json(), now: Date.parse(response.headers.get('Date') ?? '')});
+    for (let after = 0; ;) {
+        const {entries, next, now} = await staff_request<{entries: JournalEntry[]; next: number; now: number}>(`v1/journal?item=${item}&after=${after}&limit=1000`, {read});
+        const since = now - (Date.now() - time) - 1000; // both of the shop's times may lack their fractions of a second
+        if (entries.some(({type, at}) => type !== 'book.added' && !(Date.parse(at) < since))) return true;
+        if (entries.length === 0) return false;
+        after = next;
+    }
+}
+
+/** A count gets its book's version from the look-up. After a late one, as when the page was offline, that version hides a sale since the scan. */
+async function outdated_counts(lines: Line[], found: Map<string, Book[]>) {
+    const outdated: Book[] = [];
+    for (const {code, at = Date.now()} of lines)
+        for (const book of found.get(code) ?? []) if (await persist(() => has_changed_since(book.id, at)).catch(() => true)) outdated.push(book);
+    return outdated;
+}
+
 const is_state = (value: unknown): value is State => value instanceof Object && Array.isArray((value as State).lines);
 
 export class ScanList {
@@ -91,19 +114,22 @@ export class ScanList {
 
     /** `page` is the query of the list's page. */
     constructor(readonly kind: string, readonly page = kind, area: 'localStorage' | 'sessionStorage' = 'sessionStorage') {
-        this.state = stored<State>(`office-${kind}`, {lines: [], note: ''}, is_state, area);
+        this.state = personal<State>(`office-${kind}`, {lines: [], note: ''}, is_state, area);
     }
 
     get lines() { return this.state.value.lines; }
     set lines(lines: Line[]) { this.change({lines: joined(lines, this.kind === 'counter')}); }
 
-    clear() { this.change({lines: [], note: '', form: undefined, tenders: undefined, recount: undefined}); }
+    clear() {
+        const {tenders = [], give_back = []} = this.state.value;
+        this.change({lines: [], note: '', form: undefined, tenders: undefined, recount: undefined, give_back: [...give_back, ...tenders]});
+    }
 
     change(change: Partial<State>) { this.state.value = {...this.state.value, ...change}; }
 
     scan(text: string) {
         const code = parse_isbn(text) ?? text;
-        this.lines = [{id: random_key(), code, scanned: text, copies: 1, books: this.lines.find(line => line.code === code)?.books}, ...this.lines];
+        this.lines = [{id: random_key(), code, scanned: text, at: Date.now(), copies: 1, books: this.lines.find(line => line.code === code)?.books}, ...this.lines];
         if (this.report.value.booked) this.report.value = {};
         void this.look_up();
     }
@@ -116,7 +142,12 @@ export class ScanList {
     remove(id: string) {
         this.lines = this.lines.filter(line => line.id !== id);
         // The next customer gets neither the discount nor the tenders.
-        if (this.kind === 'counter' && this.lines.length === 0) this.change({form: undefined, tenders: undefined});
+        if (this.kind === 'counter' && this.lines.length === 0) this.clear();
+    }
+
+    lower({id, copies}: Line, by: number) {
+        if (copies > by) this.edit(id, {copies: copies - by});
+        else this.remove(id);
     }
 
     /** Continues after a reload, and asks again for the codes that name no book: their books may have been added. */
@@ -139,10 +170,14 @@ export class ScanList {
         for (;;) {
             const lines = this.lines.filter(line => !line.books).slice(-lookups_max);
             if (lines.length === 0) break;
-            const found = await persist(() => books_by_code(lines))
+            let has_failed = false;
+            const found = await persist(failures => { has_failed = failures > 0; return books_by_code(lines); })
                 .catch(({problem}: Refusal) => { this.report.value = {problem}; });
             if (!found) break;
-            this.lines = this.lines.map(line => found.has(line.code) ? {...line, books: found.get(line.code)} : line);
+            const outdated = this.kind === 'count' ? await outdated_counts(lines.filter(({at = Infinity}) => has_failed || Date.now() - at > late_ms), found) : [], {recount = []} = this.state.value;
+            const is_outdated = ({code, books}: Line) => !books && found.get(code)?.some(book => outdated.includes(book));
+            if (outdated.length > 0) this.change({recount: [...outdated, ...recount.filter(({id}) => !outdated.some(book => book.id === id))]});
+            this.lines = this.lines.filter(line => !is_outdated(line)).map(line => found.has(line.code) ? {...line, books: found.get(line.code)} : line);
         }
         this.is_looking_up = false;
     }

@@ -5,7 +5,7 @@ import {Refusal} from '../../common/request';
 import {locale} from '../../common/settings';
 import {signal, stored} from '../../common/signal';
 import {parse_price, price_text} from '../shared/numbers';
-import {make, new_key, persist, staff_request} from '../shared/session';
+import {make, new_key, persist, personal, staff_request} from '../shared/session';
 import {TaxRow, tax_of, tax_row, with_open_questions} from './settings_tax';
 import {reload_shop} from '../shared/shop';
 import {t} from '../shared/texts';
@@ -27,7 +27,7 @@ interface Draft { base: Settings; edits: Partial<Form> }
 interface Saving { state?: 'sent' | 'saved'; mistakes?: Mistakes; conflicts?: Member[]; problem?: Problem }
 
 const is_draft = (value: unknown): value is Draft => value instanceof Object && 'base' in value && 'edits' in value;
-export const draft = stored<Draft | null>('office-settings', null, is_draft);
+export const draft = personal<Draft | null>('office-settings', null, is_draft);
 const is_reloading = stored('office-settings-saved', false, value => typeof value === 'boolean', 'sessionStorage');
 export const saving = signal<Saving>(is_reloading.value ? {state: 'saved'} : {});
 is_reloading.value = false;

@@ -7,12 +7,12 @@ import {tidy} from '../../common/customer';
 import {Notice} from '../../common/parts';
 import {Refusal, pause} from '../../common/request';
 import {link} from '../../common/route';
-import {signal, stored} from '../../common/signal';
+import {signal} from '../../common/signal';
 import {byte_count} from '../shared/fields';
 import {ImageButtons} from '../books/images';
 import {BookFinder} from '../scanning/scanning';
 import {BookName, Card, Explained, Field} from '../shared/parts';
-import {make, new_key, persist, staff_request} from '../shared/session';
+import {make, new_key, persist, personal, staff_request} from '../shared/session';
 import {edit, name_from} from './settings_draft';
 import {Mistake, Section, Text} from './settings_parts';
 import {t} from '../shared/texts';
@@ -106,7 +106,7 @@ ShopWindow.members = ['logo', 'colour', 'welcome', 'picks', 'new_arrivals'];
 interface Draft extends Pick<Page, 'title' | 'markdown'> { name: string; version?: number }
 interface Report { is_sent?: boolean; done?: string; mistakes?: Partial<Draft>; theirs?: Draft; problem?: Problem }
 
-const draft = stored<Draft | null>('office-page', null, (value): value is Draft => value instanceof Object && 'markdown' in value);
+const draft = personal<Draft | null>('office-page', null, (value): value is Draft => value instanceof Object && 'markdown' in value);
 const report = signal<Report>({});
 
 /** Null if there is no such page. */

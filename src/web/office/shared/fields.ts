@@ -7,7 +7,7 @@ import {day_text, today} from './shop';
 import {t} from './texts';
 
 export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'condition', 'sku', 'publisher', 'published', 'description', 'cover', 'tax_class', 'orderable', 'arrives',
-    'supplier', 'minimum', 'counter_only', 'untracked'] as const;
+    'supplier', 'minimum', 'on_order', 'counter_only', 'untracked'] as const;
 export type FieldName = typeof field_names[number];
 export type Texts = Partial<Record<FieldName, string>>;
 
@@ -20,7 +20,7 @@ const required: FieldName[] = ['title', 'topic', 'cost'];
 export const byte_count = (text: string) => new TextEncoder().encode(text).length;
 
 /** Semicolons separate the authors, because a name may have a comma. */
-export function text_of(book: Partial<Book & {supplier: string; minimum: number}> | undefined, name: FieldName): string {
+export function text_of(book: Partial<Book & {supplier: string; minimum: number; on_order: number}> | undefined, name: FieldName): string {
     if (name === 'cost') return book?.cost === undefined ? '' : price_text(book.cost);
     return name === 'authors' ? book?.authors?.join('; ') ?? '' : String(book?.[name] ?? '');
 }
@@ -40,9 +40,6 @@ export function is_late(arrives = '', ordered_at = '') {
     if (is_day(arrives)) return arrives < today();
     return /^\d/.test(arrives) && Date.now() - Date.parse(ordered_at) > Number(arrives.split('-').at(-1)) * 86_400_000;
 }
-
-/** The book must not leave the shop yet. */
-export const is_embargoed = ({published = ''}: Book) => is_day(published) && published > today();
 
 /** A day, or days such as 2-4. "never" cancels orders, so it has a button of its own. */
 function parse_arrival(text: string) {
@@ -69,7 +66,7 @@ export function parse_field(name: FieldName, typed: string): {value?: unknown; p
     if (byte_count(text) > (bytes_max[name] ?? Infinity)) return {problem: t.too_long};
     switch (name) {
         case 'cost': return checked(parse_price(text), t.bad_price(text, price_text(1250)));
-        case 'stock': case 'orderable': case 'minimum': return checked(parse_copies(text), t.bad_copies(text));
+        case 'stock': case 'orderable': case 'minimum': case 'on_order': return checked(parse_copies(text), t.bad_copies(text));
         case 'arrives': return checked(parse_arrival(text), t.waiting.bad_arrival);
         case 'isbn': return checked(parse_isbn(text), t.bad_isbn);
         case 'published': return checked(/^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.exec(text)?.[0], t.bad_date);

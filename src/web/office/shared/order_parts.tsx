@@ -13,10 +13,13 @@ import {arrival_text, is_late} from './fields';
 import {count_text, parse_copies} from './numbers';
 import {Explained} from './parts';
 import {staff_request} from './session';
-import {Shop} from './shop';
+import {Shop, day_text} from './shop';
+import {questions_of, sentences_of} from './questions';
 import {t} from './texts';
 
 export const sum = (numbers: number[]) => numbers.reduce((total, number) => total + number, 0);
+
+export const copies_left = (line: Order['lines'][number]) => line.quantity - (line.returned ?? 0);
 
 export const method_label = (method: string) => t.money_methods[method as 'cash'];
 
@@ -60,6 +63,7 @@ export function Trouble({trouble, refused}: {trouble: boolean; refused?: Problem
 }
 
 export function OrderProblem({problem}: {problem?: Problem}) {
+    if (questions_of(problem).length > 0) return <Notice kind="warn">{sentences_of(problem!).join(' ')}</Notice>;
     const sentence = problem && (t.orders.problems[problem.type.replace('urn:bookstored:', '')] ?? t.orders.problems[problem.status]);
     return sentence ? <Notice kind="bad"><p>{sentence}</p>{problem.type.endsWith(':order-state') && <p lang="en">{problem.detail}</p>}</Notice> : <Explained problem={problem} />;
 }
@@ -77,6 +81,7 @@ export function Pills({order, shop}: {order: Order; shop: Shop}) {
             {order.dispute === 'lost' && <span class="pill bad">{t.orders.disputes['lost']}</span>}
             {order.test && <span class="pill warn">{pills.test}</span>}
             {status === 'open' ? <span class="pill lead">{is_waiting(order) ? t.orders.tabs.books.label : order.ready_at ? pills.ready : pills.open}</span> : <span class="pill">{status === 'cancelled' ? pills.cancelled : completed}</span>}
+            {order.embargo && <span class="pill warn">{t.embargo.out_on(day_text(order.embargo))}</span>}
             {late_lines(order).length > 0 && <span class="pill bad">{t.waiting.late}</span>}
             {balance > 0 && <span class="pill warn">{paid > 0 ? pills.partly_paid : pills.unpaid}</span>}
             {is_written_off(order) && <span class="pill">{pills.written_off}</span>}

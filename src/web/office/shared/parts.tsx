@@ -7,9 +7,9 @@ import {Cover} from '../../common/cover';
 import {edition_label} from '../../common/order';
 import {Heading, Notice} from '../../common/parts';
 import {link} from '../../common/route';
-import {is_embargoed} from './fields';
+import {is_day} from './fields';
 import {forgotten} from './session';
-import {day_text, useShop} from './shop';
+import {day_text, today, useShop} from './shop';
 import {t} from './texts';
 
 export const focus_scanner = () => document.querySelector<HTMLElement>('[data-scanner]')?.focus({preventScroll: true});
@@ -88,7 +88,7 @@ export function BookName({book}: {book: Book}) {
                 {edition_label(book) && <> <span class="pill">{edition_label(book)}</span></>}
                 {book.listed === false && <> <span class="pill warn">{t.unlisted}</span></>}
                 {book.counter_only && <> <span class="pill lead">{t.fields.counter_only}</span></>}
-                {is_embargoed(book) && <> <span class="pill warn">{t.embargo.out_on(day_text(book.published!))}</span></>}
+                {is_day(book.published ?? '') && book.published! > today() && <> <span class="pill warn">{t.embargo.out_on(day_text(book.published!))}</span></>}
                 <p class="soft small"><bdi>{book.authors?.join(', ')}</bdi><span class="wide">{book.authors && codes && ' · '}{codes}</span></p>
             </div>
         </div>

@@ -3,7 +3,7 @@ import {useAnswer} from '../../common/answer';
 import type {Problem, SignIn} from '../../common/api';
 import {Options, Refusal, Sending, random_key, repeat, request, send_once} from '../../common/request';
 import {retention_ms} from '../../common/settings';
-import {Signal, signal, stored} from '../../common/signal';
+import {Signal, read_storage, signal, storage_name, stored} from '../../common/signal';
 
 /** A token from a link stays on the device, because an owner can revoke it. A token of the hosts' files ends with the tab. */
 const tab_token = stored<string | null>('office-token', null, value => typeof value === 'string', 'sessionStorage');
@@ -22,18 +22,55 @@ export const token: Signal<string | null> = {
         return device_token.use() ?? of_tab;
     },
 };
+
+/** FNV-1a. */
+export const checksum_of = (text: string) => [...text].reduce((hash, letter) => Math.imul(hash ^ letter.codePointAt(0)!, 16777619), 2166136261);
+
+/** The people of this browser's latest tokens. */
+const names = stored<[checksum: number, name: string][]>('office-names', [], Array.isArray);
+const names_max = 20;
+const note_name = (secret: string, name: string) => { names.value = [...names.value.slice(1 - names_max), [checksum_of(secret), name]]; };
+
+/** The page does not learn the name behind a token of the hosts' files, so each such token is a person. No name has a slash. */
+const person_of = (secret: string) => names.value.find(([checksum]) => checksum === checksum_of(secret))?.[1] ?? `/${checksum_of(secret)}`;
+
+/** A loaded page works for one person: the first who is signed in. It sends nothing for another one, and main.tsx then reloads it. */
+let user: string | undefined;
+export const is_user_signed_in = () => token.value !== null && person_of(token.value) === (user ??= person_of(token.value));
+
+/** Like stored(), with a value for each person. Use it only after a sign-in. */
+export function personal<T>(...[name, initial, valid, area = 'localStorage']: Parameters<typeof stored<T>>): Signal<T> {
+    let own: Signal<T> | undefined;
+    const opened = () => {
+        if (own) return own;
+        own = stored(`${name}:${user}`, initial, valid, area);
+        const unnamed = read_storage(storage_name(name), area); // of a release before 0.6.0
+        if (valid(unnamed)) own.value = unnamed;
+        if (unnamed !== undefined) window[area].removeItem(storage_name(name));
+        return own;
+    };
+    return {get value() { return opened().value; }, set value(next) { opened().value = next; }, use: () => opened().use()};
+}
+
+/** The changes of this browser that have no answer yet. */
+const unanswered = stored<[key: string, person: string][]>('office-unanswered', [], Array.isArray);
+/** The other people who have left such a change behind. A name is empty if it is not known. */
+export const useAbsentSenders = () => [...new Set(unanswered.use().flatMap(([, person]) => person === user ? [] : person.replace(/^\/.*/, '')))];
+export const forget_unanswered = (whose: 'own' | 'others') => { unanswered.value = unanswered.value.filter(([, person]) => (person === user) !== (whose === 'own')); };
+
 /** The number of requests that have failed and are being repeated. */
 export const repeating = signal(0);
 
 const after_sign_in: (() => void)[] = [];
-const resume_requests = () => after_sign_in.splice(0).forEach(resume => resume());
+const resume_requests = () => { if (is_user_signed_in()) after_sign_in.splice(0).forEach(resume => resume()); };
 // A link may be opened in another tab.
-addEventListener('storage', () => { if (token.value !== null) resume_requests(); });
+addEventListener('storage', resume_requests);
 const credential = (secret: string | null): Record<string, string> => secret ? {Authorization: `Bearer ${secret}`} : {};
 
 /** Throws unless the shop accepts the token. */
 export async function sign_in(secret: string) {
     await request('v1/books?listed=false&limit=1', {headers: credential(secret)});
+    if (is_personal(secret)) note_name(secret, (await request<SignIn>('v1/sign-ins/current', {headers: credential(secret)})).name);
     token.value = secret;
     resume_requests();
 }
@@ -56,13 +93,14 @@ export async function join(code: string) {
     const answer = await repeat(() => request<SignIn>('v1/sign-ins', {method: 'POST', headers, body: {code}}), ({temporary}) => !temporary)
         .finally(() => { joining.value = null; });
     if (token.value !== answer.token) revoke(token.value);
+    if (answer.token) note_name(answer.token, answer.name);
     token.value = answer.token ?? null;
     resume_requests();
 }
 
 /** The device forgets the token at once, also while the shop does not answer. */
 export function sign_out() {
-    stored('office-settings', null, value => value === null).value = null; // the owner's draft
+    personal('office-settings', null, value => value === null).value = null; // the owner's draft
     revoke(token.value);
     token.value = null;
 }
@@ -91,12 +129,12 @@ export const unless_upgrading = <T>(answer: Promise<T>) => answer.catch((failure
     throw failure;
 });
 
-/** Waits while nobody is signed in, and counts in `repeating`. */
+/** Waits while the page's person is not signed in, and counts in `repeating`. */
 function send_as_staff<T>(sending: Pick<Sending<T>, 'send' | 'until' | 'sent_before'>) {
     let failures = 0;
     return send_once({
         ...sending,
-        ready: async () => { if (token.value === null) await new Promise<void>(resume => after_sign_in.push(resume)); },
+        ready: async () => { if (!is_user_signed_in()) await new Promise<void>(resume => after_sign_in.push(resume)); },
         is_final: refusal => !refusal.temporary && !is_signed_out(refusal),
         failed: () => { if (++failures === 1) ++repeating.value; },
     }).finally(() => { if (failures > 0) --repeating.value; });
@@ -129,11 +167,14 @@ export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, deta
  *  neither. The caller stores change and key first, and calls this again with `sent_before` after a reload. */
 export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
     const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
+    const others = () => unanswered.value.filter(([one]) => one !== key.key);
+    unanswered.value = [...others(), [key.key, user!]];
     const {answer, refusal, is_open} = await send_as_staff({until: key.since + retention_ms, sent_before, send: async () => {
         const got = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000, read: expected === null ? read_accepted : undefined});
         if (expected === null ? got !== undefined : !(expected in got)) throw new Error('This answer is not from the shop.');
         return got;
     }});
+    unanswered.value = others();
     if (refusal) return {problem: refusal.problem, open_key: is_open ? key : undefined};
     return is_open ? {problem: forgotten} : {answer: answer as T};
 }

@@ -1,24 +1,23 @@
-/** What to order from which supplier, and a book's own numbers for that. */
+/** What to order from which supplier. */
 import {JSX} from 'preact';
-import {useEffect, useState} from 'preact/hooks';
-import type {Book, Problem} from '../../common/api';
+import {useEffect} from 'preact/hooks';
+import type {Problem} from '../../common/api';
 import {read_list} from '../../common/list';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {act, forget_result, useAction} from '../shared/actions';
-import {byte_count} from '../shared/fields';
 import {count_text, parse_copies} from '../shared/numbers';
 import {Trouble, sum, useFresh} from '../shared/order_parts';
-import {Card, Explained, Field, More, PageHead} from '../shared/parts';
+import {Explained, More, PageHead} from '../shared/parts';
 import {usePlace, useSteps} from '../shared/place';
-import {staff_request, unless_upgrading} from '../shared/session';
+import {staff_request} from '../shared/session';
 import {OrderedLine, order_from, placed, quantities, save_order_file, supplier_order} from './supplier_order';
+import {stored} from '../../common/signal';
 import {t} from '../shared/texts';
 
 const words = t.reorder;
 /** The shop takes so many lines in one order. */
 const lines_max = 500;
-const supplier_bytes_max = 200;
 
 interface Supply { supplier: string; minimum: number; on_order: number }
 interface Needed extends Supply, Omit<OrderedLine, 'quantity'> { stock: number; waiting: number; sold: number; suggested: number; version: number }
@@ -31,7 +30,15 @@ function change_supply(item: number, body: Partial<Supply>, version?: number): v
 
 const SupplyProblem = ({problem}: {problem?: Problem}): JSX.Element => problem?.status === 412 ? <Notice kind="warn">{words.changed}</Notice> : <Explained problem={problem} />;
 
-const typed_for = ({item, suggested}: Needed): string => quantities.value[item] ?? String(suggested);
+/** By book: the suggestion that a typed number replaces. The number ends when the shop suggests another. */
+const replaced = stored<Record<number, number>>('office-suggested', {}, (value): value is Record<number, number> => value instanceof Object, 'sessionStorage');
+
+function type_quantity({item, suggested}: Needed, text: string): void {
+    replaced.value = {...replaced.value, [item]: suggested};
+    quantities.value = {...quantities.value, [item]: text};
+}
+
+const typed_for = ({item, suggested}: Needed): string => (replaced.value[item] === suggested ? quantities.value[item] : undefined) ?? String(suggested);
 const quantity_of = (book: Needed): number | undefined => parse_copies(typed_for(book).trim() || '0');
 
 function StrikeOff({book: {item, title, on_order, version}, locked}: {book: Needed; locked: boolean}): JSX.Element {
@@ -57,7 +64,7 @@ function NeededRow({book, locked}: {book: Needed; locked: boolean}): JSX.Element
             <td class="amount" data-label={words.heads.quantity}>
                 <input class="field number" name={`quantity-${item}`} inputMode="numeric" autocomplete="off" aria-label={`${words.heads.quantity}: ${title}`} readOnly={locked}
                     value={typed_for(book)} aria-invalid={quantity_of(book) === undefined} onFocus={event => event.currentTarget.select()}
-                    onInput={event => { quantities.value = {...quantities.value, [item]: event.currentTarget.value}; }} />
+                    onInput={event => type_quantity(book, event.currentTarget.value)} />
             </td>
         </tr>
     );
@@ -110,46 +117,5 @@ export function ReorderPage(): JSX.Element {
                 <More shown={answer.value?.has_more} more={show_more} />
             </div>
         </>
-    );
-}
-
-const supply_names = ['supplier', 'minimum', 'on_order'] as const;
-type SupplyName = keyof Supply;
-
-async function with_version(response: Response): Promise<Supply & {version: number}> {
-    return {...await response.json() as Supply, version: Number(/\d+/.exec(response.headers.get('ETag') ?? '')?.[0])};
-}
-
-/** Undefined if the shop would refuse it. */
-function supply_value(name: SupplyName, typed: string): string | number | undefined {
-    return name !== 'supplier' ? parse_copies(typed.trim() || '0') : byte_count(typed.trim()) <= supplier_bytes_max ? typed.trim() : undefined;
-}
-
-/** A delivery changes `on_order`, too, so a typed one is saved only if the book is as the page has shown it. */
-export function SupplyCard({book: {id, version}}: {book: Book}): JSX.Element | null {
-    const answer = useFresh(`supply ${id} ${version}`, options => unless_upgrading(staff_request<Supply & {version: number}>(`v1/books/${id}/supply`, {...options, read: with_version})));
-    const [typed, setTyped] = useState<Partial<Record<SupplyName, string>>>({}), {sent, result} = useAction(supply_subject), supply = answer.value;
-    useEffect(() => { if (result?.answer ?? result?.problem?.status === 412) setTyped(({supplier, minimum}) => result?.answer ? {} : {supplier, minimum}); }, [result]);
-    useEffect(() => () => forget_result(supply_subject), []);
-    if (!supply) return null;
-    const text = (name: SupplyName): string => typed[name] ?? String(supply[name]);
-    const edited = supply_names.filter(name => text(name) !== String(supply[name]));
-    const problem_of = (name: SupplyName): string | undefined => supply_value(name, text(name)) !== undefined ? undefined : name === 'supplier' ? t.too_long : t.bad_copies(text(name));
-    const can_save = !sent && answer.current && edited.length > 0 && !edited.some(problem_of);
-    const save = (event: Event): void => {
-        event.preventDefault();
-        if (can_save) change_supply(id, Object.fromEntries(edited.map(name => [name, supply_value(name, text(name))])), edited.includes('on_order') ? supply.version : undefined);
-    };
-    return (
-        <form class="supply" onSubmit={save}>
-            <Card title={words.title}>
-                {supply_names.map(name => (
-                    <Field key={name} name={name} label={t.fields[name]} hint={t.hints[name]} value={text(name)} locked={Boolean(sent)} inputMode={name === 'supplier' ? undefined : 'numeric'}
-                        problem={edited.includes(name) ? problem_of(name) : undefined} change={next => setTyped({...typed, [name]: next})} />
-                ))}
-                <button class="button" aria-disabled={!can_save}>{sent ? t.saving : words.save}</button>
-                {result?.answer && edited.length === 0 ? <Notice kind="info">{t.saved}</Notice> : <SupplyProblem problem={result?.problem} />}
-            </Card>
-        </form>
     );
 }

@@ -9,7 +9,7 @@ import {price} from '../../common/settings';
 import {is_late} from '../shared/fields';
 import {count_text} from '../shared/numbers';
 import {Trouble, late_lines, method_label, sums_text, useFresh} from '../shared/order_parts';
-import {Attention, Found, OrderSearch, OverdueOrders, Rows, Tab, debt_of, read_tab, tab_names, useTicks} from '../orders/orders';
+import {Attention, Found, OrderSearch, OverdueOrders, Rows, Tab, debt_of, offered_tabs, read_tab, useTicks} from '../orders/orders';
 import {PageHead} from '../shared/parts';
 import {staff_request} from '../shared/session';
 import {Shop, date_text, today} from '../shared/shop';
@@ -66,10 +66,14 @@ function LateBooks({orders}: {orders: Order[]}) {
 }
 
 /** For counting the drawer. All employees may read this one report. */
-function Tenders() {
+function Tenders({shop}: {shop: Shop}) {
     const path = `v1/reports/sales?${new URLSearchParams({from: today(), to: today(), by: 'method'})}`;
-    const answer = useFresh(`${path} ${useTicks()}`, options => staff_request<{rows: ({method: string} & SalesFigures)[]}>(path, options));
-    const rows = answer.value?.rows ?? [];
+    const answer = useFresh(`${path} ${useTicks()}`, async options => {
+        const read = (query = '') => staff_request<{rows: ({method: string} & SalesFigures)[]; test?: SalesFigures}>(path + query, options);
+        const [{rows}, with_tests] = await Promise.all([read(), shop.checkout?.test_mode ? read('&test=true') : undefined]);
+        return [...rows.map(row => ({...row, label: method_label(row.method)})), ...with_tests?.test ? [{...with_tests.test, label: t.takings.tests}] : []];
+    });
+    const rows = answer.value ?? [];
     if (is_loading(answer)) return <div aria-busy="true" />;
     return rows.length > 0 && (
         <section class={answer.trouble ? 'card shares day-takings outdated' : 'card shares day-takings'}>
@@ -77,8 +81,8 @@ function Tenders() {
             <table>
                 <thead><tr><th>{t.takings.sums.methods.column}</th>{[t.takings.takings, t.takings.refunds, t.takings.after_refunds].map(head => <th key={head} class="amount">{head}</th>)}</tr></thead>
                 <tbody>
-                    {rows.map(({method, takings, refunds}) => (
-                        <tr key={method}><td>{method_label(method)}</td><td class="amount">{price(takings)}</td><td class="amount">{price(refunds)}</td><td class="amount"><strong>{price(takings - refunds)}</strong></td></tr>
+                    {rows.map(({label, takings, refunds}) => (
+                        <tr key={label}><td>{label}</td><td class="amount">{price(takings)}</td><td class="amount">{price(refunds)}</td><td class="amount"><strong>{price(takings - refunds)}</strong></td></tr>
                     ))}
                 </tbody>
             </table>
@@ -87,7 +91,7 @@ function Tenders() {
 }
 
 function Work({shop}: {shop: Shop}) {
-    const tabs: Tab[] = shop.checkout ? [...new Set([...daily_tabs, ...tab_names])].filter(tab => tab !== 'all') : ['all'];
+    const tabs: Tab[] = shop.checkout ? [...new Set([...daily_tabs, ...offered_tabs(shop)])].filter(tab => tab !== 'all') : ['all'];
     const answer = useFresh(`${tabs} ${useTicks()}`, async options => new Map(await Promise.all(tabs.map(async tab => [tab, await read_tab(tab, 1, options)] as const))));
     const lists = answer.value, waiting = lists?.get('books')?.orders ?? [];
     if (is_loading(answer)) return <div aria-busy="true" />;
@@ -114,7 +118,7 @@ export function TodayPage({shop, children}: {shop?: Shop; children: ComponentChi
                 {children}
                 {shop?.checkout && <><OverdueOrders /><Attention shop={shop} /></>}
                 {shop && <Work shop={shop} />}
-                {shop && <Tenders />}
+                {shop && <Tenders shop={shop} />}
             </div>
         </div>
     );

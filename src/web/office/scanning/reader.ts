@@ -1,0 +1,107 @@
+/** The one place that reads a scanner. A scanner acts as a keyboard: it types its code and Enter into whatever has the focus.
+ *  The reader knows a scan by its speed, takes its characters back out of that control, and hands the code to the page.
+ *
+ *  A page marks the field that takes its scans with `data-scanner`. A field with `data-code` takes them while it has the focus.
+ *  The field gets the code as its value, and then a keydown of Enter that submits no form. */
+import {signal} from '../../common/signal';
+import {parse_isbn, split_scan} from '../shared/numbers';
+
+/** No person types `long_code` characters and Enter without a longer pause, or `short_code` ones at this average. */
+const pause_ms = 90, long_code = 8, average_ms = 40, short_code = 4;
+const keys_max = 300;
+const refusal_ms = 6000;
+
+/** The latest code that the page had no place for. */
+export const refused_scan = signal('');
+let refusal_timer = 0;
+
+/** `restore` puts the control that got the key back as it was before. */
+interface Stroke { event: KeyboardEvent; restore: () => void }
+let strokes: Stroke[] = [], scanned_at = -Infinity;
+
+const is_quick = (earlier: number, later: number) => Math.abs(later - earlier) < pause_ms;
+const takes_text = (element: Element | null) => element?.matches('textarea, input:not([type=checkbox], [type=radio], [type=file])') === true;
+const page_field = () => document.querySelector('dialog[open]') ? null : document.querySelector<HTMLInputElement>('[data-scanner]:read-write:not([inert] *)');
+
+function set_value(field: HTMLInputElement, value: string) {
+    if (field.value === value) return;
+    field.value = value;
+    for (const type of ['input', 'change']) field.dispatchEvent(new Event(type, {bubbles: true}));
+}
+
+function restorer(control: Element | null) {
+    if (!takes_text(control) && !(control instanceof HTMLSelectElement)) return () => {};
+    const field = control as HTMLInputElement, {value, selectionStart, selectionEnd} = field;
+    return () => {
+        set_value(field, value);
+        if (typeof selectionStart === 'number') field.setSelectionRange(selectionStart, selectionEnd);
+    };
+}
+
+/** A scanner with US keys types "ç" for 9 on a French computer. Its code then has no digit, and the places of its keys count. */
+function text_of(some: Stroke[]) {
+    const events = some.map(({event}) => event);
+    const is_foreign = !events.some(({key}) => /\d/.test(key)) && events.some(({code, shiftKey}) => code.startsWith('Digit') && !shiftKey);
+    const by_place = ({key, code, shiftKey}: KeyboardEvent) => code === 'Minus' ? '-' : /^(Digit|Key).$/.test(code) ? (shiftKey ? code : code.toLowerCase()).at(-1) : key;
+    return events.map(event => is_foreign ? by_place(event) : event.key).join('');
+}
+
+/** The strokes of the scan that `enter` ends. None: a person has typed. */
+function scan_before(enter: KeyboardEvent): Stroke[] {
+    const time_of = (at: number) => (strokes[at]?.event ?? enter).timeStamp;
+    let first = strokes.length;
+    while (first > 0 && is_quick(time_of(first - 1), time_of(first))) --first;
+    const quick = strokes.slice(first), code = text_of(quick), {rest, isbn} = split_scan(text_of(strokes));
+    // The check digit tells where an ISBN begins, also from a slow scanner, or right after a typed number.
+    if (isbn && !parse_isbn(code) && /^[\d.,%]*$/.test(rest.slice(first))) return strokes.slice(rest.length);
+    // A remote desktop may deliver typed keys at once, but words and amounts are no codes.
+    if (takes_text(document.activeElement) && / |^\d+[.,]\d+%?$/.test(code)) return [];
+    return quick.length >= long_code || (quick.length >= short_code && enter.timeStamp - time_of(first) < quick.length * average_ms) ? quick : [];
+}
+
+function hand_over(code: string) {
+    const field = document.querySelector<HTMLInputElement>('[data-code]:read-write:focus') ?? page_field();
+    clearTimeout(refusal_timer);
+    refused_scan.value = field ? '' : code;
+    if (!field) return void (refusal_timer = setTimeout(() => { refused_scan.value = ''; }, refusal_ms));
+    field.focus();
+    set_value(field, code);
+    field.select();
+    field.dispatchEvent(new KeyboardEvent('keydown', {key: 'Enter', cancelable: true}));
+}
+
+function read_character(event: KeyboardEvent) {
+    const control = document.activeElement, last = strokes.at(-1)?.event;
+    if (!takes_text(control) && !(control instanceof HTMLSelectElement)) {
+        // Outside a field, typing begins a search. A blank in a code must not press a button.
+        const field = event.key === ' ' ? null : page_field();
+        field?.focus();
+        field?.select();
+        if (!field && last && is_quick(last.timeStamp, event.timeStamp)) event.preventDefault();
+    }
+    strokes = [...strokes.slice(-keys_max), {event, restore: restorer(document.activeElement)}];
+}
+
+function read_key(event: KeyboardEvent) {
+    if (!event.isTrusted || ['Shift', 'CapsLock', 'AltGraph'].includes(event.key)) return;
+    const is_plain = !event.ctrlKey && !event.metaKey && !event.altKey && !event.repeat && !event.isComposing;
+    if (is_plain && event.key?.length === 1) return read_character(event);
+    const is_enter = is_plain && event.key === 'Enter', scan = is_enter ? scan_before(event) : [];
+    const is_second_enter = is_enter && strokes.length === 0 && Math.abs(event.timeStamp - scanned_at) < average_ms; // some scanners send two
+    strokes = [];
+    if (scan.length === 0 && !is_second_enter) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+    if (is_second_enter) return;
+    scanned_at = event.timeStamp;
+    for (const {restore} of [...scan].reverse()) restore();
+    hand_over(text_of(scan));
+}
+
+/** Returns the function that ends the reading. */
+export function read_scans() {
+    const ended = new AbortController(), options = {capture: true, signal: ended.signal};
+    addEventListener('keydown', read_key, options);
+    addEventListener('pointerdown', () => { strokes = []; }, options);
+    return () => ended.abort();
+}

@@ -1,0 +1,128 @@
+"""A scan lands once in its page's list, or is refused, wherever the focus is.
+
+SCANNER_SEED chooses other codes and speeds."""
+import os
+import random
+import unittest
+
+import counter_test
+from office import isbn
+from support.shop import wait_until
+
+SEED = int(os.environ.get('SCANNER_SEED', '1'))
+# What a French computer makes of the keys of a scanner that is set up for the USA.
+AZERTY = dict(zip('1234567890-AQZWM', '&é"\'(-è_çà)QAWZ?'))
+CONTROLS = """const kinds = '.office :is(a, button, input, select, textarea, summary)';
+const controls = [...document.querySelectorAll(kinds)]
+    .filter(control => control.checkVisibility() && !control.disabled);"""
+# All that a stray key or Enter could change on the page, apart from the copies of the scanned books.
+STATE = CONTROLS + """return [location.href, window.presses, controls
+    .filter(control => !control.matches('.scanned .copies *, [data-scanner]'))
+    .map(control => [control.name || control.tagName, control.value ?? '', control.checked ?? false]).sort()]"""
+COPIES = """return Object.fromEntries([...document.querySelectorAll('.scanned li')].map(
+    line => [line.querySelector('a, .number').textContent, Number(line.querySelector('.copies input').value)]))"""
+COUNT_PRESSES = """window.presses = 0;
+for (const type of ['click', 'submit']) addEventListener(type, () => ++window.presses, true)"""
+FOCUS = 'const one = visited[arguments[0]]; one.focus(); return one === document.activeElement && one.outerHTML'
+
+
+class Scanner(counter_test.AtTheCounter):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.codes = {'Emma': isbn(1), 'Card': counter_test.UPC, 'Map': 'AZ-17'}
+        cls.items = {title: cls().add(title, stock=5000, **{'isbn' if title == 'Emma' else 'sku': code})
+                     for title, code in cls.codes.items()}
+
+    def setUp(self):
+        super().setUp()
+        self.random = random.Random(SEED)
+
+    def changes(self):
+        return self.ask('GET', '/v1/journal?limit=1000')['next']
+
+    def scan_at_each_control(self, check):
+        """`check` gets the title and the code of each scan, and waits for its effect."""
+        office, journal = self.office, self.changes()
+        office.run(COUNT_PRESSES)
+        count = office.run(CONTROLS + 'return (window.visited = controls).length')
+        self.assertGreater(count, 15)
+        for at in range(count):
+            title, code = self.random.choice(list(self.codes.items()))
+            before = office.run(STATE)
+            control = office.run(FOCUS, at)
+            self.assertTrue(control, f'control {at} takes the focus')
+            office.scan(code, layout=self.random.choice([None, AZERTY]), gap_ms=self.random.choice([1, 10, 30]))
+            what = f'{code} at {control[:150]} with SCANNER_SEED={SEED}'
+            wait_until(lambda: check(title, code), what=what)
+            self.assertEqual(before, office.run(STATE), what)
+        self.assertEqual(journal, self.changes())
+
+    def scan_into_list(self, query, **typed):
+        office = self.office
+        office.open(f'/office?{query}')
+        office.find('#scan:focus')
+        office.scan(*self.codes.values(), '4006381333931')     # an unknown barcode has controls of its own
+        copies = {'4006381333931': 1, **dict.fromkeys(self.codes, 1)}
+        office.wait_lines([('4006381333931', 1), ('Map', 1), ('Card', 1), ('Emma', 1)])
+        office.find('.scanned .open', '4006381333931\n')
+        office.fill(**typed)
+        expected = []
+
+        def check(title, _):
+            if not expected:
+                copies[title] += 1
+                expected.append(title)
+            return office.run(COPIES) == copies and expected.pop()
+        self.scan_at_each_control(check)
+
+    def test_counter(self):
+        self.scan_into_list('counter', discount='10%', received='20', receipt='12', title='Pen')
+
+    def test_goods_in(self):
+        self.scan_into_list('delivery', note='4711')
+
+    def test_stocktake(self):
+        self.scan_into_list('count', note='Window')
+
+    def test_a_telephone_order(self):
+        self.scan_into_list('order=new', name='A Reader', phone='0228')
+
+    def test_an_order_and_its_forms(self):
+        office = self.office
+        address = {'line1': 'Ring 1', 'postal_code': '53111', 'city': 'Bonn', 'country': 'DE'}
+        body = {'lines': [{'item': self.items['Emma'], 'quantity': 2}], 'delivery': 'post',
+                'customer': {'name': 'A Reader', 'address': address}}
+        number = self.ask('POST', '/v1/checkouts', body)['order']
+        for action in '', 'Mark as paid', 'Remove books', 'Cancel the order', 'Ship':
+            with self.subTest(action):
+                office.open(f'/office?order={number}')
+                office.find('.history li')
+                if action:
+                    office.click('.next-step button:not([aria-disabled=true])', action)
+                    office.find('.action')
+                if action == 'Ship':
+                    self.scan_at_each_control(lambda _, code: office.value('tracking') == code)
+                else:
+                    self.scan_at_each_control(lambda _, code: office.all('.toast', f'{code} was ignored'))
+
+    def test_a_typed_number_stays_and_typing_is_no_scan(self):
+        office = self.office
+        office.go('Goods in')
+        office.find('#scan:focus')
+        office.scan(self.codes['Emma'])
+        office.wait_lines([('Emma', 1)])
+        office.click('.copies input')
+        office.strike('12')
+        office.scan(counter_test.UPC)
+        office.wait_lines([('Card', 1), ('Emma', 12)])
+        office.click('[name=note]')
+        office.strike('40063813\r', gap_ms=120)
+        office.click('[name=note]')
+        office.scan(self.codes['Emma'], gap_ms=120)    # a slow scanner
+        office.wait_lines([('Emma', 13), ('Card', 1)])
+        self.assertEqual('40063813', office.value('note'))
+
+
+if __name__ == '__main__':
+    unittest.main()
