@@ -283,7 +283,7 @@ class Orders(ShopWithOrders):
         self.office.fill(amount='1\n')
         self.office.find('.order:not(:has(.action))', 'Rob Roy: price lowered by €1.00 · Damaged')
         self.begin('Mark as paid')
-        self.assertEqual(self.office.value('date'), self.office.find('#date').get_attribute('min'))    # not before the order
+        self.assertEqual(self.office.value('date'), self.office.find('#date').get_attribute('min'))
         self.office.fill(amount='14.90\n')
         self.office.find('.history', '€14.90 received · Bank transfer')
         self.confirm('Write off the rest', '€0.50 written off')
