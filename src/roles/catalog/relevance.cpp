@@ -54,6 +54,15 @@ bool is_filler(const TextQuery::Term& term) {
     return term.spellings.empty() || has_phrase(fillers, term.word);
 }
 
+/// These words belong to titles, so they count in a match. But they alone point to no book.
+bool is_function_word(const TextQuery::Term& term) {
+    constexpr std::string_view words =
+        "in on at to for with into or as is are was it i you my your his her our not no "
+        "im am an auf aus bei mit nach zu zum zur vom den dem des einer eines ist oder "
+        "du au aux en dans sur pour avec sans ou est l d";
+    return is_filler(term) || has_phrase(words, term.word);
+}
+
 constexpr std::string_view volume_words = "book volume vol part no number nr band bd buch teil tome livre";
 
 /// The words that tell one series from another: "narnia" of "The Chronicles of Narnia".
@@ -119,7 +128,7 @@ TextQuery most_telling_part(const TextQuery& query, const std::vector<const Stor
         for (std::size_t i = 0; i < points.size(); ++i) {
             if (!words.has(query.terms[i])) continue;
             score += points[i];
-            tells = tells || points[i] > filler_points;
+            tells = tells || !is_function_word(query.terms[i]);
         }
         if (!tells || score <= best_score) continue;
         best_score = score;

@@ -360,6 +360,19 @@ TEST_CASE_METHOD(SearchTest, "relevance forgives further words and other spellin
     CHECK(all(page_query(Sort::id, "the bleak house")).empty());
 }
 
+TEST_CASE_METHOD(SearchTest, "articles and prepositions alone find no book", "[roles][search]") {
+    add("The Wind in the Willows", {"Kenneth Grahame"});
+    add("Die Frau mit dem Hund", {"Ann Example"});
+    add("Un hiver dans la ville", {"Bo Sample"});
+    open();
+    for (const char* words :
+         {"The Catcher in the Rye", "Der Spion mit dem Schirm", "La poupée dans la malle"}) {
+        INFO(words);
+        CHECK(best(words).empty());
+    }
+    CHECK(best("The Wind in the Rye") == ItemNumbers{1});
+}
+
 TEST_CASE_METHOD(SearchTest, "books by an author precede books about the author", "[roles][search]") {
     add("Jane Austen: A Life", {"Emma Smith"});
     add("Austen: Her World", {"Jane Smith"});
