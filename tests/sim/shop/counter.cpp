@@ -326,11 +326,15 @@ private:
         const std::string path = book_path() + "/supply";
         if (on_order_ == 0 || one_in(context_.random, 2)) {
             const std::int64_t copies = random_number(1, 9);
-            on_order_ += copies;
-            const SentChange ordered = co_await change(
-                "/v1/supplier-orders",
-                members(R"({"supplier":"Depot","lines":[{"item":$,"quantity":$}]})", item_, copies));
-            shows(ordered, 201);
+            json::object line = members(R"({"item":$,"quantity":$})", item_, copies);
+            const bool names_number = !context_.seen.has_upgrade && one_in(context_.random, 2);
+            const bool is_outdated = names_number && one_in(context_.random, 3);
+            if (names_number) line["on_order"] = on_order_ + (is_outdated ? 1 : 0);
+            if (!is_outdated) on_order_ += copies;
+            json::object body = members(R"({"supplier":"Depot","lines":[]})");
+            body["lines"].as_array().emplace_back(std::move(line));
+            const SentChange ordered = co_await change("/v1/supplier-orders", std::move(body));
+            shows(ordered, is_outdated ? 409 : 201);
         } else {
             on_order_ = random_number(0, on_order_ - 1);
             const json::object patch = members(R"({"on_order":$})", on_order_);

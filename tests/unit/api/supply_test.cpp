@@ -59,6 +59,18 @@ TEST_CASE_METHOD(Buyer, "only the staff sees a book's supply", "[api][supply]") 
         .expect(200, R"({"supplier": "", "minimum": 12})");
 }
 
+TEST_CASE_METHOD(Buyer, "two buyers order one suggestion once", "[api][supply]") {
+    const std::string seen = R"({"lines": [{"item": 3}, {"item": 1, "quantity": 4, "on_order": 0}]})";
+    shop.staff.key("first").post("/v1/supplier-orders", seen).expect(201);
+    shop.staff.key("second")
+        .post("/v1/supplier-orders", seen)
+        .expect(409, R"({"type": "urn:bookstored:on-order-changed"})");
+    shop.staff.key("first").post("/v1/supplier-orders", seen).expect(201);
+    shop.restart_all();
+    CHECK(on_order(1) == 4);
+    CHECK(on_order(3) == 1);
+}
+
 TEST_CASE_METHOD(Buyer, "the list to reorder follows sales, orders and deliveries", "[api][supply]") {
     lists("[]");
     shop.staff.patch("/v1/books/1/supply", R"({"minimum": 12})").expect(200);
