@@ -1,6 +1,9 @@
 """Off-site backups with SFTP, S3 and REST servers, which rclone provides. tests/hosts/offsite_test.py uses sshd."""
+import http.client
+import http.server
 import re
 import shutil
+import threading
 import unittest
 
 import offsite_test
@@ -23,6 +26,41 @@ class Servers(offsite_test.OffsiteTest):
         self.add_snapshot('2020-01-01', *self.snapshots())
         self.assertRegex(self.night('--keep=1'), '(?s)stored off-site.*If the key may not delete')
         self.assertEqual((3, set(), []), (len(self.snapshots()), self.locks(), self.backup_check()[0]))
+
+    @long_test
+    def test_a_key_that_cannot_remove_its_locks_takes_no_exclusive_one(self):
+        self.night()
+        self.add_snapshot('2020-01-01', *self.snapshots())
+        port = serve(self, 'restic', self.repository)
+
+        class WithoutDeleting(http.server.BaseHTTPRequestHandler):
+            def do_DELETE(self):
+                self.send_error(403)
+
+            def do_GET(self):
+                behind = http.client.HTTPConnection('127.0.0.1', port)
+                body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
+                behind.request(self.command, self.path, body, dict(self.headers))
+                with behind.getresponse() as answer:
+                    self.send_response(answer.status)
+                    for name in {'Content-Type', 'Content-Length', 'Content-Range'} & set(answer.headers):
+                        self.send_header(name, answer.headers[name])
+                    self.end_headers()
+                    self.wfile.write(answer.read())
+                behind.close()
+
+            do_HEAD = do_POST = do_GET
+
+            def log_message(self, *_):
+                pass
+
+        proxy = self.enterContext(http.server.ThreadingHTTPServer(('127.0.0.1', 0), WithoutDeleting))
+        threading.Thread(target=proxy.serve_forever).start()
+        self.addCleanup(proxy.shutdown)
+        self.offsite = f'--offsite=rest:http://127.0.0.1:{proxy.server_port}/'
+        for _ in range(2):
+            self.assertRegex(self.night('--keep=1'), '(?s)stored off-site.*If the key may not delete')
+        self.assertEqual((4, 2), (len(self.snapshots()), len(self.locks())))
 
     def test_a_private_authority_is_named_and_then_kept(self):
         folder = self.shop.folder
