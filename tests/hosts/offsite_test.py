@@ -161,10 +161,12 @@ class Move(SellingTest):
         with self.step('until the DNS must change'):
             status, said = self.attempt()
         self.assertEqual((1, True, True, True), (status, 'both sell now' in said, serves(1), serves(2)), said)
+        self.assertNotIn('has failed', said)
         set_dns('10.0.0.2')
         with self.step('after the change'):
             status, said = self.attempt()
         self.assertEqual(0, status, said)
+        self.assertEqual([], [one for one in self.checkouts() if one['errors']])
         print(on(2, 'bookstorectl doctor', None))
         on(2, 'bookstorectl setup --mail-staff=none')
         self.assert_has_all_orders(2)
