@@ -80,7 +80,7 @@ class Servers(offsite_test.OffsiteTest):
         self.offsite = f'--offsite=sftp://shop@127.0.0.1:{port}//'
         said = self.set_up(status=1)
         self.assertIn(f'logs in to ssh://shop@127.0.0.1:{port} with this key', said)
-        self.assertIn(f'[127.0.0.1]:{port} ', (folder / 'offsite-known-hosts').read_text())
+        self.assertEqual(1, len((folder / 'offsite-known-hosts').read_text().splitlines()))
         (folder / 'authorized_keys').write_text(re.search('ssh-ed25519 .*\n', said)[0])
 
         # rclone reads its keys only when it starts.

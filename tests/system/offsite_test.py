@@ -348,6 +348,10 @@ class Offsite(OffsiteTest):
 
 class NewerRestic(Offsite):
     tools = NEWER_TOOLS
+    # These do not depend on restic's release.
+    test_a_malformed_ping_url_is_not_shown = test_setup_keeps_settings_that_work = None
+    test_missing_and_exposed_secrets_fail_after_the_snapshot_is_stored = None
+    test_a_host_that_has_gone_back_in_time_is_refused_but_an_overtaken_file_is_replaced = None
 
 
 if __name__ == '__main__':

@@ -54,8 +54,11 @@ class SettingsTest(unittest.TestCase):
             wait_until(lambda: re.search(r'sound +1 orders', ctl(shop, 'verify', follower.folder, status=None)))
 
         # The catalog takes the entries over. Then the orders lose them, and the catalog restates their result.
-        for role in ('catalog', 'order', 'catalog'):
+        for step, role in enumerate(('catalog', 'order', 'catalog')):
             self.set_back(role)
+            if step == 2:       # one backup gives one term, so the lease of the first restore may still count
+                shop.kill('frontend', 0)
+                shop.restart('frontend', 0)
             if role == 'order':
                 self.assertEqual(200, shop.get('/v1/orders', headers=present).status)
             self.check(590, ['owner', 'present'], former, *([present] if role == 'catalog' else []))
