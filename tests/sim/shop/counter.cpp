@@ -327,7 +327,7 @@ private:
         if (on_order_ == 0 || one_in(context_.random, 2)) {
             const std::int64_t copies = random_number(1, 9);
             json::object line = members(R"({"item":$,"quantity":$})", item_, copies);
-            const bool names_number = context_.scenario.begins_with(14) && one_in(context_.random, 2);
+            const bool names_number = !context_.scenario.upgrade && one_in(context_.random, 2);
             const bool is_outdated = names_number && one_in(context_.random, 3);
             if (names_number) line["on_order"] = on_order_ + (is_outdated ? 1 : 0);
             if (!is_outdated) on_order_ += copies;
