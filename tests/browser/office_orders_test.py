@@ -259,6 +259,25 @@ class Orders(ShopWithOrders):
         self.confirm('Take a return', '€14.60 refunded', **{f'copies-{item}': '1'})
         self.wait_texts('.alarm', [])
 
+    def test_an_owed_withdrawal_includes_its_shipping(self) -> None:
+        item = self.add('Victory', cost=1070)
+        number = self.checkout({item: 1})['order']
+        for action in ('payment', 'shipment', 'withdrawal'):
+            self.staff('POST', f'/v1/orders/{number}/{action}', {})
+        self.open_order(number)
+        self.begin('Take a return')
+        self.office.click('[name=money][value=owed]')
+        self.office.fill(**{f'copies-{item}': '1\n'})
+        self.office.find('.balance', 'The shop owes\n€14.60')
+        self.office.find('.history', 'price lowered by €3.90 · Withdrawn')
+
+    def test_a_list_shows_the_present_order(self) -> None:
+        kept, removed = self.add('Kept'), self.add('Removed')
+        number = self.checkout({kept: 2, removed: 1}, 'pickup')['order']
+        self.staff('POST', f'/v1/orders/{number}/returns', {'lines': [{'item': kept}, {'item': removed}]})
+        self.office.open(f'/office?orders&q={number}')
+        self.wait_texts('.order-list :is(.contents .small, .sum)', ['Collection · Kept', '€12.50'])
+
     def test_a_cancelled_order_owes_its_money_until_the_refund_is_recorded(self) -> None:
         office, number = self.office, self.checkout({self.add('Shirley', cost=2260): 1}, 'pickup')['order']
         for amount, method in ((2000, 'bank'), (260, 'cash')):
