@@ -238,7 +238,7 @@ class Offsite(OffsiteTest):
         for process in shop.processes.values():
             os.rename(f'{process.data}.former', process.data)
         shop.start()
-        self.assertIn('the shop was restored elsewhere', self.night(status=1))
+        self.assertRegex(self.night(status=1), f"restored elsewhere.* restic forget {living['short_id']}\\. ")
         self.assertIn('this is a former host', self.server.mails('staff@books.example')[-1].get_content())
         self.assertEqual([former, living], self.snapshots())
 

@@ -1,8 +1,10 @@
 """A restore makes no second shop, lets nobody back in, and replaces all data directories or none."""
+import http.server
 import json
 import re
 import shutil
 import subprocess
+import threading
 import unittest
 
 from support.following import BOOKS, CHECKOUT, ctl, destroy, restore
@@ -51,6 +53,29 @@ class RestoreSafety(unittest.TestCase):
         self.assertIn('still answers', self.run_ctl(bare, '--hosts=spare', status=1))
         shop.kill('frontend', 0)
         self.run_ctl(bare, '--hosts=spare')
+
+    def test_an_answer_that_may_hide_the_shop_needs_an_option(self):
+        class Proxy(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_error(answer)
+
+        proxy = self.enterContext(http.server.HTTPServer(('127.0.0.1', 0), Proxy))
+        threading.Thread(target=proxy.serve_forever).start()
+        self.addCleanup(proxy.shutdown)
+        shop = self.shop
+        destroy(shop)
+        shop.config.write_text(shop.config.read_text().replace(self.url, f'http://127.0.0.1:{proxy.server_port}')
+                               + '[consensus]\nfeature-level-max = 13\n')
+        shop.start()
+        ctl(shop, 'backup', self.file)
+        command = f'--endpoints={shop.frontend().address}', '--hosts=spare'
+        for answer in (301, 403):
+            self.assertIn(f'answers with status {answer}', self.run_ctl(*command, status=1))
+        self.assertIn('--host=localhost --shop-is-gone', self.run_ctl(*command, '--shop-is-gone'))
+        for answer in (404, 502):
+            self.run_ctl(*command)
+        config, = shop.folder.glob('bookstore/restore-*/localhost/bookstored.conf')
+        self.assertNotIn('feature-level-max', config.read_text())
 
     def test_it_ends_all_sign_ins_and_prints_the_owners_link(self):
         shop = self.shop

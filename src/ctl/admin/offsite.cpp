@@ -80,15 +80,14 @@ ResticLocks judge_lock(const boost::json::value& lock, base::WallTime now) {
 }
 
 awaitable<ResticLocks> read_locks(Context& context, Restic& restic) {
-    constexpr std::size_t locks_max = 10; // a key that may not delete leaves one each night
     const auto ids = co_await list_locks(restic);
-    if (ids.size() > locks_max) co_return ResticLocks::shared;
     ResticLocks strongest = ResticLocks::none;
     for (const std::string& id : ids) {
         const bool is_read = co_await restic.attempt_words("cat lock --no-lock", id); // not if it was renewed
         strongest = std::max(
             strongest, is_read ? judge_lock(boost::json::parse(restic.output()), context.scheduler.wall_now())
                                : ResticLocks::shared);
+        if (strongest > ResticLocks::abandoned) break;
     }
     if (strongest != ResticLocks::abandoned) co_return strongest;
     const auto ids_now = co_await list_locks(restic); // another restic may have begun meanwhile
@@ -132,14 +131,17 @@ void require_own_repository(const OffsiteSnapshots& snapshots, const offline::Ba
     if (snapshots.empty()) return;
     const OffsiteSnapshot& newest = snapshots.front();
     const std::string refusal = "the off-site repository refuses it: its snapshot " + newest.name();
-    const std::string otherwise = "; otherwise choose another repository with bookstorectl setup --offsite";
-    if (newest.origin.generation > own.generation)
+    std::string newer;
+    for (const OffsiteSnapshot& snapshot : snapshots)
+        if (snapshot.origin.generation > own.generation) newer.append(" ").append(snapshot.short_id());
+    if (!newer.empty())
         throw OutdatedBackup(
             refusal + " is of a newer generation, because the shop was restored elsewhere. " +
-            "If that shop lives, this is a former host: shut it down, and erase its disk" + otherwise);
+            "If that was a trial, stop it, and run restic forget" + newer +
+            ". If it is the real shop, this is a former host: shut it down, and erase its disk");
     if (newest.origin.generation == own.generation && newest.origin.journal > own.journal)
         throw OutdatedBackup(refusal + " has newer changes than this shop. If this host has gone back in " +
-                             "time, restore that snapshot" + otherwise);
+                             "time, restore that snapshot; otherwise choose another repository");
 }
 
 /// Copies the files, because restic would store a symbolic link without its target. Returns a complaint for
@@ -149,7 +151,9 @@ std::vector<std::string> gather_files(const cluster::Config& config, const fs::p
     const auto add = [&](const fs::path& file, const fs::path& name) {
         if (::access(file.c_str(), R_OK) != 0) {
             if (file != config.catalog_file) // it fills only a new shop
-                faults.push_back("the off-site backup lacks " + file.string() + ", which cannot be read");
+                faults.push_back("the off-site backup lacks " + file.string() +
+                                 ", which cannot be read (if backup.env names it, run bookstorectl setup "
+                                 "--offsite again)");
             return;
         }
         fs::create_directories((folder / name).parent_path());
@@ -326,8 +330,10 @@ awaitable<void> fetch_offsite(Context& context, OffsiteCopy& copy) {
 
     const std::string failure = restic.failure("read the snapshot " + chosen.name() + " from");
     const std::string complaint = restic.complaint();
+    const bool was_stopped = restic.was_stopped();
     fs::remove_all(target);
     const bool is_whole = co_await restic.attempt_words("dump --no-lock " + chosen.id + " /");
+    if (is_whole && was_stopped) throw CommandFailed(failure + "\nThe snapshot is whole; try again.");
     if (const fs::path folder = copy.folder.path().parent_path(); is_whole)
         throw CommandFailed(
             "the off-site backup is whole, but could not be fetched into the temporary folder " +
@@ -337,7 +343,8 @@ awaitable<void> fetch_offsite(Context& context, OffsiteCopy& copy) {
     const bool has_data = co_await restic.attempt_words(
         "restore --no-lock " + chosen.id + " --exclude=" + stored_files + " --target", target);
     if (has_data && context.options.command == "restore" && context.options.has("snapshot")) {
-        context.warn("the snapshot has lost its secret files; run bookstorectl setup --offsite again");
+        context.warn("the snapshot has lost its secret files; run bookstorectl setup --offsite again, with "
+                     "the password that you have just used");
         co_return unpack_snapshot(target, copy);
     }
     const std::string offer = co_await offer_whole_snapshot(restic, snapshots, chosen.id);

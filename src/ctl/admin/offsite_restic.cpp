@@ -38,21 +38,24 @@ struct MemoryFile {
     const int descriptor = ::memfd_create("restic", MFD_CLOEXEC);
 };
 
-/// restic reports each retry. It has failed for good when its reports go on for `retries_max`, with pauses
-/// below `pause_max`. Writing gets more time, because a short outage would waste a long upload.
+/// restic reports each retry. It has failed for good when at least five reports go on for `retries_max`, with
+/// pauses below `pause_max`. Writing gets more time, because a short outage would waste a long upload.
 struct RetryWatch {
     explicit RetryWatch(bool writes)
         : retries_max(base::seconds(writes ? 300 : 10)), pause_max(base::seconds(writes ? 100 : 30)) {}
 
     bool gives_up(off_t reported_bytes, base::TimePoint now) {
         if (reported_bytes == bytes) return false;
-        if (std::exchange(bytes, reported_bytes) == 0 || now > last + pause_max) first = now;
+        bytes = reported_bytes;
+        if (now > last + pause_max) reports = 0;
+        if (++reports == 1) first = now;
         last = now;
-        return now > first + retries_max;
+        return reports >= 5 && now > first + retries_max;
     }
 
     base::Duration retries_max, pause_max;
     off_t bytes = 0;
+    int reports = 0;
     base::TimePoint first{}, last{};
 };
 

@@ -44,6 +44,7 @@ public:
 
     /// Of the last attempt.
     const std::string& output() const { return output_; }
+    bool was_stopped() const { return status_ < 0; }
     /// The last lines that it has written to the standard error, each indented.
     std::string complaint() const;
     /// "cannot `doing` the off-site repository", with advice and the complaint.

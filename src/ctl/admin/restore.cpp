@@ -13,11 +13,11 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/description.hpp>
-#include <bookstore/findings/alarm.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/following.hpp>
 #include <bookstore/offline/replacement.hpp>
 #include <bookstore/offline/restore.hpp>
+#include <bookstore/outside/network.hpp>
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/staff_links.hpp>
@@ -339,6 +339,7 @@ constexpr CommandOption restore_options[] = {
     {"role", "ROLE", "catalog or order."},
     {"id", "N", "Which replica of it: the first that is not retired."},
     {"rehearsal", "", "The copy sends no mail or webhook, and never calls\nStripe."},
+    {"shop-is-gone", "", "A redirect or refusal at the shop's url hides no shop."},
     {"until", "TIME", "What a following backup had then, such as\n2026-01-31T12:00:00Z."},
     {"until-damage", "", "Takes the intact beginning of a following backup."},
 };
@@ -359,10 +360,20 @@ boost::asio::awaitable<void> require_url_silent(Context& context, std::string ur
                                                 std::vector<net::Endpoint> own_frontends) {
     if (url.empty() || context.options.has("rehearsal")) co_return;
     const auto network = outside::make_curl_network(context.scheduler);
-    const findings::Visit visit = co_await findings::visit_shop(*network, url, context.scheduler.now());
-    if (!visit.failure.empty()) co_return;
+    constexpr base::Duration answer_time = base::seconds(12); // Caddy waits for a frontend for up to 8 s
+    outside::HttpCall call{http::Verb::get, url + "/healthz?entrance"};
+    const outside::Reply alive = co_await network->call(call, context.scheduler.now() + answer_time);
+    // A redirect, a login or a check for robots may have the shop behind it.
+    if ((alive.status / 100 == 3 || alive.status == 401 || alive.status == 403 || alive.status == 429) &&
+        !context.options.has("shop-is-gone"))
+        throw CommandFailed(printable(url) + " answers with status " + std::to_string(alive.status) +
+                            ", so the shop may still run there. To try the backup, add --rehearsal. If the "
+                            "shop is stopped or lost, add --shop-is-gone");
+    if (alive.status != 200 || alive.body != "ok\n") co_return;
+    call.url = url + "/v1/shop/ready";
+    const outside::Reply ready = co_await network->call(call, context.scheduler.now() + answer_time);
     for (const net::Endpoint& frontend : own_frontends) {
-        if (visit.effect == findings::Effect::reachable || cluster::is_retired(frontend)) continue;
+        if (ready.status != 503 || cluster::is_retired(frontend)) continue;
         const auto answer = co_await context.get(frontend, "/healthz", base::seconds(2));
         if (answer) co_return;
     }

@@ -127,6 +127,7 @@ void RestoredFiles::add_files() {
                                             {"tls.key-file", "key.pem"},
                                             {"tls.trusted-ca-file", "ca.pem"}})
         if (had_tls || key.starts_with("cluster.")) values[key] = {place_ / name};
+    values.erase("consensus.feature-level-max");   // it has served an upgrade of the former hosts
     values.erase("cluster.new-shop-needs-permit"); // with_safe_keys() sets it
     texts = {{"secret", token("secret") + "\n"}, {"admin-secret", "admin: " + token("admin") + "\n"}};
     for (auto& [key, lines] : values)
@@ -333,6 +334,7 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
     const std::string identity = base::to_iso8601(contents.summary.at) +
                                  std::to_string(contents.summary.order.digest) + boost::join(hosts, ",") +
                                  passed;
+    if (options.has("shop-is-gone")) passed += " --shop-is-gone";
     const fs::path folder = fs::path(top_folder) / ("restore-" + base::sha256_hex(identity).substr(0, 8));
     // In a repetition, the restored shop may answer. The first host asks again before it restores anything.
     if (!runs || !fs::exists(folder))
