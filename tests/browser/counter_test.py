@@ -393,11 +393,11 @@ class Sales(AtTheCounter):
         office.find('.notice .book-name', 'Gone')
         office.wait_lines([('Untouched', 1)])
 
-    def test_what_waits_is_sent_only_for_the_person_who_began_it(self) -> None:
-        office, item = self.office, self.add('Waiting', isbn=isbn(37))
+    def leave_a_sale_to_a_colleague(self, code: str) -> int:
+        office, item = self.office, self.add('Waiting', isbn=code)
         self.join('Cy', 'staff')
         self.open_counter()
-        office.scan(isbn(37))
+        office.scan(code)
         self.total('€10.70')
         self.ask('DELETE', '/v1/staff/Cy')
         self.keys(F8)
@@ -409,6 +409,18 @@ class Sales(AtTheCounter):
         self.open_counter()
         self.look('left-behind')
         self.assertEqual(([], 9), (office.all('.scanned li'), self.stock(item)))
+        return item
+
+    def test_a_sale_that_a_colleague_has_dealt_with_is_not_sent_again(self) -> None:
+        item = self.leave_a_sale_to_a_colleague(isbn(38))
+        self.office.click('.notice button', 'I have dealt with it')
+        self.join('Cy', 'staff')
+        self.open_counter()
+        self.office.find('.notice', 'Look at the history')
+        self.assertEqual(9, self.stock(item))
+
+    def test_what_waits_is_sent_only_for_the_person_who_began_it(self) -> None:
+        item = self.leave_a_sale_to_a_colleague(isbn(37))
         self.join('Cy', 'staff')
         wait_until(lambda: self.stock(item) == 8, what='the sale')
         self.assertEqual('Cy', self.newest()['clerk'])

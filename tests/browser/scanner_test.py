@@ -122,6 +122,10 @@ class Scanner(counter_test.AtTheCounter):
         office.scan(self.codes['Emma'], gap_ms=120)    # a slow scanner
         office.wait_lines([('Emma', 13), ('Card', 1)])
         self.assertEqual('40063813', office.value('note'))
+        office.open_book(self.items['Map'])
+        office.click('[name=description]')
+        office.strike(f'See {isbn(1)}\r')
+        self.assertEqual(f'See {isbn(1)}\n', office.value('description'))
 
 
 if __name__ == '__main__':

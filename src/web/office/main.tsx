@@ -14,7 +14,7 @@ import {resume_sale} from './counter/counter_paying';
 import {resume_drafts} from './books/drafts';
 import {page_of, pages} from './pages';
 import {scan_lists} from './scanning/scans';
-import {forget_unanswered, is_personal, is_user_signed_in, repeating, sign_out, token, useAbsentSenders, useSignedIn} from './shared/session';
+import {dismiss_absent_senders, forget_own_unanswered, is_personal, is_user_signed_in, repeating, sign_out, token, useAbsentSenders, useSignedIn} from './shared/session';
 import {useShop} from './shared/shop';
 import {JoinPage, SignInPage} from './sign_in';
 import {read_scans, refused_scan} from './scanning/reader';
@@ -69,7 +69,7 @@ function AbsentSenders() {
     return people.length > 0 && (
         <div class="notice warn paused" role="alert">
             <p>{t.staff.left_behind(people.map(person => person || t.staff.somebody).join(', '))}</p>
-            <button type="button" class="button compact" onClick={() => forget_unanswered('others')}>OK</button>
+            <button type="button" class="button compact" onClick={dismiss_absent_senders}>{t.staff.dealt_with}</button>
         </div>
     );
 }
@@ -120,5 +120,5 @@ addEventListener('click', event => {
     event.stopPropagation();
 }, {capture: true});
 
-if (is_user_signed_in()) forget_unanswered('own'); // those that continue note themselves again
+if (is_user_signed_in()) forget_own_unanswered(); // those that continue note themselves again
 render(<Office />, document.getElementById('page')!);

@@ -138,7 +138,7 @@ function Ready({order: {customer}, send, ...rest}: FormProps) {
 
 function useTracking(order: Order, locked: boolean, send: (tracking: string) => void) {
     const [tracking, setTracking] = useState(order.tracking ?? '');
-    const is_book = tracking.replace(/\D/g, '').length >= 13 && parse_isbn(tracking) !== undefined;
+    const is_book = (tracking.length >= 13 || tracking.includes('-')) && parse_isbn(tracking) !== undefined;
     const problem = is_book ? texts.tracking_is_isbn : length_problem('tracking', tracking), {submit} = useChecked(!problem, () => send(tidy(tracking)));
     return {submit, field: <Field name="tracking" data-scanner label={t.orders.facts.tracking} hint={texts.tracking_hint} value={tracking} change={setTracking} problem={problem} locked={locked} />};
 }

@@ -151,7 +151,7 @@ export const latest_list = stored<number[]>('office-list', [], Array.isArray, 's
 export function Rows({orders, shop, debts, selects, rows_max}: {orders: Order[]; shop: Shop; debts?: boolean; selects?: boolean; rows_max?: number}) {
     return (
         <ul class="orders" onClick={() => { latest_list.value = orders.map(({order}) => order); }}>
-            {orders.slice(0, rows_max).map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.reduced_total ?? order.total} selects={selects} />)}
+            {orders.slice(0, rows_max).map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.status === 'cancelled' ? order.total : order.reduced_total ?? order.total} selects={selects} />)}
         </ul>
     );
 }

@@ -6,7 +6,7 @@
 import {signal} from '../../common/signal';
 import {parse_isbn, split_scan} from '../shared/numbers';
 
-/** No person types `long_code` characters and Enter without a longer pause, or `short_code` ones at this average. */
+/** A scan has no pause of `pause_ms`. It has at least `long_code` characters, or `short_code` ones that take less than `average_ms` each. */
 const pause_ms = 90, long_code = 8, average_ms = 40, short_code = 4;
 const keys_max = 300;
 const refusal_ms = 6000;
@@ -53,7 +53,9 @@ function scan_before(enter: KeyboardEvent): Stroke[] {
     while (first > 0 && is_quick(time_of(first - 1), time_of(first))) --first;
     const quick = strokes.slice(first), code = text_of(quick), {rest, isbn} = split_scan(text_of(strokes));
     // The check digit tells where an ISBN begins, also from a slow scanner, or right after a typed number.
-    if (isbn && !parse_isbn(code) && /^[\d.,%]*$/.test(rest.slice(first))) return strokes.slice(rest.length);
+    // A person may end a line of prose with an ISBN.
+    const is_prose = document.activeElement instanceof HTMLTextAreaElement;
+    if (isbn && !is_prose && !parse_isbn(code) && /^[\d.,%]*$/.test(rest.slice(first))) return strokes.slice(rest.length);
     // A remote desktop may deliver typed keys at once, but words and amounts are no codes.
     if (takes_text(document.activeElement) && / |^\d+[.,]\d+%?$/.test(code)) return [];
     return quick.length >= long_code || (quick.length >= short_code && enter.timeStamp - time_of(first) < quick.length * average_ms) ? quick : [];

@@ -46,6 +46,6 @@ export function parse_isbn(typed: string) {
 
 /** Separates an ISBN that a scanner has typed into another field from the text before it. */
 export function split_scan(text: string): {rest: string; isbn?: string} {
-    const length = [13, 15, 18].find(digits => text.length >= digits && parse_isbn(text.slice(-digits)));
+    const length = [13, 15, 18].find(digits => new RegExp(`\\d{${digits}}$`).test(text) && parse_isbn(text.slice(-digits)));
     return length ? {rest: text.slice(0, -length), isbn: parse_isbn(text.slice(-length))} : {rest: text};
 }

@@ -8,7 +8,7 @@ import {edition_label} from '../../common/order';
 import {Heading, Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {is_day} from './fields';
-import {forgotten} from './session';
+import {awaits_upgrade, forgotten} from './session';
 import {day_text, today, useShop} from './shop';
 import {t} from './texts';
 
@@ -118,7 +118,7 @@ export function HiddenCovers({covers}: {covers: (string | undefined)[]}) {
 export function Explained({problem}: {problem?: Problem & {item?: number}}) {
     if (!problem) return null;
     const type = problem.type.replace('urn:bookstored:', '');
-    const sentence = type === forgotten.type ? t.forgotten : t.problems[type] ?? t.problems[problem.status];
+    const sentence = type === forgotten.type ? t.forgotten : awaits_upgrade(problem) ? t.awaits_upgrade : t.problems[type] ?? t.problems[problem.status];
     return (
         <Notice kind="bad">
             <p>{sentence ?? t.refused} {type.endsWith('-taken') && problem.item && <a href={link({book: problem.item})}>{t.open_other}</a>}</p>

@@ -56,7 +56,16 @@ export function personal<T>(...[name, initial, valid, area = 'localStorage']: Pa
 const unanswered = stored<[key: string, person: string][]>('office-unanswered', [], Array.isArray);
 /** The other people who have left such a change behind. A name is empty if it is not known. */
 export const useAbsentSenders = () => [...new Set(unanswered.use().flatMap(([, person]) => person === user ? [] : person.replace(/^\/.*/, '')))];
-export const forget_unanswered = (whose: 'own' | 'others') => { unanswered.value = unanswered.value.filter(([, person]) => (person === user) !== (whose === 'own')); };
+export const forget_own_unanswered = () => { unanswered.value = unanswered.value.filter(([, person]) => person !== user); };
+
+/** The keys of changes that a colleague has dealt with. They are never sent again, because the colleague may have entered them anew. */
+const dismissed = stored<string[]>('office-dismissed', [], Array.isArray);
+const dismissed_max = 100;
+
+export function dismiss_absent_senders() {
+    dismissed.value = [...dismissed.value, ...unanswered.value.flatMap(([key, person]) => person === user ? [] : key)].slice(-dismissed_max);
+    unanswered.value = unanswered.value.filter(([, person]) => person === user);
+}
 
 /** The number of requests that have failed and are being repeated. */
 export const repeating = signal(0);
@@ -129,13 +138,16 @@ export const unless_upgrading = <T>(answer: Promise<T>) => answer.catch((failure
     throw failure;
 });
 
+/** An upgrade may stay unfinished for days, so the staff gets this refusal at once. */
+export const awaits_upgrade = ({detail}: Problem) => detail.includes('needs feature level');
+
 /** Waits while the page's person is not signed in, and counts in `repeating`. */
 function send_as_staff<T>(sending: Pick<Sending<T>, 'send' | 'until' | 'sent_before'>) {
     let failures = 0;
     return send_once({
         ...sending,
         ready: async () => { if (!is_user_signed_in()) await new Promise<void>(resume => after_sign_in.push(resume)); },
-        is_final: refusal => !refusal.temporary && !is_signed_out(refusal),
+        is_final: refusal => refusal.temporary ? awaits_upgrade(refusal.problem) : !is_signed_out(refusal),
         failed: () => { if (++failures === 1) ++repeating.value; },
     }).finally(() => { if (failures > 0) --repeating.value; });
 }
@@ -169,7 +181,7 @@ export async function make<T extends object>({method, path, body, version}: Chan
     const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
     const others = () => unanswered.value.filter(([one]) => one !== key.key);
     unanswered.value = [...others(), [key.key, user!]];
-    const {answer, refusal, is_open} = await send_as_staff({until: key.since + retention_ms, sent_before, send: async () => {
+    const {answer, refusal, is_open} = await send_as_staff({until: dismissed.value.includes(key.key) ? 0 : key.since + retention_ms, sent_before, send: async () => {
         const got = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000, read: expected === null ? read_accepted : undefined});
         if (expected === null ? got !== undefined : !(expected in got)) throw new Error('This answer is not from the shop.');
         return got;

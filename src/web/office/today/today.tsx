@@ -40,6 +40,11 @@ function Tile({tab, found: {orders, has_more}}: {tab: Tab; found: Found}) {
     );
 }
 
+function TestsTile() {
+    const found = useFresh(`tests ${useTicks()}`, options => read_tab('tests', 1, options)).value;
+    return found?.orders.length ? <Tile tab="tests" found={found} /> : null;
+}
+
 const packed_last = (a: Order, b: Order) => Number(Boolean(a.ready_at)) - Number(Boolean(b.ready_at));
 
 function FirstOrders({tab, title, found, shop}: {tab: Tab; title: string; found?: Found; shop: Shop}) {
@@ -91,7 +96,7 @@ function Tenders({shop}: {shop: Shop}) {
 }
 
 function Work({shop}: {shop: Shop}) {
-    const tabs: Tab[] = shop.checkout ? [...new Set([...daily_tabs, ...offered_tabs(shop)])].filter(tab => tab !== 'all') : ['all'];
+    const tabs: Tab[] = shop.checkout ? [...new Set([...daily_tabs, ...offered_tabs(shop)])].filter(tab => tab !== 'all' && tab !== 'tests') : ['all'];
     const answer = useFresh(`${tabs} ${useTicks()}`, async options => new Map(await Promise.all(tabs.map(async tab => [tab, await read_tab(tab, 1, options)] as const))));
     const lists = answer.value, waiting = lists?.get('books')?.orders ?? [];
     if (is_loading(answer)) return <div aria-busy="true" />;
@@ -100,7 +105,7 @@ function Work({shop}: {shop: Shop}) {
             <Trouble {...answer} />
             {waiting.length > 0 && <LateBooks orders={[...waiting, ...lists?.get('new')?.orders ?? []]} />}
             {shop.checkout && lists && (
-                <div class="tiles">{[...lists].map(([tab, found]) => (daily_tabs.includes(tab) || found.orders.length > 0) && <Tile key={tab} tab={tab} found={found} />)}</div>
+                <div class="tiles">{[...lists].map(([tab, found]) => (daily_tabs.includes(tab) || found.orders.length > 0) && <Tile key={tab} tab={tab} found={found} />)}{shop.checkout.test_mode && <TestsTile />}</div>
             )}
             <FirstOrders tab="pack" title={t.orders.tabs.pack.label} found={lists?.get('pack')} shop={shop} />
             <FirstOrders tab="new" title={words.new} found={lists?.get('new')} shop={shop} />
