@@ -89,36 +89,26 @@ class Audit(unittest.TestCase):
                 self.assertEqual((0, 'clean'), (status, said['result']), said)
                 self.assertEqual(right, shown(target))
 
-    def lose_a_sale(self, shop, *options):
+    def lose_a_sale(self, shop):
         """A catalog of one replica, put back to what it was before a sale: no digest can tell."""
-        shop.start(*options)
+        shop.start()
         target = shop['catalog', 0]
         target.stop()
         copy = target.data.with_name('copy')
         shutil.copytree(target.data, copy)
-        shop.restart('catalog', 0, *options)
+        shop.restart('catalog', 0)
         shop.bought((3, 1))
         self.assertEqual(0, audit(shop)[0])
         target.stop()
         shutil.rmtree(target.data)
         copy.rename(target.data)
-        shop.restart('catalog', 0, *options)
+        shop.restart('catalog', 0)
 
     def test_clean_after_the_catalog_has_taken_over_a_sale_that_it_lost(self):
         with Shop(catalogs=1, orders=1, frontends=1, settings=QUICK_ELECTIONS) as shop:
             self.lose_a_sale(shop)
             wait_until(lambda: audit(shop, wait=1)[0] == 0, what='a clean audit')
             self.assertEqual(1, len(shop['order', 0].get('/v1/orders').json()['orders']))
-
-    def test_books_and_orders_that_do_not_meet_are_named(self):
-        with Shop(catalogs=1, orders=1, frontends=1, settings=QUICK_ELECTIONS) as shop:
-            self.lose_a_sale(shop, '--consensus.feature-level-max=5') # without a journal, nothing is taken over
-
-            def audited(): # what may be a sale under way is busy until nothing changes any more
-                status, said = audit(shop, wait=1)
-                self.assertIn(status, (1, 3), said)
-                return said['disagreements'] if status == 1 else None
-            self.assertEqual(['item 3: 0 copies gone, 1 on order'], wait_until(audited, what='a conclusive audit'))
 
 
 class Pages(unittest.TestCase):

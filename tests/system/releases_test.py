@@ -130,13 +130,16 @@ class Ce5ceac(ReleaseTest):
                     process.start()
             wait_until(shop.frontend().ready, what='the frontend')
             self.assertEqual(without_version(shown['books']), without_version(books_of(shop)))
-            for former in shown['orders']:
-                self.assertEqual(former['total'], read(shop, f'/v1/orders/{former["order"]}')['total'])
+            orders = [self.as_released(order) for order in orders_of(shop['order', 0])][:len(shown['orders'])]
+            self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders)
+            if name == 'stopped' and (RELEASES / self.release / 'accounts.json').exists():
+                self.assertEqual(releases.shown(self.release, 'accounts'), accounts_of(shop))
             self.assertEqual([13, 13], levels_of(shop))
             for process in dead:
                 process.start()
             shop.wait_settled()
             self.check_shop(shop, shown, later_keys)
+            self.assertEqual([14, 14], levels_of(shop))
 
     def test_its_catalog_answers_alone(self):
         for name in ('killed', 'stopped'):
@@ -145,8 +148,8 @@ class Ce5ceac(ReleaseTest):
             for process in catalogs:
                 process.start()
             wait_until(lambda: all(process.ready() for process in catalogs), what='the catalog')
-            updated = catalogs[0].request('POST', f'/update?item={book["id"]}', {'cost': book['cost'] + 1})
-            self.assertEqual(200, updated.status, updated.text)
+            wait_until(lambda: any(process.request('POST', f'/update?item={book["id"]}', {'cost': book['cost'] + 1},
+                                                   repeat=False).status == 200 for process in catalogs), what='the update')
             found, = catalogs[1].get(f'/query?item={book["id"]}').json()['books']
             self.assertEqual((book['stock'], book['cost'] + 1), (found['stock'], found['cost']))
 

@@ -14,7 +14,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from support.entries import all_orders, explained_journal, read, stock_of
-from support.shop import BIN, TIMEOUT_S, Shop, wait_until
+from support.shop import BIN, TIMEOUT_S, Process, Shop, wait_until
 from support.stripe import StripeStandIn, events_of
 
 COST, STOCK = 1070, 100_000
@@ -31,6 +31,7 @@ mails-per-address-max = 0
 '''
 # How a customer pays, and whether the order is cancelled. Otherwise it is shipped, and one of its two copies returns.
 STORIES = list(itertools.product(('later', 'stripe'), (False, True)))
+REMEDY = 'stop all processes, install this release on every host, and start them'
 
 
 class RollingUpgrade(unittest.TestCase):
@@ -197,6 +198,47 @@ class RollingUpgrade(unittest.TestCase):
             self.assertRegex(' '.join(paper['number'] for paper in order['invoices']), f'^{number} {number}$')
         self.assertEqual({1: STOCK - sum(not cancelled for _, cancelled in sales)}, stock_of(self.shop))
         explained_journal(self, self.shop)
+
+
+class BelowTheFloor(unittest.TestCase):
+    """The last release acts as an older one."""
+
+    def setUp(self) -> None:
+        self.shop = self.enterContext(Shop(3, 3, 2, books=BOOKS))
+        for process in self.shop.processes.values():
+            process.programs = Path(os.environ['RELEASED_BIN'])
+        self.shop.start('--consensus.feature-level-max=12')
+        self.bought = self.shop.bought((1, 1), key='old')
+
+    def upgrade(self, *processes: Process) -> None:
+        for process in processes:
+            self.assertEqual(0, process.stop(), process.log_tail())
+            process.programs = BIN
+        for process in processes:
+            process.start()
+
+    def test_upgraded_processes_among_old_ones_say_what_to_do(self) -> None:
+        catalog, frontend = self.shop['catalog', 2], self.shop.frontend(1)
+        self.upgrade(catalog, frontend)
+        for process in (catalog, frontend):
+            wait_until(lambda: REMEDY in process.readiness(), what=f'the reason of {process.name}')
+        wait_until(lambda: REMEDY in catalog.log.read_text(), what='the reason in the log')
+        self.assertEqual(503, self.shop.order((1, 1), frontend=1, repeat=False).status)
+        self.shop.bought((1, 1))
+
+    def test_old_processes_among_upgraded_ones_are_refused(self) -> None:
+        catalog, frontend = self.shop['catalog', 2], self.shop.frontend(1)
+        catalog.stop()
+        self.upgrade(*(process for process in self.shop.processes.values() if process not in (catalog, frontend)))
+        wait_until(self.shop.frontend().ready, what='the upgraded frontend')
+        catalog.start('--consensus.feature-level-max=12')
+        self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
+        self.assertIn('install the version that the other hosts run', catalog.log_tail())
+        wait_until(lambda: any('refusing a frontend' in server.log.read_text() for server in self.shop.of('catalog')),
+                   what='the refusal of the frontend')
+        wait_until(lambda: 'no lease' in frontend.readiness(), what='the end of its lease')
+        self.assertEqual(self.bought, self.shop.bought((1, 1), key='old'))
+        self.assertEqual(2, self.shop.bought((1, 1))['order'])
 
 
 if __name__ == '__main__':
