@@ -22,15 +22,20 @@ SETTINGS = data.SETTINGS + ('payment = stripe\nunpaid-per-client-max = 50\nmails
                             '[health]\ninterval-ms = 50\ntimeout-ms = 50\n')
 CUSTOMER = {'name': 'A Reader', 'email': 'reader@books.example',
             'address': {'line1': 'Quay 1', 'city': 'Kiel', 'postal_code': '24103', 'country': 'DE'}}
+Step = tuple[str, dict[str, Any]]
+SHIP: Step = ('shipment', {})
+WRITE_OFF: Step = ('adjustments', {'write_off': True})
 
 
-def write_log(file: Path, group_folder: Path, state: dict[str, Any]) -> None:
-    """The digest after the last command, and then each command behind its length."""
+def write_log(file: Path, group_folder: Path, *states: dict[str, Any]) -> None:
+    """Each command follows its length. A length of 0 precedes the digest at that point."""
     batches = {index: batch for record in releases.records(group_folder) for index, _, batch in record.entries}
-    commands = [command for index in range(1, state['version'] + 1) for command in batches[index]]
+    digests = {state['version']: int(state['digest'], 16) for state in states}
     with open(file, 'xb') as out:
-        out.write(struct.pack('<Q', int(state['digest'], 16)))
-        out.writelines(struct.pack('<I', len(command)) + command for command in commands)
+        for index in range(1, max(digests) + 1):
+            out.writelines(struct.pack('<I', len(command)) + command for command in batches[index])
+            if index in digests:
+                out.write(struct.pack('<IQ', 0, digests[index]))
 
 
 def extract(release: str) -> None:
@@ -85,6 +90,10 @@ class Trade:
         self.orders += [(path, [line['item'] for line in lines], page)] if made else []
         return path
 
+    def steps(self, path: str, *steps: Step) -> None:
+        for part, body in steps:
+            self.send('POST', f'{path}/{part}', **body)
+
     def random_row(self, level: int) -> dict[str, Any]:
         pick, work = self.rng.choice, self.rng.randrange(3)
         choices: dict[str, list[Any]] = {
@@ -119,13 +128,12 @@ class Trade:
     def change_order(self, orders: list[tuple[str, list[int], str]]) -> None:
         path, items, _ = self.rng.choice(orders)
         line, amount = [{'item': self.rng.choice(items), 'quantity': 1}], self.rng.randint(1, 1500)
-        steps: list[tuple[str, dict[str, Any]]] = [
+        steps: list[Step] = [
             ('payment', {}), ('shipment', {}), ('invoices', {}), ('payment', {'amount': amount, 'method': 'cash'}),
             ('returns', {'lines': line}), ('returns', {'lines': line, 'refund': amount}), ('undo', {}),
             ('returns', {'lines': [], 'refund': amount}),
             ('adjustments', {'item': items[0], 'amount': -1 - amount // 4})]
-        part, body = self.rng.choice([*steps * 2, ('adjustments', {'write_off': True}), ('cancellation', {})])
-        self.send('POST', f'{path}/{part}', **body)
+        self.steps(path, self.rng.choice([*steps * 2, WRITE_OFF, ('cancellation', {})]))
 
     def at_random(self, level: int) -> None:
         earlier = list(self.orders)
@@ -147,13 +155,23 @@ class Trade:
         self.upload({'isbn': full, 'title': 'Many', 'topic': 't', 'cost': 5, 'variant': 'Eleventh'})
         self.send('PATCH', f'/v1/books/{variants[0]}', listed=False)
         self.add(isbn=full, title='Many', variant='Twelfth')
-        plain = self.add(isbn=two, title='Two', authors=['Cy Cole'])
+        plain = self.add(isbn=two, title='Two', variant='Paperback')
         self.add(isbn=two, title='Two', variant='Signed')
         self.send('POST', '/v1/stock-changes', changes=[{'isbn': two, 'delta': 1}])
         self.send('POST', '/v1/orders', lines=[{'item': plain, 'quantity': 1}], expected_total=1)
         self.upload({'isbn': two, 'cost': 7}, {'isbn': two, 'cost': 8}, purpose='prices')
 
+        self.upload({'isbn': two, 'variant': 'Paperback', 'cost': 7}, {'isbn': two, 'cost': 7}, purpose='prices')
+        self.upload(*({'title': f'{name} {level}', 'topic': 't', 'cost': 5} for name in ('Émile', 'Emile')))
+        self.add(title=f'Mint {level}', condition='New')
+        self.upload({'title': f'Mint {level}', 'topic': 't', 'cost': 1070})
+        self.add(sku=f'S{level}', variant='Cloth')
+        self.upload({'sku': f'S{level}', 'variant': 'Vol. 2'}, update=True)
+
         item = self.add()
+        upload = self.upload({'id': item, 'stock': 2}, update_stock=True)
+        self.steps(self.order({'item': item, 'quantity': 2}), SHIP)
+        self.undo(upload)
         for leaves in (True, False):    # the copies of an upload that is undone
             upload = self.upload({'id': item, 'stock': 2}, update_stock=True)
             path = self.order({'item': item, 'quantity': 2})
@@ -167,12 +185,31 @@ class Trade:
 
     def rare_orders(self, level: int) -> None:
         item = self.add(stock=50)
-        for steps in ([('payment', {'amount': 3000}), ('adjustments', {'write_off': True})],
-                      [('shipment', {}), ('adjustments', {'write_off': True}), ('payment', {'amount': 58})]):
-            path = self.order({'item': item, 'cost': 999})
-            for part, body in steps:
-                self.send('POST', f'{path}/{part}', **body)
+        other = self.add(stock=50, cost=1190, tax_class='goods')
+        overpay: Step = ('payment', {'amount': 3000})
+        for steps in ([overpay, WRITE_OFF], [overpay, ('cancellation', {'refund': 'later'}), WRITE_OFF],
+                      [SHIP, WRITE_OFF, ('payment', {'amount': 58})], [SHIP, ('undo', {}), ('invoices', {})],
+                      [('payment', {'amount': 700, 'method': 'cash'}), ('payment', {}), SHIP,
+                       ('returns', {'refund': 2000})]):
+            self.steps(self.order({'item': item, 'cost': 999}, {'item': other}), *steps)
         self.send('POST', '/v1/staff', name=f'owner {level}', role='owner')
+
+    def rare_queues(self) -> None:
+        def awaited(**members: Any) -> dict[str, Any]:
+            return {'item': self.add(**{'orderable': 9, 'arrives': '2-4', **members}), 'wait': True}
+        for arrives in ('2-4', '2099-04-15'):
+            line = awaited(stock=2, arrives=arrives)
+            self.order({**line, 'quantity': 3})
+            self.upload({'id': line['item'], 'stock': 1}, update_stock=True)
+            for _ in range(2):
+                self.send('PATCH', f'/v1/books/{line["item"]}', stock=5)
+        for more in ([], [{'item': self.add(stock=1)}]):    # the shop has kept money when a book goes out of print
+            line, back = awaited(), {'item': self.add(stock=1), 'quantity': 1}
+            self.steps(self.order(back, line, *more, payment='stripe'), ('returns', {'lines': [back]}))
+            self.send('PATCH', f'/v1/books/{line["item"]}', arrives='never')
+        path = self.order(awaited(), payment='stripe')
+        self.stripe.act(self.orders[-1][2], 'refund', self.send('GET', path)['total'])
+        shops.wait_until(lambda: self.send('GET', path)['refunded'])
 
     def run(self, level: int) -> None:
         if level >= 10:
@@ -180,24 +217,23 @@ class Trade:
                       **({'prices': 'without-tax' if level == 12 else 'with-tax'} if level >= 11 else {}))
         self.rare_books(level)
         self.rare_orders(level)
+        if level >= 11:
+            self.rare_queues()
         self.at_random(level)
 
 
 def record(name: str, levels: list[int]) -> None:
     with shops.Shop(1, 1, 1, SETTINGS) as shop, stripes.StripeStandIn(stripes.events_of(shop), rate=1000) as stripe:
         shop.arguments += stripe.options(shop.folder)
-        trade = Trade(shop, stripe)
+        trade, states = Trade(shop, stripe), []
         for level in levels:
-            for process in shop.processes.values():
-                if process.running():
-                    process.stop()
             shop.start(f'--consensus.feature-level-max={level}')
             trade.run(level)
-        shop['order', 0].stop()
-        state = shop['catalog', 0].get('/heartbeat').json()
-        shop['catalog', 0].stop()
+            states.append(shop['catalog', 0].get('/heartbeat').json())
+            for process in shop.processes.values():
+                process.stop()
         (releases.RELEASES / name).mkdir(exist_ok=True)
-        write_log(releases.RELEASES / name / 'catalog.commands', shop['catalog', 0].data / 'catalog', state)
+        write_log(releases.RELEASES / name / 'catalog.commands', shop['catalog', 0].data / 'catalog', *states)
 
 
 def main() -> None:

@@ -19,14 +19,12 @@ void check_replay(base::StateMachine& machine, const std::filesystem::path& file
     std::ifstream in(file, std::ios::binary);
     const std::string bytes(std::istreambuf_iterator<char>(in), {});
     base::ByteReader log(bytes);
-    const std::uint64_t digest = log.u64();
-    REQUIRE(log.remaining() > 0);
-    while (log.remaining() > 0) {
-        const std::string_view command = log.raw(log.u32());
-        REQUIRE_FALSE(log.failed());
-        machine.apply(command);
-    }
-    CHECK(machine.digest() == digest);
+    do {
+        while (const std::uint32_t size = log.u32())
+            machine.apply(log.raw(size));
+        REQUIRE(machine.digest() == log.u64());
+    } while (log.remaining() > 0);
+    CHECK(log.complete());
 }
 
 TEST_CASE("the catalog's log of each release replays as it did", "[shop][replay]") {
