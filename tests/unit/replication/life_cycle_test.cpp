@@ -115,18 +115,20 @@ TEST_CASE("a group below the floor serves as soon as a majority is upgraded") {
     CHECK_THAT(group.replica(0).status().reason, Contains("install this release on every host"));
     CHECK(serves_at(1, 1));
 
-    const bool is_last_dead = GENERATE(true, false);
-    if (is_last_dead) group.crash(2);
+    group.crash(2);
     group.crash(1);
     group.start(1);
     REQUIRE(group.run([&] { return serves_at(0, 2) && serves_at(1, 2); }));
     REQUIRE(group.run([&] { return group.leader().has_value(); }));
     CHECK(group.add(*group.leader(), "new"));
-    if (!is_last_dead) {
-        REQUIRE(group.run([&] { return group[2].fatal.has_value(); }));
-        CHECK_THAT(*group[2].fatal, Contains("install the version that the other hosts run"));
-        group.crash(2);
-    }
+
+    group.options.feature_level = group.options.feature_floor = 1;
+    group.start(2);
+    REQUIRE(group.run([&] { return group[2].fatal.has_value(); }));
+    CHECK_THAT(*group[2].fatal, Contains("install the version that the other hosts run"));
+    group.crash(2);
+    group.options.feature_level = 3;
+    group.options.feature_floor = 2;
     group.start(2);
     CHECK(group.run([&] { return serves_at(2, 3); }));
 }

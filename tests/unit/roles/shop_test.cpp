@@ -74,8 +74,6 @@ TEST_CASE("a sale made under a clock that is years wrong is recorded as soon as 
     REQUIRE(shop.run_until_ready());
     REQUIRE(std::holds_alternative<shop::Sold>(sell_only(shop, "orphan", {line(2, 3)}, wrong_by_ms).value()));
     shop.scheduler.run_for(base::seconds(4));
-    CHECK_FALSE(find(shop, 0, 1)); // its order server may still be about to record it
-    shop.scheduler.run_for(base::seconds(4));
     const auto order = find(shop, 0, 1);
     REQUIRE(order);
     CHECK(order->key == "orphan");

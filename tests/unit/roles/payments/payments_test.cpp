@@ -310,7 +310,11 @@ TEST_CASE("a new leader does not repeat a refund whose answer and key are lost",
     shop.is_down = false;
     shop.scheduler.run_for(hold);
     REQUIRE(shop.refunds(checkout).size() == 1);
-    CHECK(shop.order(checkout).refunds == std::vector<shop::Refund>{{shop.refunds(checkout)[0].ours, 30}});
+    const std::vector<shop::Refund> booked = shop.order(checkout).refunds;
+    REQUIRE(booked.size() == 1);
+    CHECK(booked[0].id == shop.refunds(checkout)[0].ours);
+    CHECK(booked[0].amount == 30);
+    CHECK_FALSE(booked[0].failed);
     CHECK(shop.stuck_seconds("refunds") == 0);
 }
 
