@@ -28,7 +28,7 @@ boost::asio::awaitable<void> wait_until(Self self, base::TimePoint deadline,
         co_await net::sleep_until(scheduler, scheduler.now() + poll_interval);
 }
 
-/// A majority of upgraded replicas reaches the floor sooner.
+/// How long a replica stays below the floor before it logs an error.
 constexpr base::Duration floor_patience = base::seconds(5);
 
 std::string floor_refusal(std::uint64_t used, std::uint64_t floor) {

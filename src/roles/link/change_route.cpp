@@ -41,7 +41,8 @@ Checked<void> set_terms(const ChangeContext& context, http::Request& request, sh
     return {};
 }
 
-/// A change of only the stock's delta and the cost is an Update. Remembered keys rely on that.
+/// A change of only the stock's delta and the cost is an Update. A repeated request must give the same
+/// command as in earlier releases, or its key would not match.
 void use_oldest_command(shop::CatalogCommand& command) {
     const auto* edit = std::get_if<shop::EditBook>(&command);
     const auto is_old = [](const std::string& member) { return member == "delta" || member == "cost"; };
