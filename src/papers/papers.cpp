@@ -163,6 +163,9 @@ bool is_news(const shop::Entry& entry, const shop::OrderView& order) {
 /// `on.order_placed` is true for an entry order.placed.
 void add_entry(Values& values, const shop::Entry& entry) {
     values["entry"] = json_of(entry);
+    // An adjustment that begins no step ends the return of a withdrawn order.
+    if (entry.adjustment && !entry.step && entry.adjustment->reason == "withdrawn")
+        values["takes_back"] = true;
     values["on"].emplace_object()[boost::replace_all_copy(entry.type, ".", "_")] = true;
 }
 

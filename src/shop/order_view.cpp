@@ -621,8 +621,9 @@ Refusal Refused::refusal() const {
                 "its price is lowered or refunded already. Nothing was changed."};
     case Reason::not_settled:
         return {409, "order-state",
-                "The order is not paid in full, or has a refund that has failed or is unexplained. Lower the "
-                "price without a refund, and then refund what the shop owes. Nothing was changed."};
+                "The order is not paid in full, has a write-off, or has a refund that has failed or is "
+                "unexplained. Lower the price without a refund, and then refund what the shop owes. Nothing "
+                "was changed."};
     case Reason::cost_above_price:
         return {400, "cost-above-price",
                 "The cost of a line must not be above the book's price; nothing was ordered."};

@@ -320,7 +320,7 @@ struct Booking {
     std::optional<EmbargoChange> embargo = {};
     bool continues = false;        ///< the next entry belongs to the same step, and has its mail
     bool outdates_invoice = false; ///< sets Invoice::outdated
-    bool test = false;             ///< the only member for a stray payment: see StrayPayment
+    bool test = false;             ///< the stray payment was made in Stripe's test mode
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};

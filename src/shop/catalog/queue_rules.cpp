@@ -173,8 +173,11 @@ std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const 
         const auto back = std::ranges::find(entry.returned, line.item, &ReturnedLine::item);
         const bool stays = line.left() > (back == entry.returned.end() ? 0 : back->quantity);
         if (catalog.rules_level() < 12 || book == nullptr || !stays) continue;
-        for (const std::string& day : {book->book().arrives, line.embargo.text()})
-            if (base::parse_day(day)) first_day = std::max(first_day, day);
+        // `published` also counts on the day itself, so that the end of an embargo moves no deadline.
+        const Book whole = book->book();
+        if (base::parse_day(whole.arrives)) first_day = std::max(first_day, whole.arrives);
+        if (catalog.rules_level() >= 14 && base::parse_day(whole.published))
+            first_day = std::max(first_day, whole.published);
     }
     return moved_deadline(order.at, order.pay_seconds, std::max(entry.at, order.at), first_day);
 }

@@ -270,7 +270,7 @@ std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool f
 }
 
 std::int64_t amount_due(const OrderView& order) {
-    return order.is_withdrawn() ? 0 : std::max<std::int64_t>(balance_of(order), 0);
+    return order.is_withdrawn() ? 0 : std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
 }
 
 bool is_on_hold(const OrderView& order) {

@@ -55,7 +55,7 @@ TEST_CASE_METHOD(Counter, "a return that is repeated after a restore is refunded
     if (staff_is_first) stripe.behaviour().forbidden = "GET /v1/refunds";
     shop.restore();
     shop.run_for(base::seconds(10));
-    shows(staff_is_first ? R"({"refunded": 0})" : R"({"flags": ["refund_unexplained"]})");
+    shows(staff_is_first ? R"({"refunded": 0})" : R"({"flags": ["refund_unexplained"], "due": null})");
     CHECK_THAT(post("returns", one).expect(201).text("/invoices/1/number"),
                Catch::Matches("TEST-2026-R20260131[0-9]{6}-0001"));
     stripe.behaviour().forbidden = "";

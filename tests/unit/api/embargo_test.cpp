@@ -136,6 +136,16 @@ TEST_CASE("the time to pay begins when the book is out", "[api][embargo]") {
     }
 }
 
+TEST_CASE("the end of an embargo in summer time moves no deadline", "[api][embargo]") {
+    Embargo at;
+    at.publish("2026-07-24");
+    at.place("{}");
+    const std::string deadline = at.shows("{}").text("/pay_by");
+    CHECK(deadline.starts_with("2026-08-07"));
+    at.skip(std::chrono::days(173) + std::chrono::hours(10)); // two minutes after midnight in Berlin
+    CHECK(at.shows(R"({"embargo": null})").text("/pay_by") == deadline);
+}
+
 TEST_CASE("an embargo that comes later reaches every open order", "[api][embargo]") {
     Embargo at;
     at.shop.staff.patch("/v1/books/1", R"({"stock": 50, "published": null})").expect(200);

@@ -130,7 +130,7 @@ TEST_CASE_METHOD(Desk, "the owed return of a withdrawn order has its shipping", 
         R"({"balance": -2650, "adjustments": [{"shipping": true, "amount": -390}], "undoes": "return"})");
     const std::vector<std::string> mails = new_mails();
     REQUIRE(mails.size() == 1);
-    CHECK_THAT(mails.front(), Contains("We owe you €26.50"));
+    CHECK_THAT(mails.front(), Contains("are back with us") && Contains("We owe you €26.50"));
     post("undo").expect(200, R"({"balance": -1190, "adjustments": null})");
     CHECK(books() == before);
     CHECK(stock(1) == 9);
