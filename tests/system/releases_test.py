@@ -14,7 +14,7 @@ from typing import Any
 
 from support import releases
 from support.entries import explained_journal, read, types
-from support.released_orders import accounts_of, send, without_positions
+from support.released_orders import accounts_of, send, without_additions
 from support.releases import RELEASES, books_of, orders_of
 from support.schemas import mismatches
 from support.shop import BIN, QUICK_ELECTIONS, TEST_ALL, TIMEOUT_S, Shop, wait_until
@@ -193,12 +193,12 @@ class Level8(Level7):
 
     def check_shop(self, shop, shown, later_keys=()):
         for former in shown['checkouts']:
-            order = self.as_released(without_positions(read(shop, f'/v1/orders/{former["order"]}')))
+            order = self.as_released(without_additions(read(shop, f'/v1/orders/{former["order"]}')))
             if 'actions' in order:      # feature levels 11 and 13 allow more
                 added = {'pay_more', 'adjust', 'write_off', 'replace_invoice', 'settle_withdrawal',
                          'correct_tax_class'} - set(former['actions'])
                 order['actions'] = [action for action in order['actions'] if action not in added]
-            self.assertEqual(without_positions(former), order)
+            self.assertEqual(without_additions(former), order)
         self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
         new_types = super().check_shop(shop, shown, later_keys)
         unpaid, = read(shop, '/v1/orders?status=open&email=open@example.org')['orders']
@@ -235,7 +235,9 @@ class Level10(Level9):
             if target == '/v1/settings':    # the new ones keep the former behaviour
                 answer = {'prices': 'with-tax', 'staff_payments': ['bank', 'cash', 'card'],
                           'hours': [], 'cover_origins': [], 'redirects': [], 'withdrawal': True, **answer}
-            if target != '/v1/ledger' or not later_keys:
+            if target == '/v1/ledger':      # releases before 0.6.0 list the tests unasked
+                target += '?test=true'
+            if not target.startswith('/v1/ledger') or not later_keys:
                 self.assertEqual(answer, read(shop, target), target)
         for url, file in shown['images'].items():
             self.assertEqual(file, shop.get(f'/{url}').body.hex())

@@ -32,14 +32,15 @@ def ledger_of(shop: Shop) -> list[Any]:
     transactions: list[Any] = []
     after = 0
     while after is not None:
-        page = read(shop, f'/v1/ledger?after={after}')
+        page = read(shop, f'/v1/ledger?test=true&after={after}')
         transactions, after = transactions + page['transactions'], page['next']
     return transactions
 
 
-def without_positions(order: dict[str, Any]) -> dict[str, Any]:
-    """Release 0.5.0 has added `line` to the lines of checkouts."""
+def without_additions(order: dict[str, Any]) -> dict[str, Any]:
+    """Release 0.5.0 has added `line` to the lines of checkouts, and 0.6.0 three amounts that follow from the account."""
     assert all(line.get('line', n) == n for n, line in enumerate(order['lines'], 1)), order
+    order = {name: order[name] for name in order if name not in ('due', 'adjustable', 'repayable')}
     return {**order, 'lines': [{name: line[name] for name in line if name != 'line'} for line in order['lines']]}
 
 
@@ -48,11 +49,11 @@ def accounts_of(shop: Shop) -> dict[str, Any]:
     found = {'ledger': ledger_of(shop), 'books': read(shop, '/v1/books')['books']}
     for listed in all_orders(shop):
         path = f'/v1/orders/{listed["order"]}'
-        found[path] = without_positions(read(shop, path))
+        found[path] = without_additions(read(shop, path))
         found[path].pop('actions', None)
         for paper in found[path].get('invoices', []):
             found[paper['number']] = shop.get(f'{path}/papers/{paper["number"]}', headers={'Accept': 'text/plain'}).text
     days = f'from={found["ledger"][0]["day"]}&to={found["ledger"][-1]["day"]}'
     for by in ('tax', 'book', 'method', 'tax&basis=supply'):
-        found[f'report by {by}'] = read(shop, f'/v1/reports/sales?{days}&by={by}')
+        found[f'report by {by}'] = read(shop, f'/v1/reports/sales?test=true&{days}&by={by}')
     return found
