@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 37 && std::variant_size_v<CatalogOutcome> == 34 &&
+static_assert(std::variant_size_v<CatalogCommand> == 37 && std::variant_size_v<CatalogOutcome> == 35 &&
                   std::variant_size_v<OrderCommand> == 12 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
@@ -42,6 +42,7 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
         "2401ac020401880e01023130000100010a010463617368010e0110011200000000000000");
     pin(OrderFromSupplier{"s", {{ItemId{300}, 2}}}, "25017301ac020400");
     check_pinned(CatalogOutcome{CountOutdated{{ItemId{300}}}}, decode_catalog_outcome, "2201ac02");
+    check_pinned(CatalogOutcome{NeedsConfirmation{{"q"}, "d"}}, decode_catalog_outcome, "230101710164");
     pin(Update{ItemId{300}, -2, std::nullopt}, "03ac02010300");
     pin(Update{ItemId{300}, std::nullopt, 1250}, "03ac0202c41300");
     pin(Update{ItemId{300}, 5, 1250, {"key", pinned_time, std::vector<std::uint64_t>{41, 42}}},
