@@ -34,6 +34,7 @@
 #include <bookstore/outside/network.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 #include <bookstore/server/node.hpp>
 #include <bookstore/storage/file.hpp>
@@ -124,6 +125,9 @@ http::OwnSites own_sites(const cluster::Config& config) {
     for (const std::string& origin : own.origins)
         if (const std::size_t slashes = origin.find("//"); slashes != std::string::npos)
             own.names.push_back(origin.substr(slashes + 2, origin.find(':', slashes) - slashes - 2));
+    for (const auto& lines : config.replicas)
+        for (const net::Endpoint& line : lines)
+            own.names.push_back(base::lower_ascii(line.host));
     return own;
 }
 

@@ -73,6 +73,7 @@ class Upgrade(unittest.TestCase):
         self.assertNotIn('stops', self.upgrade())
         self.assert_works()
         wait_until(lambda: 'they never expire' in on(1, 'bookstorectl doctor', None), 'the new certificates')
+        on(3, 'test -e /etc/bookstored/ca-key.pem')
         on(3, 'systemctl restart bookstored.target')
         self.assert_works()
 

@@ -156,10 +156,11 @@ class Files(HostTest):
         self.assertNotIn('cert.pem', ' '.join(self.host('upgrade', 'new.deb')))
         subprocess.run('openssl req -x509 -key key.pem -subj /CN=a -CA ca.pem -CAkey ca-key.pem -out cert.pem',
                        shell=True, check=True, cwd=self.etc, capture_output=True)
-        self.assertRegex(self.host('upgrade', 'new.deb')[-1], 'a.test/cert.pem.*a.test/ca.pem')
+        self.assertRegex(self.host('upgrade', 'new.deb')[-1], 'a.test/cert.pem.*a.test/ca-key.pem.*a.test/ca.pem')
         for folder in (self.top, self.etc):
             (folder / 'ca-key.pem').unlink()
-        self.assertNotIn('cert.pem', ' '.join(self.host('upgrade', 'new.deb')))
+        said = self.ctl(f'--endpoints={self.shop.frontend().address}', '--timeout=0.01', 'host', 'upgrade', 'new.deb')
+        self.assertRegex(said, '(?s)^(?!.*cert.pem).*The certificates end on')
 
     def test_a_new_host_takes_the_roles_of_the_one_that_it_replaces(self):
         self.assertIn('restore a backup', self.host('replace', 'a.test', status=1))

@@ -553,15 +553,21 @@ std::string add_upgrade(const Options& options, const cluster::Config& config, b
     UpgradeWay way = is_below_floor ? UpgradeWay::all_at_once : UpgradeWay::host_by_host;
     if (fs::exists(stopped_upgrade_note)) way = UpgradeWay::resumed;
     append_steps(plan, steps_to_upgrade(config.replicas, boost::join(packages, " "), command, way));
-    if (can_prolong_certificates(config)) add_new_certificates(config, hosts_in(config.replicas), plan);
+    std::string advice = "Later, remove the backup " +
+                         (way == UpgradeWay::resumed ? "in " + std::string(top_folder) : backup) + ".\n";
+    const base::WallTime end = end_of_certificates(config);
+    if (end != net::no_expiry && can_replace_certificates(config))
+        add_new_certificates(config, hosts_in(config.replicas), plan);
+    else if (end != net::no_expiry)
+        advice += "The certificates end on " + base::to_iso8601(end).substr(0, 10) +
+                  ". If init has made them, put its ca-key.pem and ca.pem into the folder\nbookstore, and "
+                  "run bookstorectl host tls --run.\n";
     if (recorded_entrance(config.file)) // in another directory, because this command has locked its own
         plan.steps.push_back({this_machine, "renews the files of the entrance",
                               "(cd " + std::string(top_folder) + " && bookstorectl --config=" +
                                   shell_word(fs::absolute(config.file)) + " host entrance --run" +
                                   (options.has("ssh-user") ? " --ssh-user=" + ssh_user(options) : "") + ")"});
-    return way == UpgradeWay::resumed
-               ? "Later, remove the backup in the folder " + std::string(top_folder) + ".\n"
-               : "Later, remove the backup " + backup + ".\n";
+    return advice;
 }
 
 /// Adds the steps for the entrance, if there is one, and returns advice. Another domain changes `text`.
@@ -581,6 +587,11 @@ awaitable<std::string> plan_entrance(Context& context, const cluster::Config& co
     if (is_named || !change.joining.empty())
         co_await require_distinct_hosts(context, hosts_in(change.before), change.joining, shared_address);
     if (!entrance) co_return "";
+    if (with_checkout(text) != text)
+        context.warn(
+            "unless you have saved a payment in the back office, strangers can take copies without paying; "
+            "write delivery = pickup 0 into [checkout], or sell-without-payment = yes, and run host "
+            "configure");
     const std::string url = "https://" + entrance->domain;
     const bool moves = recorded && recorded->domain != entrance->domain;
     if (is_named && options.has("domain") && (moves || options.has("run") || change.needs_restart)) {

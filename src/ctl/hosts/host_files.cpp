@@ -119,6 +119,12 @@ std::string provide_certificate(const cluster::Config& config, const std::string
         if (!belong_together({folder / "cert.pem", folder / "key.pem", tls.authority}))
             throw CommandFailed((top / "ca.pem").string() + " is not an authority of " +
                                 tls.authority.string() + "; it may belong to another shop");
+        // Only the shop's own authority has no end. The key of the operator's stays here.
+        const net::Tls made({folder / "cert.pem", folder / "key.pem", top / "ca.pem"});
+        if (made.authority_expires() == net::no_expiry) {
+            fs::copy_file(top / "ca-key.pem", folder / "ca-key.pem", fs::copy_options::overwrite_existing);
+            files.append(" ").append(folder / "ca-key.pem");
+        }
         fs::rename(folder / "cert.pem", certificate);
         fs::rename(folder / "key.pem", key);
         // The authority may have lost its end, too. A file with several authorities is the operator's.
@@ -133,12 +139,15 @@ std::string provide_certificate(const cluster::Config& config, const std::string
     return files;
 }
 
-bool can_prolong_certificates(const cluster::Config& config) {
+base::WallTime end_of_certificates(const cluster::Config& config) {
+    if (config.tls.certificate.empty()) return net::no_expiry;
+    const net::Tls present(config.tls);
+    return std::min(present.certificate_expires(), present.authority_expires());
+}
+
+bool can_replace_certificates(const cluster::Config& config) {
     const net::TlsFiles& files = config.tls;
-    if (files.certificate.empty() || !is_beside(config, files.certificate) || !is_beside(config, files.key))
-        return false;
-    const net::Tls present(files);
-    if (std::min(present.certificate_expires(), present.authority_expires()) == net::no_expiry) return false;
+    if (!is_beside(config, files.certificate) || !is_beside(config, files.key)) return false;
     take_own_authority(config);
     const fs::path top(top_folder);
     return fs::exists(top / "ca-key.pem") && belong_together({files.certificate, files.key, top / "ca.pem"});

@@ -24,8 +24,10 @@ void take_own_authority(const cluster::Config& config);
 /// Uses the shop's own authority, or else files that the operator has put into the host's folder. Returns the
 /// files, as words of shell.
 std::string provide_certificate(const cluster::Config& config, const std::string& host);
-/// Whether a certificate of the shop has an end, and this machine has the key that can replace it.
-bool can_prolong_certificates(const cluster::Config& config);
+/// When this host's certificate or its authority expires; net::no_expiry without TLS.
+base::WallTime end_of_certificates(const cluster::Config& config);
+/// Whether this machine has the key of the authority that has signed them.
+bool can_replace_certificates(const cluster::Config& config);
 /// `text`: the configuration.
 void write_new_host(Context& context, const cluster::Config& config, const std::string& host,
                     const std::string& text);
