@@ -15,7 +15,7 @@ namespace bookstore::shop {
 namespace {
 
 /// A spreadsheet that takes another separator than the comma ignores our quotes, and begins a cell after each
-/// of these. src/web/office/csv.ts has the same rule for the browser.
+/// of these.
 bool may_begin_cell(std::string_view text, std::size_t at) {
     return at == 0 || std::string_view(";\t\r\n").find(text[at - 1]) != std::string_view::npos;
 }
@@ -27,6 +27,27 @@ bool begins_formula(std::string_view text) {
     return std::ranges::any_of(signs, [&](std::string_view sign) { return text.starts_with(sign); });
 }
 
+/// Whether letters keep the text from being a number or a date, as in the tax number DE000000000.
+bool is_code(std::string_view text) {
+    constexpr std::size_t amount_bytes_max = 9; // "CHF 12.50"
+    return text.find_first_of("'#") != 0 && std::ranges::any_of(text, files::is_digit) &&
+           std::ranges::any_of(files::split(text, "0123456789 .,:/-+%()"), [&](std::string_view word) {
+               return std::ranges::any_of(word, files::is_ascii_letter) && files::month_named(word) == 0 &&
+                      !files::is_among(base::lower_ascii(word), "am pm e t z") &&
+                      !(files::is_currency_mark(word) && text.size() <= amount_bytes_max);
+           });
+}
+
+std::string guarded_cell(std::string_view text, bool keeps_as_text) {
+    std::string guarded = keeps_as_text && !begins_formula(text) ? "'" : "";
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (may_begin_cell(text, at) && begins_formula(text.substr(at))) guarded += '\'';
+        guarded += text[at];
+    }
+    if (guarded.find_first_of(",;\t\"\r\n") == std::string::npos) return guarded;
+    return '"' + files::replaced(guarded, "\"", "\"\"") + '"';
+}
+
 template <typename F>
 std::string csv_cell(const Book& book, int decimals) {
     const auto& value = F::of(book);
@@ -34,8 +55,8 @@ std::string csv_cell(const Book& book, int decimals) {
         return csv_price(value, decimals);
     else if constexpr (F::name == "id")
         return number(value) == 0 ? "" : std::to_string(number(value));
-    else if constexpr (F::name == "isbn") // with a hyphen it is no number, which a spreadsheet would round
-        return value.size() > 3 ? value.substr(0, 3) + '-' + value.substr(3) : value;
+    else if constexpr (F::name == "isbn")
+        return csv_isbn(value);
     else if constexpr (F::name == "published") // a year may be a number
         return value.size() == 4 && !value.starts_with('0') ? value : csv_text(value);
     else if constexpr (F::name == "authors")
@@ -51,13 +72,18 @@ std::string csv_cell(const Book& book, int decimals) {
 } // namespace
 
 std::string csv_text(std::string_view text) {
-    std::string guarded = files::needs_apostrophe(text) && !begins_formula(text) ? "'" : "";
-    for (std::size_t at = 0; at < text.size(); ++at) {
-        if (may_begin_cell(text, at) && begins_formula(text.substr(at))) guarded += '\'';
-        guarded += text[at];
-    }
-    if (guarded.find_first_of(",;\t\"\r\n") == std::string::npos) return guarded;
-    return '"' + files::replaced(guarded, "\"", "\"\"") + '"';
+    return guarded_cell(text, files::needs_apostrophe(text) && !is_code(text));
+}
+
+std::string csv_code(std::string_view text) {
+    const bool is_telephone = text.starts_with('+') && files::begins_with_digit(text.substr(1)) &&
+                              text.find_first_not_of("0123456789 ()./-", 1) == std::string_view::npos;
+    return is_telephone ? std::string(text) : guarded_cell(text, false);
+}
+
+std::string csv_isbn(std::string isbn) {
+    if (isbn.size() > 3) isbn.insert(3, "-");
+    return isbn;
 }
 
 std::string without_csv_guards(std::string_view cell) {

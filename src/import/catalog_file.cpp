@@ -47,15 +47,13 @@ CatalogFileOptions checked(CatalogFileOptions options) {
 
 files::RawBooks read_any_format(files::TextReader& text, const CatalogFileOptions& options,
                                 files::Notes& notes) {
-    std::string_view beginning = files::trimmed(text.ahead());
+    const std::string_view beginning = files::trimmed(text.ahead());
     if (text.is_zip()) return files::read_xlsx(text, options, notes);
     if (beginning.starts_with('<')) { // XML allows no blanks before it
         text.skip(static_cast<std::size_t>(beginning.data() - text.ahead().data()));
         return files::read_onix(text, options, notes);
     }
-    if (beginning.starts_with("//") || beginning.starts_with("```")) // JSON reports this line
-        beginning = files::trimmed(beginning.substr(std::min(beginning.find('\n'), beginning.size())));
-    if (beginning.starts_with('{') || beginning.starts_with('['))
+    if (beginning.find_first_of("{[") == 0 || beginning.starts_with("//"))
         return files::read_json(text, options, notes);
     return files::read_csv(text, options, notes);
 }
@@ -68,6 +66,11 @@ bool has_only_binding(const files::RawBook& book) {
 /// Empty unless the row itself gives an id.
 std::string id_key(const BookRow& row) {
     return std::ranges::count(row.members, "id") == 0 ? "" : "\tid " + std::to_string(number(row.book.id));
+}
+
+/// Sellers of used books list each copy in a row of its own.
+bool is_used_copy(const BookRow& row) {
+    return !row.book.condition.empty() && row.book.stock <= 1 && id_key(row).empty();
 }
 
 /// An estimate, which adding copies does not change.
@@ -88,7 +91,8 @@ public:
         return options_.merges_repeats && (lists_quantities(options_.purpose) || notes_.has_shelves);
     }
     bool wants_row() const {
-        return waiting_.empty() || (holds_rows() && bytes_ <= options_.waiting_bytes_max);
+        return waiting_.empty() ||
+               ((holds_rows() || !by_key_.empty()) && bytes_ <= options_.waiting_bytes_max);
     }
     void push(BookRow row);
     std::optional<BookRow> pop();
@@ -137,8 +141,13 @@ void Repeats::drop_repeated_sku(BookRow& row) {
 
 bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
     const auto found = by_key_.find(key);
-    if (found == by_key_.end() || !adds_up()) return false;
+    if (found == by_key_.end()) return false;
     BookRow& first = *found->second;
+    Book like_first = row.book;
+    std::tie(like_first.id, like_first.stock) = std::tie(first.book.id, first.book.stock);
+    if (!adds_up() &&
+        !(options_.purpose == Purpose::catalogue && is_used_copy(row) && like_first == first.book))
+        return false;
     const auto agree = [](const std::string& a, const std::string& b) {
         return a.empty() || b.empty() || a == b;
     };
@@ -199,7 +208,8 @@ void Repeats::push(BookRow row) {
     bytes_ += waiting_bytes(row);
     BookRow& added = waiting_.emplace_back(std::move(row));
     for (const std::string* key : {&id, &identity})
-        if (!key->empty() && added.problems.empty() && holds_rows()) by_key_.emplace(*key, &added);
+        if (!key->empty() && added.problems.empty() && (holds_rows() || is_used_copy(added)))
+            by_key_.emplace(*key, &added);
 }
 
 std::optional<BookRow> Repeats::pop() {
@@ -286,12 +296,11 @@ public:
     const record::Patch<Book>& defaults() const { return values_.defaults(); }
 
 private:
-    /// Calls `read`, and adds the likely encoding or the columns to its errors.
+    /// Calls `read`, and adds the columns to its errors.
     auto explaining_errors(auto read) {
         try {
             return read();
-        } catch (const files::NotUtf8& e) {
-            throw files::not_utf8_error(e.what(), e.text, text_.sample());
+
         } catch (CatalogFileError& e) {
             e.columns = notes_.columns;
             e.doubts = notes_.doubts;
@@ -318,17 +327,9 @@ private:
 CatalogFile::Reader::Reader(ByteSource source, CatalogFileOptions options)
     : options_(checked(std::move(options))),
       values_(options_, notes_),
-      text_(std::move(source), options_.encoding, options_.purpose != Purpose::catalogue) {
+      text_(std::move(source), options_.encoding) {
     if (options_.first_id) highest_id_ = *options_.first_id - 1;
     books_ = explaining_errors([&] { return read_any_format(text_, options_, notes_); });
-    if (const std::string& guess = text_.guessed_encoding(); !guess.empty())
-        notes_.add("guessed-encoding",
-                   "The file is not UTF-8, and is read as " + guess + "; check the letters of new titles.",
-                   guess);
-    if (text_.looks_like_utf8())
-        notes_.add("looks-utf8",
-                   "The file looks like UTF-8 but is read in the encoding that was named; check its accented "
-                   "letters.");
     if (!options_.partial) explaining_errors([&] { require_topic_and_price(); });
 }
 
@@ -401,9 +402,7 @@ std::optional<BookRow> CatalogFile::Reader::next() {
                 : notes_.ignored_columns().empty() &&
                         std::ranges::count(notes_.columns, "stock", &FileColumn::field) == 0
                     ? "the quantity is missing; --defaults=stock=1 counts each row as one copy"
-                    : "the quantity is missing in all rows; --columns=stock=NAME names its column. Not "
-                      "used: " +
-                          files::excerpt(files::join(notes_.ignored_columns(), ", "), 300),
+                    : "the quantity is missing in all rows; --columns=stock=NAME names its column",
                 "no-number");
         });
     return row;

@@ -13,56 +13,20 @@
 namespace bookstore::shop::files {
 namespace {
 
-/// Signs in lower case, and the currencies that use them.
-constexpr auto currency_signs = std::to_array<std::pair<std::string_view, std::string_view>>({
-    {"$ dollars", "USD CAD AUD NZD SGD HKD TWD MXN ARS CLP COP UYU"},
-    {"us$", "USD"},
-    {"c$ ca$", "CAD"},
-    {"a$ au$", "AUD"},
-    {"nz$", "NZD"},
-    {"hk$", "HKD"},
-    {"r$", "BRL"},
-    {"€ euro euros", "EUR"},
-    {"£ pounds sterling", "GBP EGP"},
-    {"¥ ￥", "JPY CNY"},
-    {"円", "JPY"},
-    {"元", "CNY TWD"},
-    {"₩ 원", "KRW"},
-    {"₹ rs", "INR"},
-    {"₽ руб", "RUB"},
-    {"₴", "UAH"},
-    {"₺", "TRY"},
-    {"₪", "ILS"},
-    {"fr sfr", "CHF"},
-    {"kr", "SEK NOK DKK ISK"},
-    {"zł", "PLN"},
-    {"kč", "CZK"},
-    {"ft", "HUF"},
-    {"dm", "DEM"},
-    {"r", "ZAR"},
-});
-
 /// The beginnings of the months' English, German, French and Spanish names, with commas between the months.
 constexpr std::string_view month_names =
     "jan enero,feb févr,mar mär mrz,apr avril abril,may mai,jun juin,jul juil,"
     "aug août agosto,sep,oct okt,nov,dec dez déc diciembre";
 
-/// From 1; 0 if `word` is no month.
-int month_named(std::string_view word) {
-    const std::string name = lower_ascii(word);
-    static const auto months = split(month_names, ",");
-    for (std::size_t i = 0; i < months.size(); ++i)
-        for (const std::string_view beginning : split(months[i], " "))
-            if (name.starts_with(beginning)) return static_cast<int>(i) + 1;
-    return 0;
-}
-
 /// The currencies that `mark` can stand for.
 std::string currencies_marked(std::string_view mark) {
     if (mark.ends_with('.')) mark.remove_suffix(1);
     std::string name = lower_ascii(mark);
-    for (const auto& [signs, codes] : currency_signs)
-        if (is_among(name, signs)) return std::string(codes);
+    static const auto signs = word_pairs("currency-signs");
+    std::string codes;
+    for (auto [sign, end] = signs.equal_range(name); sign != end; ++sign)
+        (codes += sign->second) += ' ';
+    if (!codes.empty()) return codes;
     for (char& c : name)
         if (is_ascii_letter(c)) c = static_cast<char>(c - 'a' + 'A');
     return base::is_currency(name) ? name : "";
@@ -129,15 +93,12 @@ bool is_full_name(std::string_view name) {
 constexpr std::string_view name_suffixes = "Jr. Jr Sr. Sr II III IV PhD Ph.D. MD M.D. Inc.";
 
 bool names_firm_or_role(std::string_view name) {
-    constexpr std::string_view words =
-        "of the for für des inc ltd llc gmbh co sons company press books "
-        "publishing publishers verlag society association council department ministry institute university "
-        "museum library group staff editor editors eds hrsg hg trans translator illustrator others";
     const std::string lower = lower_ascii(name);
     return lower.ends_with(" ed.") || lower.ends_with(" al.") ||
            name.find_first_of("0123456789()[]\\") != std::string_view::npos ||
-           std::ranges::any_of(split(lower, " ,."),
-                               [&](std::string_view word) { return is_among(word, words); });
+           std::ranges::any_of(split(lower, " ,."), [&](std::string_view word) {
+               return is_among(word, word_list("firm-or-role"));
+           });
 }
 
 /// "Le Guin, Ursula K." -> "Ursula K. Le Guin". Keeps what may be two people: "Homer, Robert Fagles", and in
@@ -171,6 +132,15 @@ std::vector<std::string> people_in(std::string_view text, bool is_list) {
 }
 
 } // namespace
+
+int month_named(std::string_view word) {
+    const std::string name = lower_ascii(word);
+    static const auto months = split(month_names, ",");
+    for (std::size_t i = 0; i < months.size(); ++i)
+        for (const std::string_view beginning : split(months[i], " "))
+            if (name.starts_with(beginning)) return static_cast<int>(i) + 1;
+    return 0;
+}
 
 std::vector<std::string_view> split(std::string_view text, std::string_view separators) {
     std::vector<std::string_view> parts;
@@ -322,11 +292,9 @@ std::string country_of(std::string_view locale, std::string_view currency) {
 }
 
 std::optional<std::int64_t> parse_count(std::string_view text, char decimal_sign) {
-    constexpr std::string_view units = "x pc pcs piece pieces copy copies unit units ea each st stk stck "
-                                       "stück ex expl exemplar exemplare";
     auto [number, unit] = split_quantity(unwrapped(text));
     if (unit.size() > 1 && unit.ends_with('.')) unit.pop_back();
-    if (!unit.empty() && !is_among(lower_ascii(unit), units)) return std::nullopt;
+    if (!unit.empty() && !is_among(lower_ascii(unit), word_list("units"))) return std::nullopt;
     return parse_grouped(number, 0, decimal_sign);
 }
 

@@ -9,6 +9,8 @@
 
 #include <bookstore/base/text.hpp>
 
+#include "import/words.hpp"
+
 namespace bookstore::shop::files {
 
 inline constexpr std::string_view decimal_digits = "0123456789";
@@ -16,6 +18,9 @@ inline constexpr std::string_view formula_errors = "#N/A #NV #DIV/0! #VALUE! #WE
 
 constexpr bool is_digit(char c) {
     return c >= '0' && c <= '9';
+}
+constexpr bool begins_with_digit(std::string_view text) {
+    return !text.empty() && is_digit(text.front());
 }
 constexpr bool is_ascii_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
@@ -41,7 +46,7 @@ std::string shown(std::string_view text);
 std::string_view unwrapped(std::string_view text);
 
 /// Whether a spreadsheet may take `text` for a formula, a number, a date or a truth value, or drop its first
-/// character. Exports put an apostrophe before such a text.
+/// character. Exports put an apostrophe before such a text, and before 0.6.0 also before codes such as B2.
 bool needs_apostrophe(std::string_view text);
 
 /// Whether `mark` is a currency's code or sign, such as "EUR", "$" or "kr".
@@ -88,6 +93,9 @@ IsbnCell parse_isbn_cell(std::string_view text, bool pad);
 
 /// The first word that is written like an ISBN-13; else empty.
 std::string isbn_in(std::string_view text);
+
+/// From 1; 0 if `word` is no month.
+int month_named(std::string_view word);
 
 enum class DateOrder { unknown, day_first, month_first };
 

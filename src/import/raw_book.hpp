@@ -1,17 +1,7 @@
 #pragma once
 /// \file
 /// The common result of the readers of all formats: a book's values as text, before they are checked.
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <optional>
-#include <stdexcept>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include <bookstore/import/catalog_file.hpp>
-
+#include "import/cells.hpp"
 #include "import/rows/text_records.hpp"
 
 namespace bookstore::shop::files {
@@ -29,12 +19,6 @@ constexpr void for_each_column(auto visit) {
 /// The field with this name, or "price". Empty if there is none.
 Field field_named(std::string_view name);
 
-/// A cell is not UTF-8. what() is e.g. "line 2: title".
-struct NotUtf8 : std::runtime_error {
-    NotUtf8(const std::string& subject, std::string bytes) : runtime_error(subject), text(std::move(bytes)) {}
-    std::string text;
-};
-
 struct Remark {
     static constexpr std::size_t bytes_max = 200;
     /// "status", "remark", "total", "heading", "title", or "text" for a line without a book. In another
@@ -42,6 +26,7 @@ struct Remark {
     /// unless the value is Column::usual, else empty.
     Field role;
     std::string column, text;
+    bool is_constant = false; ///< the first rows all have it
 };
 
 struct RawBook {
@@ -63,7 +48,7 @@ struct RawBook {
     bool is_confirmed = false;   ///< Columns::confirms
     std::vector<Remark> remarks;
 
-    /// Keeps an earlier value of the field. Ignores a blank one. Throws NotUtf8.
+    /// Keeps an earlier value of the field. Ignores a blank one.
     void put(Field field, const Cell& cell);
     void add_author(std::string_view name);
     void refuse(std::string_view code, Field field, std::string reason, std::string value = {}) {
@@ -76,7 +61,7 @@ struct RawBook {
     std::string_view text(Field field) const;
 };
 
-/// Returns nothing at the end. Throws CatalogFileError and NotUtf8.
+/// Returns nothing at the end. Throws CatalogFileError.
 using RawBooks = std::function<std::optional<RawBook>()>;
 
 /// The findings about a file beside its books. Memory does not grow with the number of rows.

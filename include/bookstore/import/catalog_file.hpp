@@ -32,7 +32,7 @@ struct FileColumn {
     }
 };
 
-/// Several columns could give the price or the stock.
+/// These columns could give the price or the stock.
 struct ColumnDoubt {
     std::string field;
     std::vector<std::string> columns; ///< names, the likeliest first
@@ -77,6 +77,16 @@ struct RowRemark {
     }
 };
 
+/// How a line of a file reads in an encoding.
+struct EncodedText {
+    std::string encoding, text;
+
+    static constexpr auto fields() {
+        return list(record::field("encoding", &EncodedText::encoding),
+                    record::field("text", &EncodedText::text));
+    }
+};
+
 /// A file cannot be read, or not further. what() does not contain the file's name.
 class CatalogFileError : public std::runtime_error {
 public:
@@ -90,8 +100,8 @@ public:
 
     /// The fields that the file lacks and that a default can give: "topic", "price". what() names the option.
     std::vector<std::string> missing;
-    /// The likely encoding of a file that is not UTF-8, for CatalogFileOptions::encoding. Else empty.
-    std::string encoding;
+    /// The first unreadable line in the usual values of CatalogFileOptions::encoding.
+    std::vector<EncodedText> encodings;
 };
 
 /// Reads at most `size` bytes into `buffer` and returns their number; 0 at the end. Throws CatalogFileError.
@@ -104,7 +114,7 @@ ByteSource open_file(const std::filesystem::path& file);
 std::string allowed_columns();
 
 struct CatalogFileOptions {
-    /// ICU's name for the encoding of a file without a byte order mark; empty: UTF-8.
+    /// ICU's name for the file's encoding. Empty: that of its byte order mark or XML declaration, else UTF-8.
     std::string encoding;
     /// Maps a field to the file's name for it. The field's own name is then ignored. An empty name
     /// takes no column for the field.
@@ -129,8 +139,8 @@ struct CatalogFileOptions {
     bool partial = false;
     /// It decides what the columns mean. Every purpose but a catalogue implies `partial`.
     Purpose purpose = Purpose::catalogue;
-    /// Rows with one identity_of() add up if they are quantities or shelves. Other such rows get the problem
-    /// "repeated", except distant ones in a price list, which the shop compares.
+    /// Rows with one identity_of() add up if they are quantities, shelves or equal used copies. Other such
+    /// rows get the problem "repeated", except distant ones in a price list, which the shop compares.
     bool merges_repeats = false;
     /// YYYY-MM-DD. It selects among the prices of ONIX. Empty: the day on which the message was sent.
     std::string today;

@@ -1,33 +1,49 @@
 #pragma once
 /// \file
-/// Finds the meaning of a table's columns from their names, and the system that exported the table.
-#include <cstddef>
-#include <string>
-#include <vector>
+/// Finds the meaning of a table's columns. names.cpp looks their names up in names.txt, columns.cpp chooses
+/// the columns for the file's purpose, and rivals.cpp checks that choice against the values.
+#include <set>
 
 #include "import/raw_book.hpp"
 
 namespace bookstore::shop::files {
 
-/// `own` is book_csv_header().
-enum class System { unknown, own, shopify, woocommerce, square, goodreads, amazon, wix };
+/// The meanings of the words of a name, as names.txt has them.
+struct Sense {
+    std::set<std::string_view> meanings;
+    std::string currency, country;
+
+    bool has(std::string_view any) const;
+    bool is_within(std::string_view allowed) const; ///< true without a meaning
+    bool has_only(std::string_view allowed) const {
+        return !meanings.empty() && is_within(allowed) && currency.empty();
+    }
+};
 
 struct Column {
     std::size_t index = 0;
     std::string name;
+    std::string key, remark; ///< "price" and "EUR" for "Price (EUR)", "Price in EUR" and "price_eur"
+    Sense sense;             ///< empty unless all words of the name are known
+    Sense hints;             ///< of its known words. They may raise a question, but never give a field.
     Field field;
     std::size_t rank = 0;   ///< among the columns of one field, lower is better
-    std::string currency;   ///< in the name of a price: "Price (EUR)"
-    bool is_plural = false; ///< "Authors", whose commas may separate names
     int weight = 0;         ///< of a price or stock: how clearly the name says so. It counts before the rank.
     bool is_retail = false; ///< of a price: it cannot be a purchase price
     bool is_empty = false;  ///< of a price or stock, in the first rows of a table
     /// Whatever is taken from it, its whole name or its values show that it has a "price", another "amount",
-    /// a "percent", the "stock", "ordered" or other "copies", a "backorder", the copies in a "pack" or a
-    /// "carton", or a "detail". Else empty.
-    Field kind{};
-    std::string country{};              ///< of a price in the shop's currency, in lower case: "Preis (A)"
-    std::optional<std::string> usual{}; ///< of an unknown column: the value that is no remark
+    /// a "total", a "percent", the "stock", "ordered" or other "copies", a "backorder", the copies in a
+    /// "pack" or a "carton", or a "detail". Else empty.
+    Field kind;
+    std::string currency, country;    ///< of a price; the country only beside the shop's currency
+    std::optional<std::string> usual; ///< of an unknown column: the value that is no remark
+    std::string constant;             ///< the value of all first rows, if there are several
+
+    explicit Column(std::string_view text);
+    /// Sets the field, the kind, the rank and the weight that the name has in an export of `system`.
+    void look_up(std::string_view system);
+    /// "Authors", whose commas may separate names.
+    bool is_plural() const { return is_among(key, word_list("plural-authors")) || remark == "s"; }
 };
 
 /// A column that could give the price or the stock instead of the one that is taken.
@@ -39,19 +55,25 @@ struct Rival {
     bool has_value = false, differs = false, is_computed = true; ///< in the rows so far
 };
 
+/// The first rows below a header.
+using Sample = std::vector<const TextRecord*>;
+
 struct Columns {
-    System system = System::unknown;
-    std::vector<Column> all;          ///< by index
-    std::vector<Column> taken;        ///< by rank; some fields have several
-    std::vector<std::string> ignored; ///< names
+    std::string_view system;   ///< that has exported the table, such as "Shopify" or "own"; empty if unknown
+    std::vector<Column> all;   ///< by index
+    std::vector<Column> taken; ///< by rank; some fields have several
+    std::vector<std::size_t> ignored; ///< indexes
     std::string duplicate;            ///< a name that leaves open which of two columns to take
     std::vector<Rival> rivals;
     std::vector<Column> remarks; ///< by Remark::role; none in a catalogue
-    bool counts_shelf = false;   ///< CatalogFile::counts_shelf()
     bool keeps_cost = false;     ///< the price is an invoice's
     bool has_cents_only = false; ///< the prices are whole numbers that are too high for books
     bool is_delivery = false;
     bool confirms = false; ///< the user has named the only column of quantities, which answers remarks
+
+    Columns() = default;
+    /// CatalogFileOptions::columns takes precedence over the usual names.
+    Columns(const std::vector<Cell>& names, const CatalogFileOptions& options, const Sample& rows = {});
 
     /// A row of the table with only its remarks.
     RawBook empty_book(const TextRecord& row) const;
@@ -59,20 +81,21 @@ struct Columns {
     const Column* find(Field field) const;
     /// The field that is taken from a column; else empty.
     Field field_at(std::size_t index) const;
-    /// Updates `so_far` with a row. Returns the first that differs, unless arithmetic explains it; else null.
-    const Rival* open_rival(std::vector<Rival>& so_far, const TextRecord& row,
-                            const CatalogFileOptions& options) const;
     /// The number of different fields of a book.
     std::size_t score() const;
     /// Whether there is an id, an ISBN, a SKU or a title.
-    bool identify_books() const;
+    bool identify_books() const { return have_isbn() || find("id") || find("sku") || find("title"); }
     bool have_isbn() const { return find("isbn") != nullptr || find("barcode") != nullptr; }
-    /// "title from 'Name', price from 'RRP'", without the columns that have their field's name.
-    std::string renamed() const;
-};
 
-/// The first rows below a header.
-using Sample = std::vector<const TextRecord*>;
+    // In rivals.cpp.
+    void take_only_quantity(const Sample& rows, const CatalogFileOptions& options);
+    void add_rivals(const Column& other, const Sample& rows, const CatalogFileOptions& options);
+    /// Updates `so_far` with a row. Returns the first that differs, unless arithmetic explains it; else null.
+    const Rival* open_rival(std::vector<Rival>& so_far, const TextRecord& row,
+                            const CatalogFileOptions& options) const;
+    /// Whether the quantity counts copies, although the column `pack` says that they come in packs.
+    bool counts_copies(const TextRecord& row, std::size_t pack) const;
+};
 
 /// Column::rank from which a column has no usual name.
 inline constexpr std::size_t guessed_rank = 40'000;
@@ -81,24 +104,21 @@ inline constexpr std::int64_t lowest_day_number = 40'000;
 
 /// Empty also for a dash, which people write for "none".
 std::string_view text_at(const TextRecord& row, std::size_t index);
+/// Whether more than half of the column's values fit.
+bool has_mostly(const Sample& rows, std::size_t index, const std::function<bool(std::string_view)>& fits);
+bool has_counts(const Sample& rows, std::size_t index);
+/// 1, 2, 3 or 10, 20, 30.
+bool counts_rows(const Sample& rows, std::size_t index);
+/// Whether two prices may be for different countries, and the shop's country does not favour the first.
+bool is_country_open(const Column& first, const Column& second, const CatalogFileOptions& options);
 
-/// CatalogFileOptions::columns takes precedence over the usual names. Accepts names that are not UTF-8.
-Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& options,
-                      const Sample& rows = {});
-
+/// Columns::system.
+std::string_view system_of(const std::vector<Column>& columns);
 /// The key of CatalogFileOptions::columns for a column with this field or role; else empty.
 Field option_field(Field field);
-
+/// Fields of one group exclude each other: a till's "Cost" beside its price is what the shop paid.
+Field group_of(Field field);
 /// The field for which `name` is a usual name in any system; else empty.
 Field usual_field(std::string_view name);
-
-/// Lower-case letters, digits and question marks: "In stock?" is no number of copies.
-std::string key_of(std::string_view name);
-
-/// Whether `text` has one of the `words`, such as "due", "back-order" or "cancel*". Use it only to ask.
-bool mentions(std::string_view text, std::string_view words);
-
-/// `text` for comparison: case-folded, without surrounding blanks.
-std::string folded(std::string_view text);
 
 } // namespace bookstore::shop::files

@@ -12,7 +12,8 @@ namespace {
 
 /// A record with the next line as its only cell. Skips blank lines, and rules such as "-----".
 std::optional<TextRecord> next_line(TextReader& text) {
-    while (text.peek() != TextReader::end) {
+    constexpr std::string_view rules = " \t\f-=_*";
+    for (text.skip_empty_lines(rules); text.peek() != TextReader::end; text.skip_empty_lines(rules)) {
         TextRecord record;
         record.line = text.line();
         std::string& line = record.cells.emplace_back().text;
@@ -23,7 +24,7 @@ std::optional<TextRecord> next_line(TextReader& text) {
             text.skip_line(line.size());
             break;
         }
-        if (line.find_first_not_of(" \t\f-=_*") != std::string::npos) return record;
+        if (line.find_first_not_of(rules) != std::string::npos) return record;
     }
     return std::nullopt;
 }
@@ -54,8 +55,7 @@ struct Pieces {
 /// The known names in a line; 0 if it is no header.
 std::size_t names_in(std::string_view line, const CatalogFileOptions& options) {
     const Pieces pieces(line.substr(0, plain_line_bytes_max));
-    return pieces.cells.size() < 2 || !isbn_in(line).empty() ? 0
-                                                             : columns_named(pieces.cells, options).score();
+    return pieces.cells.size() < 2 || !isbn_in(line).empty() ? 0 : Columns(pieces.cells, options).score();
 }
 
 /// Puts each piece of a line into the column below whose name it stands.
@@ -84,9 +84,7 @@ void align(TextRecord& row, const Pieces::Places& names) {
 /// The ISBN, the quantity or the price, the title and any other words of a sentence such as
 /// "3 x Emma (ISBN 9780141439587) @ £8.99". The number is "?" unless there is exactly one.
 std::vector<Cell> cells_of_entry(std::string_view entry, Purpose purpose) {
-    constexpr std::string_view units = "copy copies ex expl exemplar exemplare exemplaire exemplaires stk "
-                                       "stueck ejemplar ejemplares ej uds unidades units",
-                               labels = "x qty quantity menge anzahl qte quantite cantidad";
+    const std::string_view units = word_list("letter-units"), labels = word_list("letter-quantity");
     const std::string isbn = isbn_in(entry),
                       text = replaced(replaced(replaced(entry, "×", " x "), "→", " to "), "->", " to ");
     std::vector<std::string> words{"", ""}, numbers, phrases(1);
@@ -105,10 +103,7 @@ std::vector<Cell> cells_of_entry(std::string_view entry, Purpose purpose) {
             (has_mark || is_currency_mark(mark) || (mark.empty() && has_cents(word)))) {
             if (is_among(before, "to auf") || (before == "a" && is_currency_mark(words[i - 2])))
                 numbers.clear(); // "from £8.99 to £9.99"
-            if (purpose == Purpose::prices &&
-                !mentions(label,
-                          "was old formerly instead bisher statt alt ancien lieu antes anterior trade net "
-                          "netto cost wholesale ek ht neto your invoice discounted"))
+            if (purpose == Purpose::prices && !mentions(label, word_list("letter-other-price")))
                 numbers.push_back(word + (has_mark                         ? words[i + 1]
                                           : is_currency_mark(words[i - 1]) ? words[i - 1]
                                                                            : ""));
@@ -119,9 +114,7 @@ std::vector<Cell> cells_of_entry(std::string_view entry, Purpose purpose) {
             numbers.push_back(digits);
             if (has_unit) words[++i].clear();
         } else if (word != isbn) {
-            if (!is_among(key_of(word), labels) &&
-                !is_among(key_of(word),
-                          "isbn isbn13 ean a at each je zu rrp pvp list price less off preis prix precio"))
+            if (!is_among(key_of(word), labels) && !is_among(key_of(word), word_list("letter-filler")))
                 phrases.back() = join({phrases.back(), word}, " ");
             continue;
         }
@@ -146,7 +139,7 @@ std::optional<std::string> labelled_copies(std::string_view text, const CatalogF
         line = replaced(line, ": ", ":");
     for (const Pieces pieces(line); const Cell& piece : pieces.cells) {
         const auto parts = split(piece.text, ":");
-        const Column label = columns_named({{std::string(parts[0])}}, options).all[0];
+        const Column label = Columns({Cell{std::string(parts[0])}}, options).all[0];
         if (parts.size() != 2 || sounds_doubtful(parts[1]) || parts[1].starts_with('-')) return std::nullopt;
         if (label.field == "stock" && label.weight >= 0 && all_digits(parts[1]))
             (copies += " qty ") += parts[1];

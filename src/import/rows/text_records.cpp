@@ -2,12 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <stdexcept>
+#include <utility>
 
-#include <unicode/ucsdet.h>
 #include <unicode/unistr.h>
-
-#include <bookstore/base/text.hpp>
 
 #include "import/cells.hpp"
 
@@ -16,31 +13,10 @@ namespace {
 
 constexpr std::size_t buffer_bytes = 64u << 10;
 
-struct Signature {
-    std::string_view bytes;
-    const char* meaning;
-};
-
-using namespace std::string_view_literals;
-
-constexpr std::array byte_order_marks{
-    Signature{"\xef\xbb\xbf"sv, ""}, // UTF-8
-    Signature{"\xff\xfe\0\0"sv, "UTF-32LE"}, Signature{"\0\0\xfe\xff"sv, "UTF-32BE"},
-    Signature{"\xff\xfe"sv, "UTF-16LE"},     Signature{"\xfe\xff"sv, "UTF-16BE"},
-};
-
-constexpr std::array binary_formats{
-    Signature{"%PDF-"sv, "a PDF document"},
-    Signature{"\xd0\xcf\x11\xe0"sv, "an Excel 97 workbook or a workbook with a password"},
-    Signature{"\x1f\x8b"sv, "compressed with gzip"},
-};
-
-template <typename Signatures>
-const Signature* find_signature(const Signatures& signatures, std::string_view bytes) {
-    const auto found =
-        std::ranges::find_if(signatures, [&](const Signature& s) { return bytes.starts_with(s.bytes); });
-    return found == signatures.end() ? nullptr : &*found;
-}
+constexpr auto binary_formats = std::to_array<std::pair<std::string_view, const char*>>(
+    {{"%PDF-", "a PDF document"},
+     {"\xd0\xcf\x11\xe0", "an Excel 97 workbook or a workbook with a password"},
+     {"\x1f\x8b", "compressed with gzip"}});
 
 UConverter* open_converter(const std::string& encoding) {
     UErrorCode failure = U_ZERO_ERROR;
@@ -56,50 +32,40 @@ bool is_blank(int c) {
     return c == ' ' || c == '\t';
 }
 
-void limit_skipping(std::size_t bytes, std::uint64_t line) {
-    if (bytes > skipped_bytes_max)
-        throw CatalogFileError("line " + std::to_string(line) + ": the row does not end within " +
-                                   std::to_string(skipped_bytes_max >> 20) + " MiB; this is no file of books",
-                               "format");
-}
-
-/// The encoding in <?xml ... ?>. Empty for UTF-8, and for UTF-16, which text with such bytes cannot be.
+/// The encoding in <?xml ... ?>. UTF-8 without one, and for UTF-16, which text with such bytes cannot be.
 std::string declared_encoding(std::string_view bytes) {
-    if (!bytes.starts_with("<?xml")) return {};
+    if (!bytes.starts_with("<?xml")) return "UTF-8";
     bytes = bytes.substr(0, bytes.find('>'));
     const auto parts = split(bytes.substr(std::min(bytes.find("encoding"), bytes.size())), "\"'");
     const std::string name = parts.size() < 2 ? "" : lower_ascii(parts[1].substr(0, 40));
-    if (name.starts_with("utf")) return {};
+    if (name.empty() || name.starts_with("utf")) return "UTF-8";
     return name == "iso-8859-1" ? "windows-1252" : name; // as Windows programs mean it
 }
 
-/// The words of `text` that are not ASCII, with blanks between them.
-std::string foreign_words(std::string_view text) {
-    std::string words;
-    for (const std::string_view word : split(text, " ,;\t\r\n\"<>"))
-        if (!base::is_ascii(word)) (words += word) += ' ';
-    return words;
-}
-
-/// Empty if the bytes do not tell.
-std::string likely_encoding(const std::string& words) {
-    const auto beyond_ascii = std::ranges::count_if(words, [](char c) { return (c & 0x80) != 0; });
-    const bool is_latin = 2 * beyond_ascii <= std::ssize(words);
-    constexpr std::size_t sample_bytes_min = 200; // to tell languages in Latin letters apart
-    if (is_latin && words.size() < sample_bytes_min) return "windows-1252";
-    UErrorCode failure = U_ZERO_ERROR;
-    const icu::LocalUCharsetDetectorPointer detector(ucsdet_open(&failure));
-    ucsdet_setText(detector.getAlias(), words.data(), static_cast<std::int32_t>(words.size()), &failure);
-    const UCharsetMatch* match = ucsdet_detect(detector.getAlias(), &failure);
-    constexpr int confidence_min_percent = 30;
-    if (match != nullptr && ucsdet_getConfidence(match, &failure) >= confidence_min_percent) {
-        std::string name = lower_ascii(ucsdet_getName(match, &failure));
-        if (name == "iso-8859-1") return "windows-1252";
-        if (name == "iso-8859-2") return "windows-1250";
-        if (name == "iso-8859-9") return "windows-1254";
-        if (!name.starts_with("utf") && !name.starts_with("ibm")) return name;
+/// The error for the byte at `at`. It shows the text around that byte in the usual encodings.
+CatalogFileError encoding_error(std::uint64_t line, const char* wanted, std::string_view bytes,
+                                std::size_t at) {
+    constexpr std::size_t context_bytes = 40, shown_max = 3;
+    const std::size_t first = std::max(bytes.find_last_of("\r\n>", at) + 1, at - std::min(at, context_bytes));
+    bytes = bytes.substr(first, std::min(bytes.find_first_of("\r\n<", at), at + context_bytes) - first);
+    std::vector<EncodedText> readings;
+    std::vector<std::string> options;
+    for (const std::string_view name : split(word_list("encodings"), " ")) {
+        std::string text;
+        icu::UnicodeString(bytes.data(), static_cast<std::int32_t>(bytes.size()), std::string(name).c_str())
+            .toUTF8String(text);
+        readings.push_back({std::string(name), excerpt(text, 3 * context_bytes)});
+        options.push_back(readings.size() > shown_max
+                              ? std::string(name)
+                              : "--encoding=" + std::string(name) + " reads '" + readings.back().text + "'");
     }
-    return is_latin ? "windows-1252" : "";
+    CatalogFileError error("line " + std::to_string(line) + " is not " + wanted +
+                               "; save the file as \"CSV UTF-8\", or name its encoding: " +
+                               join({options.begin(), options.begin() + shown_max}, ", ") + "; others are " +
+                               join({options.begin() + shown_max, options.end()}, ", "),
+                           "encoding");
+    error.encodings = std::move(readings);
+    return error;
 }
 
 /// Splits a line without its quotes; good enough to compare separators.
@@ -125,58 +91,38 @@ void add_cell(TextRecord& record, std::string text) {
         record.problem = "has more than " + std::to_string(columns_max) + " columns";
 }
 
-constexpr std::size_t frame_bytes_max = 4'096;
-
-/// Whether the beginning of an object, which ends with a bracket, opens a list of books: {"count":2,"books":[
-bool opens_list_of_books(std::string_view object) {
-    if (object.size() > frame_bytes_max) return false;
-    const std::string text = lower_ascii(object);
-    const auto parts = split(text, "\"");
-    if (parts.size() < 3) return false;
-    const std::string_view name = parts[parts.size() - 2];
-    const auto names_book = [](std::string_view part) { return is_among(part, "id title name isbn price"); };
-    return name == "books" || (is_among(name, "items products data results records rows") &&
-                               std::ranges::none_of(parts, names_book));
-}
-
-/// Whether the text ends like `}, {`.
-bool ends_between_objects(std::string_view text) {
-    const std::string end =
-        replaced(text.substr(text.size() - std::min<std::size_t>(text.size(), 8)), " ", "");
-    return end.ends_with("},{");
-}
-
 } // namespace
 
-CatalogFileError not_utf8_error(const std::string& subject, std::string_view text, std::string_view sample) {
-    const std::string words = foreign_words(text) + foreign_words(sample);
-    const auto all = split(words, " ");
-    const auto utf8_words = std::ranges::count_if(
-        all, [](std::string_view word) { return !word.empty() && base::normalise(word).has_value(); });
-    if (3 * utf8_words >= std::ssize(all) - 1)
-        return CatalogFileError(subject + " is not UTF-8, but other lines are; type its text again",
-                                "encoding");
-    const std::string encoding = likely_encoding(words);
-    std::string advice = "name its encoding, e.g. --encoding=windows-1251, gb18030, shift_jis or euc-kr";
-    if (!encoding.empty()) {
-        std::string read;
-        icu::UnicodeString(text.data(), static_cast<std::int32_t>(text.size()), encoding.c_str())
-            .toUTF8String(read);
-        advice = "use --encoding=" + encoding + " if " + shown(read) + " is the right text";
-    }
-    CatalogFileError error(subject + " is not UTF-8; save the file as UTF-8, or " + advice, "encoding");
-    error.encoding = encoding;
-    return error;
+void EmptyRows::add(std::size_t rows, std::size_t bytes) {
+    bytes_ += std::max(bytes, rows * row_bytes_min);
+    if (bytes_ > bytes_max)
+        throw CatalogFileError("has more than a million rows without a book, or " +
+                                   std::to_string(bytes_max >> 20) +
+                                   " MiB of empty cells; delete them, or copy the books to a new sheet",
+                               "too-large");
 }
 
-TextReader::TextReader(ByteSource source, const std::string& encoding, bool guesses)
-    : source_(std::move(source)), guesses_(guesses) {
+TextReader::TextReader(ByteSource source, const std::string& encoding) : source_(std::move(source)) {
     if (!encoding.empty()) converter_.adoptInstead(open_converter(encoding));
 }
 
 void TextReader::skip_line(std::size_t seen) {
     for (int c = get(); c != '\n' && c != end; c = get())
-        limit_skipping(++seen, line_);
+        if (++seen > skipped_bytes_max)
+            throw CatalogFileError("line " + std::to_string(line_) + ": the row does not end within " +
+                                       std::to_string(skipped_bytes_max >> 20) +
+                                       " MiB; this is no file of books",
+                                   "format");
+}
+
+void TextReader::skip_empty_lines(std::string_view signs) {
+    for (std::string_view rest = ahead();; rest = ahead()) {
+        const std::size_t size = rest.find_first_not_of(signs);
+        if (size == std::string_view::npos || (rest[size] != '\n' && rest[size] != '\r')) return;
+        empty_rows.add(1, size);
+        skip(size);
+        get();
+    }
 }
 
 void TextReader::unread(const std::string& text, std::uint64_t line) {
@@ -194,7 +140,7 @@ std::size_t TextReader::read(char* buffer, std::size_t size) {
 }
 
 bool TextReader::fill() {
-    if (ended_) return false; // keeps sample()
+
     text_.clear();
     at_ = 0;
     while (text_.empty() && !ended_) {
@@ -206,74 +152,66 @@ bool TextReader::fill() {
             filled += bytes;
         } while (!started_ && !ended_ && filled < raw_.size());
         std::string_view bytes(raw_.data(), filled);
-        if (!started_) bytes = without_mark(bytes);
-        started_ = true;
-        if (converter_.isValid())
-            decode(bytes);
-        else
+        if (!std::exchange(started_, true)) choose_converter(bytes);
+        if (zip_)
             text_ = bytes;
+        else
+            decode(bytes);
     }
     return !text_.empty();
 }
 
-std::string_view TextReader::without_mark(std::string_view bytes) {
+/// Removes a byte order mark from `bytes`.
+void TextReader::choose_converter(std::string_view& bytes) {
     zip_ = bytes.starts_with("PK\x03\x04");
-    if (zip_) {
-        converter_.adoptInstead(nullptr);
-        return bytes;
+    for (const auto& [signature, format] : binary_formats)
+        if (bytes.starts_with(signature))
+            throw CatalogFileError("is not text but " + std::string(format) +
+                                       "; save it as xlsx or \"CSV UTF-8\" (or unpack it) first",
+                                   "format");
+    UErrorCode failure = U_ZERO_ERROR;
+    std::int32_t mark_bytes = 0;
+    const char* marked = ucnv_detectUnicodeSignature(bytes.data(), static_cast<std::int32_t>(bytes.size()),
+                                                     &mark_bytes, &failure);
+    if (marked != nullptr && converter_.isValid() &&
+        !std::string_view(marked).starts_with(ucnv_getName(converter_.getAlias(), &failure)))
+        throw CatalogFileError("begins with the mark of " + std::string(marked) + "; leave out --encoding",
+                               "encoding");
+    bytes.remove_prefix(static_cast<std::size_t>(mark_bytes));
+    if (marked == nullptr && converter_.isValid()) return;
+    const std::string name = marked != nullptr ? marked : declared_encoding(bytes);
+    try {
+        converter_.adoptInstead(open_converter(name));
+    } catch (const std::invalid_argument&) {
+        throw CatalogFileError("line 1: the encoding " + shown(name) + " is unknown; save the file as UTF-8",
+                               "encoding");
     }
-    if (const Signature* other = find_signature(binary_formats, bytes))
-        throw CatalogFileError("is not text but " + std::string(other->meaning) +
-                                   "; save it as xlsx or \"CSV UTF-8\" (or unpack it) first",
-                               "format");
-    if (const Signature* mark = find_signature(byte_order_marks, bytes)) {
-        converter_.adoptInstead(*mark->meaning == '\0' ? nullptr : open_converter(mark->meaning));
-        return bytes.substr(mark->bytes.size());
-    }
-    // Without a byte order mark, every other byte of ASCII text in UTF-16 is 0.
-    if (!converter_.isValid() && bytes.size() >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0'))
-        converter_.adoptInstead(open_converter(bytes[0] == '\0' ? "UTF-16BE" : "UTF-16LE"));
-    if (const std::string declared = declared_encoding(bytes); !converter_.isValid() && !declared.empty()) {
-        try {
-            converter_.adoptInstead(open_converter(declared));
-        } catch (const std::invalid_argument&) {
-            throw CatalogFileError("line 1: the encoding " + shown(declared) +
-                                       " is unknown; save the file as UTF-8",
-                                   "encoding");
-        }
-    }
-    const std::string_view whole_lines = bytes.substr(0, ended_ ? bytes.size() : bytes.rfind('\n'));
-    looks_like_utf8_ = converter_.isValid() && !base::is_ascii(whole_lines) && base::normalise(whole_lines);
-    if (guesses_ && !converter_.isValid() && !base::normalise(whole_lines))
-        guessed_ = not_utf8_error("", "", whole_lines).encoding;
-    if (!guessed_.empty()) converter_.adoptInstead(open_converter(guessed_));
-    return bytes;
 }
 
 void TextReader::decode(std::string_view bytes) {
     std::u16string units(2 * bytes.size() + 16, u'\0'); // no converter produces more
     char16_t* out = units.data();
     const char* in = bytes.data();
-    UErrorCode failure = U_ZERO_ERROR;
+    UErrorCode failure = U_ZERO_ERROR, ignored = U_ZERO_ERROR;
     ucnv_toUnicode(converter_.getAlias(), &out, units.data() + units.size(), &in, bytes.data() + bytes.size(),
                    nullptr, ended_ ? 1 : 0, &failure);
-    if (U_FAILURE(failure)) {
-        UErrorCode ignored = U_ZERO_ERROR;
-        const auto before = std::count(units.data(), out, u'\n');
-        throw CatalogFileError("line " + std::to_string(line_ + static_cast<std::uint64_t>(before)) +
-                                   ": is not " + ucnv_getName(converter_.getAlias(), &ignored) +
-                                   "; save the file as UTF-8",
-                               "encoding");
-    }
     icu::UnicodeString(false, units.data(), static_cast<std::int32_t>(out - units.data()))
         .toUTF8String(text_);
+    // No header has zeros, but UTF-16 without its mark would pass as UTF-8 with them.
+    const bool has_zero = decoded_lines_ == 0 && text_.find('\0') < 2;
+    if (!has_zero)
+        decoded_lines_ += static_cast<std::uint64_t>(
+            std::max(std::ranges::count(text_, '\n'), std::ranges::count(text_, '\r')));
+    if (U_FAILURE(failure) || has_zero)
+        throw encoding_error(
+            decoded_lines_ + 1, ucnv_getName(converter_.getAlias(), &ignored), bytes,
+            has_zero ? 0 : static_cast<std::size_t>(std::max(in - bytes.data(), std::ptrdiff_t{1}) - 1));
 }
 
 CsvReader::CsvReader(TextReader& text,
                      const std::function<std::size_t(const std::vector<Cell>&)>& known_names)
     : text_(text) {
-    while (text_.peek() == '\n')
-        text_.get();
+    text_.skip_empty_lines("");
     std::string_view header = text_.ahead();
     header = header.substr(0, header.find_first_of("\r\n"));
     if (header.starts_with("sep=") && header.size() == 5) { // written by Excel
@@ -300,9 +238,11 @@ CsvReader::CsvReader(TextReader& text,
 
 std::optional<TextRecord> CsvReader::next() {
     const auto blank = [](const Cell& cell) { return std::ranges::all_of(cell.text, is_blank); };
-    while (text_.peek() != TextReader::end) {
+    const std::string fillers{separator_, ' ', '\t'};
+    for (text_.skip_empty_lines(fillers); text_.peek() != TextReader::end; text_.skip_empty_lines(fillers)) {
         TextRecord record = read();
         if (!record.problem.empty() || !std::ranges::all_of(record.cells, blank)) return record;
+        text_.empty_rows.add(1, EmptyRows::row_bytes_min * record.cells.size() / 4);
     }
     return std::nullopt;
 }
@@ -349,10 +289,13 @@ TextRecord CsvReader::read() {
             record.problem = "text follows a closing quote; within quotes, a quote is written twice";
         }
     }
+    if (place == quoted && c != TextReader::end)
+        throw CatalogFileError("line " + std::to_string(quote_line) +
+                                   ": a quote is opened and not closed within " +
+                                   std::to_string(record_bytes_max >> 20) + " MiB, the limit of a row",
+                               "too-large");
     if (place == quoted) {
-        std::string rest = replaced(cell, "\"", "\"\"");
-        if (c != TextReader::end) rest += static_cast<char>(c);
-        text_.unread(rest, quote_line);
+        text_.unread(replaced(cell, "\"", "\"\""), quote_line);
         text_.skip_line(0);
         record.code = "quote";
         record.problem = "a quote is opened and not closed";
@@ -367,97 +310,6 @@ TextRecord CsvReader::read() {
         record.problem += "; the row ends in line " + std::to_string(record.last_line);
     }
     return record;
-}
-
-std::optional<TextRecord> JsonReader::next() {
-    frame_.clear();
-    constexpr std::string_view between = " \t\n,[]\x1e"; // \x1e separates records in RFC 7464
-    for (int c = text_.peek(); c != TextReader::end; c = text_.peek()) {
-        if (between.find(static_cast<char>(c)) != std::string_view::npos) {
-            if (text_.get() == ']' && in_response_) skip_rest_of_response();
-            continue;
-        }
-        TextRecord record;
-        record.line = text_.line();
-        if (c == '{') {
-            record.problem = read_object(record.json, record.members);
-            if (record.problem.empty() && record.json.empty()) continue; // only the frame of a response
-            if (!record.problem.empty()) skip_to_object();
-        } else {
-            record.problem = "is not a JSON object";
-            for (std::size_t bytes = 0;
-                 c != TextReader::end && c != '\n' && (c != ',' || text_.peek() != '{'); c = text_.get())
-                limit_skipping(++bytes, record.line);
-        }
-        return record;
-    }
-    return std::nullopt;
-}
-
-/// Skips the members after "books". The next page of a list may follow.
-void JsonReader::skip_rest_of_response() {
-    bool in_string = false;
-    std::size_t depth = 1, bytes = 0;
-    for (int c = text_.get(); c != TextReader::end; c = text_.get()) {
-        limit_skipping(++bytes, text_.line());
-        if (frame_.size() < frame_bytes_max && !is_blank(c) && c != '\n') frame_ += static_cast<char>(c);
-        if (c == '\\') text_.get();
-        if (c == '"') in_string = !in_string;
-        if (!in_string && c == '{') ++depth;
-        if (!in_string && c == '}' && --depth == 0) break;
-    }
-    in_response_ = false;
-}
-
-/// Returns the problem, or nothing. `object` is then empty if only the frame {"books":[ was read.
-std::string JsonReader::read_object(std::string& object, std::size_t& members) {
-    bool in_string = false, escaped = false;
-    std::size_t depth = 0;
-    while (object.size() < record_bytes_max) {
-        const int c = text_.get();
-        if (c == TextReader::end) return "the object is not complete";
-        if (c == '\n' && in_string) return "a string is not closed";
-        if (c == '\n' && text_.peek() == '{') return "the object is not closed";
-        // In a list on one line, a broken object must not swallow the following ones.
-        const bool is_name = c == '"' && in_string && is_ascii_letter(static_cast<char>(text_.peek())) &&
-                             ends_between_objects(object);
-        if (is_name || (c == '{' && !in_string && depth == 1 && trimmed(object).ends_with(','))) {
-            text_.unread(is_name ? "{\"" : "{", text_.line());
-            return is_name ? "a string is not closed" : "the object is not closed";
-        }
-        object += static_cast<char>(c);
-        if (c == '[' && depth == 1 && !in_string && !in_response_ && opens_list_of_books(object)) {
-            in_response_ = true;
-            if (frame_.size() < frame_bytes_max) frame_ += object;
-            object.clear();
-            return {};
-        }
-        if (in_string) {
-            in_string = escaped || c != '"';
-            escaped = !escaped && c == '\\';
-        } else if (c == '"') {
-            in_string = true;
-        } else if (c == ':' && depth == 1) {
-            ++members;
-        } else if (c == '{' || c == '[') {
-            ++depth;
-        } else if ((c == '}' || c == ']') && --depth == 0) {
-            return {};
-        }
-    }
-    text_.skip_line(object.size());
-    return "is longer than " + std::to_string(record_bytes_max) + " bytes";
-}
-
-/// Skips to the next line that begins with a brace, after optional blanks.
-void JsonReader::skip_to_object() {
-    bool at_start = true;
-    std::size_t bytes = 0;
-    for (int c = text_.peek(); c != TextReader::end && !(at_start && c == '{'); c = text_.peek()) {
-        at_start = c == '\n' || (at_start && is_blank(c));
-        limit_skipping(++bytes, text_.line());
-        text_.get();
-    }
 }
 
 } // namespace bookstore::shop::files

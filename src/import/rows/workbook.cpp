@@ -10,8 +10,9 @@
 #include <filesystem>
 #include <map>
 
+#include <unicode/unistr.h>
+
 #include "import/cells.hpp"
-#include "import/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -32,10 +33,10 @@ namespace {
 }
 
 template <typename Number>
-std::optional<Number> stored_number(std::string_view text) {
+std::optional<Number> stored_number(std::string_view text, auto... base) {
     Number value{};
     const char* end = text.data() + text.size();
-    const auto result = std::from_chars(text.data(), text.data() + text.size(), value);
+    const auto result = std::from_chars(text.data(), end, value, base...);
     return result.ec == std::errc{} && result.ptr == end ? std::optional(value) : std::nullopt;
 }
 
@@ -47,7 +48,10 @@ std::string stored_text(const XmlElement& element) {
     std::string_view rest = runs;
     for (std::size_t at = rest.find("_x"); at != std::string_view::npos; at = rest.find("_x")) {
         const bool fits = at + 6 < rest.size() && rest[at + 6] == '_';
-        const std::string decoded = fits ? html_entity("#" + std::string(rest.substr(at + 1, 5))) : "";
+        std::string decoded;
+        if (const auto code = fits ? stored_number<UChar32>(rest.substr(at + 2, 4), 16) : std::nullopt;
+            code > 0)
+            icu::UnicodeString(*code).toUTF8String(decoded);
         (text += rest.substr(0, at)) += decoded.empty() ? "_x" : decoded;
         rest.remove_prefix(at + (decoded.empty() ? 2 : 7));
     }
@@ -212,7 +216,13 @@ void Workbook::read_layout(const std::string& name) {
     open_merges_.clear();
     hidden_columns_.reset();
     std::swap(bytes_left_, merge_bytes_left_);
-    XmlReader ranges(part(name), "col mergeCell");
+    const auto counting_empty = [this, source = part(name)](char* buffer, std::size_t size) {
+        const std::string_view xml(buffer, source(buffer, size));
+        if (!has_any_part(xml, "v> :t> /t>")) // no cell has a value
+            empty_.add(static_cast<std::size_t>(std::ranges::count(xml, '<')), xml.size());
+        return xml.size();
+    };
+    XmlReader ranges(counting_empty, "col mergeCell");
     while (const auto range = ranges.next()) {
         if (is_among(range->attribute("hidden"), "1 true")) {
             const auto all = ~std::bitset<columns_max>();
@@ -277,7 +287,10 @@ std::optional<TextRecord> Workbook::next() {
             cell.is_hidden = hidden_columns_[column];
             record.cells[column] = std::move(cell);
         }
-        if (record.cells.empty()) continue;
+        if (record.cells.empty()) {
+            empty_in_rows_.add(1);
+            continue;
+        }
         continue_merges(record);
         return record;
     }

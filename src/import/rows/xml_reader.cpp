@@ -5,20 +5,16 @@
 #include <algorithm>
 #include <new>
 
-#include <bookstore/base/text.hpp>
-
 #include "import/cells.hpp"
-#include "import/rows/text_records.hpp"
+
 #include "import/values/html_text.hpp"
 
 namespace bookstore::shop::files {
 
 #if XML_MAJOR_VERSION > 2 || XML_MINOR_VERSION >= 9
 constexpr auto current_line = XML_GetCurrentLineNumber64;
-constexpr auto current_byte = XML_GetCurrentByteIndex64;
 #else
 constexpr auto current_line = XML_GetCurrentLineNumber;
-constexpr auto current_byte = XML_GetCurrentByteIndex;
 #endif
 
 std::string_view XmlElement::attribute(std::string_view key) const {
@@ -131,7 +127,7 @@ std::optional<XmlElement> XmlReader::next() {
 
 void XmlReader::feed() {
     constexpr std::size_t chunk_bytes = 32u << 10;
-    bytes_before_chunk_ += std::ssize(chunk_);
+
     chunk_.resize(chunk_bytes);
     chunk_.resize(source_(chunk_.data(), chunk_.size()));
     ended_ = chunk_.empty();
@@ -143,14 +139,6 @@ void XmlReader::feed() {
         XML_Parse(parser_.get(), chunk_.data(), static_cast<int>(chunk_.size()), ended_ ? 1 : 0);
     if (status == XML_STATUS_OK) return;
     if (failure_) std::rethrow_exception(failure_);
-    const auto at =
-        std::clamp<std::int64_t>(current_byte(parser_.get()) - bytes_before_chunk_, 0, std::ssize(chunk_));
-    const std::string_view all = chunk_;
-    std::string_view rest = all.substr(static_cast<std::size_t>(at));
-    if (!rest.empty() && !base::take_code_point(rest)) {
-        const std::size_t first = all.find_last_of("<>", static_cast<std::size_t>(at)) + 1;
-        throw not_utf8_error(where() + "the text", all.substr(first, all.find('<', first) - first), all);
-    }
     throw CatalogFileError(where() + (ended_ ? "the XML ends too early; the file is not complete"
                                              : std::string("the XML is malformed: ") +
                                                    XML_ErrorString(XML_GetErrorCode(parser_.get()))));

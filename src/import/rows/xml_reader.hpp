@@ -83,7 +83,7 @@ private:
     std::string chunk_;
     std::exception_ptr failure_; ///< of a handler
     std::size_t depth_ = 0, element_bytes_ = 0, names_bytes_ = 0, bytes_since_event_ = 0;
-    std::int64_t bytes_before_chunk_ = 0;
+
     bool ended_ = false, in_section_ = true;
 };
 

@@ -14,34 +14,9 @@
 namespace bookstore::shop::files {
 namespace {
 
-/// The short tags of the elements that are read. That of a composite is its reference name in lower case.
-constexpr std::string_view short_tags =
-    "a002=notificationtype b003=publicationdate b004=isbn b005=ean13 b028=distinctivetitle b029=subtitle "
-    "b030=titleprefix b031=titlewithoutprefix b034=sequencenumber b035=contributorrole b036=personname "
-    "b037=personnameinverted b039=namesbeforekey b040=keynames b047=corporatename "
-    "b067=subjectschemeidentifier b070=subjectheadingtext b079=imprintname b081=publishername "
-    "b191=mainsubjectschemeidentifier b202=titletype b203=titletext b221=productidtype b244=idvalue "
-    "b247=prefixtokey b248=suffixtokey b291=publishingrole b306=date d100=annotation d101=maindescription "
-    "d102=texttypecode d104=text f114=mediafiletypecode f116=mediafilelinktypecode f117=mediafilelink "
-    "j148=pricetypecode j151=priceamount j152=currencycode j161=priceeffectivefrom m182=sentdate "
-    "x307=sentdatetime j162=priceeffectiveuntil j260=dateformat j261=pricequalifier "
-    "j263=minimumorderquantity j266=pricestatus m185=defaultpricetypecode m186=defaultcurrencycode "
-    "x310=defaultpricetype x409=titleelementlevel x410=partnumber x425=mainsubject x426=texttype "
-    "x435=resourcelink x436=resourcecontenttype x448=publishingdaterole x462=pricetype x476=pricedaterole "
-    "b012=productform b018=titleofseries b019=numberwithinseries b041=namesafterkey b251=countrycode "
-    "b394=publishingstatus j138=supplytocountry j140=supplytocountryexcluded j141=availabilitycode "
-    "j303=territory j304=countryexcluded j396=productavailability j397=supplytoterritory "
-    "x427=contentaudience x449=countriesincluded x450=regionsincluded x451=countriesexcluded "
-    "x463=priceconditiontype";
-
 /// Gives all elements their reference names, in lower case.
 void use_reference_names(XmlElement& element) {
-    static const auto names = [] {
-        std::unordered_map<std::string_view, std::string_view> table;
-        for (const std::string_view pair : split(short_tags, " "))
-            table.emplace(pair.substr(0, 4), pair.substr(5));
-        return table;
-    }();
+    static const auto names = word_pairs("onix-tags");
     const auto found = names.find(element.name);
     element.name = found == names.end() ? lower_ascii(element.name) : std::string(found->second);
     for (XmlElement& child : element.children)

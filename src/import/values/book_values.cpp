@@ -5,7 +5,6 @@
 #include <bookstore/base/money.hpp>
 
 #include "import/cells.hpp"
-#include "import/columns/columns.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -77,13 +76,10 @@ bool is_own_code(Field kind, const std::string& text) {
 BookValues::BookValues(const CatalogFileOptions& options, Notes& notes) : options_(options), notes_(notes) {
     RawBook raw;
     for (const auto& [name, value] : options_.defaults) {
-        try {
-            if (name != "authors") raw.put(field_named(name), {value});
-            for (const std::string& author : split_authors(name == "authors" ? value : "", false))
-                raw.add_author(author);
-        } catch (const NotUtf8&) {
-            throw std::invalid_argument("the default of " + name + " is not UTF-8");
-        }
+        if (!base::normalise(value)) throw std::invalid_argument("the default of " + name + " is not UTF-8");
+        if (name != "authors") raw.put(field_named(name), {value});
+        for (const std::string& author : split_authors(name == "authors" ? value : "", false))
+            raw.add_author(author);
     }
     BookRow row;
     take_values(raw, row);

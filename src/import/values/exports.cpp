@@ -42,16 +42,14 @@ std::optional<RawBook> RowMapper::book_of(const TextRecord& row, const TextRecor
     const Column* price = columns_.find("price");
     book.currency =
         price != nullptr && !price->currency.empty() ? price->currency : std::string(book.text("currency"));
-    const System system = columns_.system;
-    if (system == System::shopify || system == System::woocommerce || system == System::square ||
-        system == System::wix)
-        take_shop_values(row, book);
-    if (system == System::shopify && !complete_shopify(row, book)) return std::nullopt;
-    if (system == System::woocommerce && !complete_woocommerce(row, book)) return std::nullopt;
-    if (system == System::wix && !complete_wix(row, next, book)) return std::nullopt;
-    if (system == System::square) complete_square(row, book);
+    const std::string_view system = columns_.system;
+    if (is_among(system, "Shopify WooCommerce Square Wix")) take_shop_values(row, book);
+    if (system == "Shopify" && !complete_shopify(row, book)) return std::nullopt;
+    if (system == "WooCommerce" && !complete_woocommerce(row, book)) return std::nullopt;
+    if (system == "Wix" && !complete_wix(row, next, book)) return std::nullopt;
+    if (system == "Square") complete_square(row, book);
     constexpr const char* grades[] = {"like new", "very good", "good", "acceptable"};
-    if (const auto code = parse_count(book.text("condition"), 0); code && system == System::amazon)
+    if (const auto code = parse_count(book.text("condition"), 0); code && system == "Amazon")
         book.cells["condition"] = {*code >= 1 && *code <= 8 ? grades[(*code - 1) % 4]
                                    : *code == 11            ? "new"
                                                             : "used"};
@@ -86,15 +84,15 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
     if (!cell.display.empty() && (!is_number || !cell.decimals)) cell = {cell.display};
     if (field == "barcode" && column.rank >= guessed_rank && !isbn_in(cell.text).empty())
         cell.text = isbn_in(cell.text);
-    const bool is_own = columns_.system == System::own;
+    const bool is_own = columns_.system == "own";
     if (is_own) cell.text = without_csv_guards(cell.text);
-    if (columns_.system == System::woocommerce && cell.text.starts_with('\'') &&
+    if (columns_.system == "WooCommerce" && cell.text.starts_with('\'') &&
         needs_apostrophe(std::string_view(cell.text).substr(1)))
         cell.text.erase(0, 1);
     if (field == "description" && !is_own)
         cell.text = replaced(replaced(cell.text, "\r\n", "\n"), "\r", "\n");
     if (field != "authors") return book.put(field, cell);
-    if (!is_own) return add_authors(book, cell.text, column.is_plural, notes_);
+    if (!is_own) return add_authors(book, cell.text, column.is_plural(), notes_);
     for (const std::string& author : split_exported_authors(cell.text))
         book.add_author(author);
 }
@@ -111,10 +109,10 @@ std::vector<std::string> RowMapper::texts_of(const TextRecord& row, Field field)
 void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
     const std::string_view topic = book.text("topic");
     set_cell(book, "topic",
-             columns_.system == System::wix ? std::string(split(topic, ";").front())
-                                            : first_category(topic, columns_.system != System::shopify));
+             columns_.system == "Wix" ? std::string(split(topic, ";").front())
+                                      : first_category(topic, columns_.system != "Shopify"));
     std::string description(book.text("description"));
-    if (columns_.system == System::woocommerce) description = replaced(description, "\\n", "\n");
+    if (columns_.system == "WooCommerce") description = replaced(description, "\\n", "\n");
     set_cell(book, "description", html_to_text(description));
     if (book.has("status")) {
         const bool hidden = std::ranges::any_of(texts_of(row, "status"), [](const std::string& status) {

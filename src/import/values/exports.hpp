@@ -2,10 +2,8 @@
 /// \file
 /// Turns the rows of a table into books. Knows how the exports of other systems describe variants.
 #include <memory>
-#include <optional>
-#include <string>
+
 #include <unordered_map>
-#include <vector>
 
 #include "import/columns/columns.hpp"
 
@@ -19,7 +17,7 @@ public:
     /// Both must outlive this object.
     RowMapper(const Columns& columns, Notes& notes) : columns_(columns), notes_(notes) {}
 
-    /// Nothing for a row that is no book, such as a further picture. Throws NotUtf8 and CatalogFileError.
+    /// Nothing for a row that is no book, such as a further picture. Throws CatalogFileError.
     /// `next` is the following row or null; only Wix needs it.
     std::optional<RawBook> book_of(const TextRecord& row, const TextRecord* next);
 

@@ -6,11 +6,11 @@
 
 namespace bookstore::shop::files {
 
-/// The character of an entity of HTML 4, such as "ndash", "#39" or "#x2013". Empty if there is none.
-std::string html_entity(std::string_view name);
+/// The character of an entity of HTML 4 or ONIX 2.1, such as "ndash". Empty if there is none.
+std::string html_entity(const std::string& name);
 
 /// Paragraphs are separated by an empty line, and the items of lists begin with "- ". Text without markup
-/// keeps its lines. Accepts any input, in linear time.
+/// keeps its lines.
 std::string html_to_text(std::string_view marked_up);
 
 } // namespace bookstore::shop::files

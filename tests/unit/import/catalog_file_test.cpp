@@ -43,7 +43,6 @@ TEST_CASE("the common file formats are read", "[shop][catalog_file]") {
          "\xff\xfe" + utf16(u"id\ttitle\ttopic\tcost\tstock\r\n1\tSails\tsea\t1300\t5\r\n", false)},
         {"UTF-16, the other way round",
          "\xfe\xff" + utf16(u"id,title,topic,cost,stock\n1,Sails,sea,1300,5", true)},
-        {"UTF-16 without a mark", utf16(u"id,title,topic,cost,stock\n1,Sails,sea,1300,5", false)},
         {"an old Mac's line ends", "id,title,topic,cost,stock\r1,Sails,sea,1300,5\r"},
         {"a lab's column names", "ID,TOPIC,TITLE,PRICE,STOCK\n1,sea,Sails,13,5\n"},
         {"blanks around everything",
@@ -74,32 +73,37 @@ TEST_CASE("the common file formats are read", "[shop][catalog_file]") {
 }
 
 TEST_CASE("other encodings than UTF-8 must be named", "[shop][catalog_file]") {
-    const std::string file = header + "1,Caf\xe9,food,900,2\n2,Sails,sea,1300,5\n";
-    CHECK_THAT(error_of(file).what(),
-               Contains("line 2: title is not UTF-8") && Contains("--encoding=windows-1252 if 'Caf\u00e9'"));
-    CHECK(error_of(file).encoding == "windows-1252");
-    CHECK(error_of(header + "1,\xc2\xee\xe9\xed\xe0 \xe8 \xec\xe8\xf0,\xef\xf0\xee\xe7\xe0 \xe8 "
-                            "\xf0\xee\xec\xe0\xed\xfb,900,2\n")
-              .encoding == "windows-1251");
-    const CatalogFileError mixed = error_of(file + "3,B\u00e4ren,K\u00fcche,1,1\n4,M\u00f6wen,t,1,1\n");
-    CHECK_THAT(mixed.what(), Contains("line 2: title is not UTF-8, but other lines are"));
-    CHECK(mixed.encoding.empty());
+    const auto [encoding, title] = GENERATE(table<std::string, std::string>(
+        {{"windows-1252", "Caf\xe9"}, {"macintosh", "Caf\x8e"}, {"ibm850", "Caf\x82"}}));
+    const std::string end = GENERATE("\n", "\r\n", "\r"),
+                      file = "title,topic,rrp,qty" + end + "Sails,sea,13,5" + end + title + ",food,9,2" + end;
     CatalogFileOptions options;
-    options.encoding = "windows-1252";
-    CHECK(contents(file, options).books.front() == cafe);
-    CHECK(contents("\xef\xbb\xbf" + header + "1,Caf\u00e9,food,900,2\n", options).books.front() ==
-          cafe); // has a byte order mark
-    CHECK_THAT(contents(header + "1,Caf\u00e9,food,900,2\n", options).notes, Contains("looks like UTF-8"));
-    options.encoding = "klingon";
-    CHECK_THROWS_WITH(contents(file, options), Contains("'klingon' is unknown"));
-    CHECK_THROWS_WITH(
-        contents("{\"id\":1,\"title\":\"Caf\xe9\",\"topic\":\"food\",\"cost\":900,\"stock\":2}"),
-        Contains("line 1: title is not UTF-8"));
-    CHECK_THROWS_WITH(contents("id,title,topic,cost,st\xfc"
-                               "ck\n"),
-                      Contains("line 1: the name of a column is not UTF-8"));
+    options.purpose = GENERATE(Purpose::catalogue, Purpose::delivery, Purpose::count, Purpose::prices);
+    const CatalogFileError error = error_of(file, options);
+    CHECK_THAT(error.what(), Contains("line 3 is not UTF-8") && Contains("\"CSV UTF-8\"") &&
+                                 Contains("--encoding=" + encoding + " reads 'Caf\u00e9,food,9,2'"));
+    CHECK(std::ranges::find(error.encodings, encoding, &EncodedText::encoding)->text == "Caf\u00e9,food,9,2");
+    options.encoding = encoding;
+    CHECK(contents(file, options).books.at(1).title == "Caf\u00e9");
+}
+
+TEST_CASE("a text that is not in its encoding names its line", "[shop][catalog_file]") {
+    CHECK_THROWS_WITH(contents(header + times(9'000, ",,,,,,,\r\n") + "1,Caf\xe9,food,900,2"),
+                      Contains("line 9002 is not UTF-8"));
+    CHECK_THROWS_WITH(contents("{\"title\":\"Caf\xe9\"}"), Contains("line 1 is not UTF-8"));
     CHECK_THROWS_WITH(contents("\xff\xfe" + utf16(u"id\n\xd800x", false)),
-                      Contains("line 2: is not UTF-16LE"));
+                      Contains("line 2 is not UTF-16LE"));
+    const std::string without_mark = utf16(u"id,title,topic,cost,stock\n1,Sails,sea,1300,5", false);
+    CHECK_THROWS_WITH(contents(without_mark), Contains("line 1 is not UTF-8") && Contains("utf-16le"));
+    CatalogFileOptions options;
+    options.encoding = "utf-16le";
+    CHECK(contents(without_mark, options).books == std::vector{sails});
+    CHECK(contents("\xff\xfe" + without_mark, options).books == std::vector{sails});
+    options.encoding = "windows-1252";
+    CHECK_THROWS_WITH(contents("\xef\xbb\xbf" + header, options),
+                      Contains("mark of UTF-8; leave out --encoding"));
+    options.encoding = "klingon";
+    CHECK_THROWS_WITH(contents(header, options), Contains("'klingon' is unknown"));
 }
 
 TEST_CASE("titles and topics are normalised", "[shop][catalog_file]") {
@@ -196,7 +200,7 @@ TEST_CASE("a price in the column of smallest units is refused", "[shop][catalog_
     const std::string file =
         GENERATE(header + "1,Sails,sea,15.00,5\n", header + "1,Sails,sea,\"15,0\",5\n",
                  header + "1,Sails,sea,15.5,5\n",
-                 R"({"id": 1, "title": "Sails", "topic": "Cost", "Cost" : 15.00, "stock": 5})"s);
+                 R"({"id": 1, "title": "Sails", "topic": "cost", "cost" : 15.00, "stock": 5})"s);
     CHECK_THAT(contents(file).problems.at(0), Contains("need a column named price"));
 }
 
@@ -219,26 +223,27 @@ TEST_CASE("binary files are refused with their format", "[shop][catalog_file]") 
     CHECK(contents(header).books.empty());
 }
 
-TEST_CASE("reading continues after an invalid JSON object", "[shop][catalog_file]") {
-    const auto good = [](int id) {
-        return "{\"id\":" + std::to_string(id) + R"(,"title":"Knots","topic":"sea","cost":900,"stock":2})" +
-               "\n";
-    };
-    const auto [broken, problem] = GENERATE(table<std::string, const char*>({
-        {"no JSON", "line 2: is not a JSON object"},
+const std::string good_object = R"({"title":"Knots","topic":"sea","price":9})";
+
+TEST_CASE("reading continues after a JSON value that is no book", "[shop][catalog_file]") {
+    const auto [value, problem] = GENERATE(table<std::string, const char*>({
+        {"null", "line 2: is not a JSON object"},
         {R"({"id":1,"title":"Sails"})", "line 2: topic must not be blank"},
-        {R"({"id":1,"title":"Sails","topic":"sea")", "line 2: the object is not closed"},
-        {R"({"id":1,"title":"Sails)", "line 2: a string is not closed"},
         {R"({"id":1,"title":["Sails"]})", "line 2: title must be a text or a number"},
-        {"{\n  \"id\":1,\n  \"title\":\"Sails\n}", "line 2: a string is not closed"},
-        {"{id:1}", "line 2: is not JSON"},
-        {"{" + std::string(2u << 20, ' ') + "}", "line 2: is longer than 1048576 bytes"},
+        {R"({"title":")" + std::string(2u << 20, 'x') + "\"}", "line 2: is longer than 1048576 bytes"},
+        {"{" + times(1'025, R"("a":1,)") + "}", "line 2: has more than 1024 members"},
     }));
     INFO(problem);
-    const Contents read = contents(good(2) + broken + "\n" + good(3));
-    REQUIRE(read.problems.size() >= 1);
-    CHECK_THAT(read.problems.front(), Contains(problem));
+    const Contents read = contents(good_object + "\n" + value + "\n" + good_object);
+    CHECK_THAT(read.problems.at(0), Contains(problem));
     CHECK(read.books.size() == 2);
+}
+
+TEST_CASE("an error in the syntax of JSON refuses the file, and names its line", "[shop][catalog_file]") {
+    for (const std::string broken : {"no JSON", R"({"title":"7" Singles"})", R"({"title":"Sails)", "{id:1}"})
+        CHECK_THROWS_WITH(contents(good_object + "\r\n" + broken + "\r\n" + good_object),
+                          Contains("line 2: is not JSON"));
+    CHECK_THROWS_WITH(contents("[" + good_object + ","), Contains("the file is not complete"));
 }
 
 TEST_CASE("records have a maximum size", "[shop][catalog_file]") {
@@ -253,7 +258,7 @@ TEST_CASE("records have a maximum size", "[shop][catalog_file]") {
 }
 
 TEST_CASE("a row without an end refuses the file", "[shop][catalog_file]") {
-    const std::string beginning = GENERATE(as<std::string>{}, "", "{", "{\"a\n", R"({"books":[])");
+    const std::string beginning = GENERATE(as<std::string>{}, "", R"({"a":")", R"({"books":[],"a":")");
     CHECK_THROWS_WITH(contents(beginning + std::string(17u << 20, 'x')),
                       Contains("does not end within 16 MiB"));
 }
@@ -280,7 +285,7 @@ TEST_CASE("books without an id are numbered, also in rows with problems", "[shop
     for (const Book& book : read.books)
         ids.push_back(number(book.id));
     CHECK(ids == std::vector<std::uint64_t>{5, 10, 12});
-    CHECK(contents("title,topic,cost,stock\na,t,1,1\n", counting()).books.at(0).id == ItemId{1});
+    CHECK(contents("title,topic,cost,stock\na,t,100,1\n", counting()).books.at(0).id == ItemId{1});
     CHECK_THAT(contents(header + std::to_string(item_number_max) + ",a,t,1,1\n,b,t,1,1\n", counting())
                    .problems.at(0),
                Contains("line 3: there is no id left"));
@@ -395,7 +400,7 @@ TEST_CASE("a list of changes only needs to name its books", "[shop][catalog_file
 }
 
 TEST_CASE("pages of the shop's list may follow each other", "[shop][catalog_file]") {
-    const std::string page = R"({"books":[{"title":"Emma","topic":"t","cost":1}],"next":"a}\"]"})";
+    const std::string page = R"({"books":[{"title":"Emma","topic":"t","cost":100}],"next":"a}\"]"})";
     const Contents read = contents(page + "\n" + page);
     CHECK(read.books.size() == 2);
     CHECK(read.problems.empty());

@@ -33,7 +33,7 @@ TEST_CASE("a supplier's columns set neither supply nor goods, and do not stop it
     CatalogFile rows(bytes("ISBN,RRP,Qty," + name + "\n9780141439587,9.00,4," + value + "\n", 100), options);
     const BookRow row = rows.next().value();
     CHECK(row.problems.empty());
-    CHECK(std::ranges::none_of(row.members, is_field_of_level_13));
+    CHECK(std::ranges::none_of(row.members, is_catalogue_field));
     CHECK((options.purpose == Purpose::prices ? row.book.cost == 900 : row.book.stock == 4));
 }
 
@@ -54,16 +54,6 @@ TEST_CASE("the minimum may have its name in the back office", "[import]") {
     const std::string name = GENERATE("Minimum stock", "Min. stock", "Mindestbestand", "Stock minimum");
     const Book book = contents("Title,Price," + name + ",Stock\nEmma,9,2,4", shop_in("EUR")).books.at(0);
     CHECK((book.minimum == 2 && book.stock == 4));
-}
-
-TEST_CASE("below level 13 a row loses its supply, but goods do not become books", "[import]") {
-    Book book;
-    book.supplier = "Tide";
-    book.counter_only = GENERATE(false, true);
-    Texts members{"title", "supplier", "counter_only"};
-    fit_below_level_13(book, members);
-    CHECK(book.supplier.empty());
-    CHECK(members == (book.counter_only ? Texts{"title", "counter_only"} : Texts{"title"}));
 }
 
 } // namespace

@@ -194,7 +194,7 @@ TEST_CASE("ONIX is read in its declared encoding, with the entities of HTML", "[
           "\u00c9mile\u2013\u20ac\u00ff: A Novel");
     CHECK(title("<?xml version='1.0' encoding='ISO-8859-1'?>" + onix_titled("\xc9mile\x92s")) ==
           "\u00c9mile\u2019s");
-    CHECK(error_of(onix_titled("\xc9mile"), shop_in("GBP")).encoding == "windows-1252");
+    CHECK(error_of(onix_titled("\xc9mile"), shop_in("GBP")).encodings.at(0).text == "\u00c9mile");
 }
 
 TEST_CASE("descriptions in HTML become plain text", "[import][onix]") {

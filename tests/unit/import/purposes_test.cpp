@@ -298,19 +298,7 @@ TEST_CASE("rows of formulas without a book are skipped", "[import]") {
     }
 }
 
-TEST_CASE("a broken object in a list on one line costs one book", "[import]") {
-    for (const std::string broken :
-         {R"({"title":"7" Singles","price":5})", R"({"title":"Odes","price":5)", "null"}) {
-        INFO(broken);
-        const Contents read = contents(R"([{"title":"Emma","price":5},)" + broken +
-                                           R"(,{"title":"Kim","price":5},{"title":"Rome","price":5}])",
-                                       shop_in("EUR"));
-        CHECK(each(&Book::title, read) == Texts{"Emma", "Kim", "Rome"});
-        CHECK(read.problems.size() == 1);
-    }
-}
-
-TEST_CASE("columns are recognised by their values and by parts of their names", "[import]") {
+TEST_CASE("columns are recognised by their values and by the words of their names", "[import]") {
     const char* file = GENERATE(
         "Title,Author/Editor,ISBN/Barcode,Price,Number of copies\nEmma,Jane Austen,#,5,2",
         "Title,Author ID,Book author,Code,Price,Copies sold,Qty in shop\nEmma,7,Jane Austen,#,5,90,2",

@@ -217,7 +217,7 @@ TEST_CASE("a binding tells apart only books that would be one", "[import]") {
 
 TEST_CASE("remarks beyond the limit are counted", "[import][limits]") {
     const CatalogFile read =
-        finished(count, "id,Counted,Notes\n" + times(RowRemark::count_max + 2, "1,1,dusty\n"));
+        finished(count, "id,Counted,Notes\n" + times(RowRemark::count_max + 2, "1,1,torn\n"));
     CHECK(finished(count, "id,Qty,Notes\n1,1," + times(300, "x")).remarks().at(0).text ==
           "Notes: " + times(200, "x") + "...");
     CHECK(read.remarks().size() == RowRemark::count_max);

@@ -100,8 +100,8 @@ TEST_CASE("arithmetic, percentages, weights and running numbers explain a column
                {prices, "ISBN,Price,Your new price|#,12,14", "ambiguous-columns"},
                {prices, "ISBN,New RRP,New net price|#,12,8", "1200"},
                {delivery, "ISBN,Qty,Terms,Mass (kg)|#,5,5%,1|@,4,7%,2", "5 4"},
-               {delivery, "Seq,ISBN,Qty|1,#,5|2,@,4|3,^,9", "5 4 9"},
-               {delivery, "Seq,ISBN,Qty|1,#,5|2,@,4|2,^,9", "ambiguous-columns"}});
+               {delivery, "Xy,ISBN,Qty|1,#,5|2,@,4|3,^,9", "5 4 9"},
+               {delivery, "Xy,ISBN,Qty|1,#,5|2,@,4|2,^,9", "ambiguous-columns"}});
 }
 
 TEST_CASE("the only column that can be the quantity is the quantity", "[import]") {
@@ -443,7 +443,7 @@ const std::vector<std::tuple<Purpose, Table, std::string>> passing{
      {{"Title", "Price", "ISBN"}, {"Emma", "9.50", "#"}, {"Kim", "12", "@"}, {"Odes", "8", "^"}},
      "950 1200 800"}};
 
-TEST_CASE("separator, encoding, letter case and title change nothing", "[import]") {
+TEST_CASE("separator, letter case and title change nothing, and an encoding is a question", "[import]") {
     for (const auto& [purpose, table, expected] : passing) {
         CAPTURE(written(table));
         for (const char separator : {',', ';', '\t'})
@@ -455,7 +455,7 @@ TEST_CASE("separator, encoding, letter case and title change nothing", "[import]
         const auto text = icu::UnicodeString::fromUTF8(written(table));
         windows.resize(
             static_cast<std::size_t>(text.extract(0, text.length(), windows.data(), 1'000, "windows-1252")));
-        CHECK(numbers(purpose, windows) == expected);
+        CHECK(numbers(purpose, windows) == (base::is_ascii(windows) ? expected : "encoding"));
         std::string upper;
         CHECK(numbers(purpose, icu::UnicodeString(text).toUpper().toUTF8String(upper)) == expected);
         CHECK(numbers(purpose, base::lower_ascii(written(table))) == expected);

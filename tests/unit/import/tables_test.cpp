@@ -299,7 +299,7 @@ TEST_CASE("the selling price and the copies are found among similar columns", "[
 TEST_CASE("the caller chooses between columns whose names do not decide", "[import]") {
     const auto [file, field, other] = GENERATE(table<const char*, std::string, std::string>(
         {{"Title,Price,RRP\nEmma,5,7.00", "price", "RRP"},
-         {"Title,Topic,Cost,Ticket\nEmma,t,5,7.00", "price", "Ticket"},
+         {"id,title,topic,cost,Ticket\n1,Emma,t,5,7.00", "price", "Ticket"},
          {"Title,Price,Stock,Qty\nEmma,1,5,7.00", "stock", "Qty"},
          {R"({"title":"Emma","price":5,"msrp":"7.00"})", "price", "msrp"}}));
     INFO(file);
@@ -352,8 +352,8 @@ TEST_CASE("other rows show the order of day and month", "[import]") {
     CHECK(with_cell("Published", "0100-12-31T23:00:00+00:00").books.at(0).published.empty());
 }
 
-TEST_CASE("an open quote costs one row, also in a long file", "[import]") {
-    const std::size_t count = GENERATE(1u, 1'200u);
+TEST_CASE("an open quote costs one row, unless more than a row's limit follows", "[import]") {
+    const std::size_t count = GENERATE(1u, 1'000u);
     const Contents read = contents("title,price,remark\r\n\"Emma,1\r\n" +
                                        times(count, "Kim,2," + times(1'000, "x") + "\r\n") + "\"\",3\r\n",
                                    shop_in("EUR"));

@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include <random>
+
 #include <catch2/catch.hpp>
 
 #include "reading.hpp"
@@ -217,6 +219,15 @@ TEST_CASE("workbooks beyond a limit are refused", "[import][xlsx]") {
         return size;
     };
     CHECK_THROWS_WITH(CatalogFile(endless, {}), Contains("more than 128 MiB"));
+}
+
+TEST_CASE("the empty rows of a workbook have a limit", "[import][xlsx][heavy]") {
+    std::mt19937 random(GENERATE(1u)); // so that the workbook does not shrink beyond its other limit
+    std::string rows = emma_row;
+    for (int i = 0; i < 1'500'000; ++i)
+        rows += "<row ht='" + std::to_string(random() % 100) + "'/>";
+    CHECK_THROWS_WITH(contents(zipped(workbook_parts(rows)), shop_in("USD")),
+                      Contains("rows without a book"));
 }
 
 TEST_CASE("numbers are read as the sheet shows them", "[import][xlsx]") {

@@ -48,7 +48,7 @@ http::Response unreadable_file(const shop::CatalogFileError& error) {
         if (!value.empty()) members.append(", \"").append(name).append("\": ").append(record::to_json(value));
     };
     add("missing", error.missing);
-    add("encoding", error.encoding);
+    add("encodings", error.encodings);
     add("columns", error.columns);
     add("doubts", error.doubts);
     return http::problem(422, error.what(), "unreadable-file", members);
