@@ -43,16 +43,6 @@ constexpr CommandOption general_options[] = {
     {"version", "", "Shows the version."},
 };
 
-/// An option that a release had. It is accepted, and ignored with a warning.
-struct ObsoleteOption {
-    std::string_view command;
-    CommandOption option; ///< its help names the replacement
-};
-
-constexpr ObsoleteOption obsolete_options[] = {
-    {"import", {"format", "NAME", "import recognises the format by the contents of the file"}},
-};
-
 // Help
 
 std::string usage_of(const CommandOption& option) {
@@ -134,8 +124,7 @@ std::vector<po::option> split_command_line(const Commands& commands, int argc, c
         for (const Command* command : group.commands)
             for (const CommandOption& option : command->options)
                 add_option(known, option);
-    for (const ObsoleteOption& obsolete : obsolete_options)
-        add_option(known, obsolete.option);
+
     try {
         return cluster::parse_command_line(known, argc, argv);
     } catch (const po::error& e) {
@@ -190,13 +179,6 @@ using Settings = decltype(Options::settings);
 std::optional<std::string> take(Settings& settings, std::string_view name) {
     auto taken = settings.extract(std::string(name));
     return taken ? std::optional(std::move(taken.mapped())) : std::nullopt;
-}
-
-void drop_obsolete_options(Options& options) {
-    for (const auto& [command, option] : obsolete_options)
-        if (command == options.command && take(options.settings, option.name))
-            options.warnings.push_back("--" + std::string(option.name) +
-                                       " is obsolete and ignored: " + std::string(option.help));
 }
 
 /// Sets endpoints, config and shop. Returns false when nobody has named a frontend.
@@ -314,7 +296,7 @@ Options parse_options(const Commands& commands, int argc, const char* const* arg
     } catch (const cluster::ConfigError& e) {
         throw UsageError(e.what());
     }
-    drop_obsolete_options(options);
+
     check_arguments(*command, options);
     return options;
 }

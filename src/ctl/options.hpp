@@ -39,7 +39,6 @@ struct Options {
     const Command* definition = nullptr; ///< of `command`
     std::vector<std::string> arguments;
     std::map<std::string, std::string, std::less<>> settings; ///< the command's own options, as given
-    std::vector<std::string> warnings;                        ///< about obsolete options
 
     std::vector<net::Endpoint> endpoints; ///< never empty
     std::filesystem::path config;         ///< empty: neither given nor the source of the endpoints

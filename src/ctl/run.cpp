@@ -76,8 +76,7 @@ int execute(const Options& options, const Terminal& terminal, bool colours) {
     Interruption interruption(loop, *scheduler);
     Context context{options,      shop,         http,         loop,           *scheduler,          random,
                     interruption, terminal.out, terminal.err, Style(colours), terminal.interactive};
-    for (const std::string& warning : options.warnings)
-        context.warn(warning);
+
     int status = 1;
     std::exception_ptr failure;
     boost::asio::co_spawn(loop, options.definition->run(context),

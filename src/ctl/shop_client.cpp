@@ -104,7 +104,7 @@ ShopClient::ShopClient(http::Client& http, base::Scheduler& scheduler, std::vect
 boost::asio::awaitable<http::Response> ShopClient::send(http::ClientRequest request, Repeat repeat) {
     if (!admin_secret_.empty()) request.headers.emplace_back("Authorization", "Bearer " + admin_secret_);
     cluster::Retry retry(policy_for(endpoints_.size()), scheduler_.now() + timeout_, repeat);
-    const base::TimePoint started = scheduler_.now();
+
     const std::size_t first = preferred_;
     Failures failures(endpoints_);
     bool may_repeat = true;
@@ -118,7 +118,7 @@ boost::asio::awaitable<http::Response> ShopClient::send(http::ClientRequest requ
             const auto failure = failure_of(attempt);
             const bool lacks_level =
                 failure && attempt && attempt->body.find("needs feature level") != std::string::npos;
-            if (!failure || (lacks_level && now - started >= level_patience_)) {
+            if (!failure) {
                 preferred_ = index;
                 co_return std::move(*attempt);
             }

@@ -26,13 +26,6 @@ class CounterCommands(unittest.TestCase):
         for command, expected in steps:
             self.assertRegex(self.ctl(command), re.compile(expected, re.S), command)
 
-    def test_a_sale_during_an_upgrade_is_refused_with_the_reason(self):
-        """The frontend waits two heartbeats for the level, so the time-out would end a third attempt."""
-        slow = '[consensus]\nfeature-level-max = 12\n[health]\ninterval-ms = 2000\n'
-        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS + slow, books=BOOKS))
-        self.shop.start()
-        self.assertIn('finish the upgrade', self.ctl('counter 1 --pay=cash', status=1, timeout=10))
-
     def test_a_day_ends_with_a_clean_audit_and_ledger(self):
         self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
         self.shop.start()

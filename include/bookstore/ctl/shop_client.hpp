@@ -48,10 +48,6 @@ public:
     /// happened where.
     boost::asio::awaitable<http::Response> send(http::ClientRequest request, Repeat repeat);
 
-    /// After this time, send() returns a 503 that asks for a higher feature level. By default it repeats the
-    /// request until the time is up.
-    void wait_for_level(base::Duration patience) { level_patience_ = patience; }
-
     /// The endpoint that gave the last answer.
     const net::Endpoint& endpoint() const { return endpoints_[preferred_]; }
     std::size_t endpoint_count() const { return endpoints_.size(); }
@@ -62,7 +58,7 @@ private:
     http::Client& http_;
     base::Scheduler& scheduler_;
     std::vector<net::Endpoint> endpoints_;
-    base::Duration timeout_, level_patience_ = base::Duration::max();
+    base::Duration timeout_;
     std::string admin_secret_;
     std::size_t preferred_ = 0;
 };

@@ -257,7 +257,7 @@ struct ChosenMatch {
 /// how a book is recognised.
 struct ImportBooks {
     static constexpr std::uint64_t feature_level = 7;
-    static constexpr std::int64_t books_max = 500;
+    static constexpr std::int64_t books_max = 500, checksums_max = 1'000;
     static constexpr std::size_t json_bytes_max = 512u << 10; ///< of a request; its command then fits the log
 
     std::vector<record::Patch<ImportedBook>> books;
@@ -277,6 +277,9 @@ struct ImportBooks {
     bool take_from_orders = false;     ///< as in ChangeStock, for a count
     EntryNumber replaces{};            ///< the rows correct this delivery
     std::int64_t replaced_entries = 0; ///< the number of journal entries that ChosenMatch::booked sums up
+    /// In the first of a delivery's batches: the sum of their Imported::checksum, after each of them.
+    std::vector<std::uint32_t> checksums = {};
+    std::vector<std::string> tax_classes = {}; ///< of the shop, in lower case; empty: a book may get any
     static constexpr auto fields() {
         using I = ImportBooks;
         constexpr record::Rules optional{.optional = true}, added{.min = 0, .since = 10, .optional = true};
@@ -292,7 +295,9 @@ struct ImportBooks {
             field("reason", &I::reason, {.max = 200, .since = 11, .optional = true}),
             field("take_from_orders", &I::take_from_orders, optional_since(12)),
             field("replaces", &I::replaces, {.min = 0, .since = 12, .optional = true}),
-            field("replaced_entries", &I::replaced_entries, {.min = 0, .since = 12, .optional = true}));
+            field("replaced_entries", &I::replaced_entries, {.min = 0, .since = 12, .optional = true}),
+            field("checksums", &I::checksums, {.max = checksums_max, .since = 14, .optional = true}),
+            field("tax_classes", &I::tax_classes, {.since = 14, .optional = true, .hidden = true}));
     }
     bool operator==(const ImportBooks&) const = default;
     record::Problem problem() const;

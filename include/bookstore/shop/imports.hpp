@@ -103,6 +103,11 @@ struct ImportRecord {
     std::int64_t entries() const { return added + updated + reverted; }
 };
 
+/// A delivery among `imports` that is not undone, and has one of the `checksums` as it was booked or as it
+/// was corrected. Null if there is none.
+const ImportRecord* same_delivery(const std::vector<ImportRecord>& imports,
+                                  const std::vector<std::uint32_t>& checksums);
+
 /// Equal for two rows of a file that name their book in the same way, apart from ids: by ISBN and edition,
 /// else by SKU, else by title, edition, authors, publisher and year in any spelling. Empty without these.
 std::string identity_of(const Book& book);

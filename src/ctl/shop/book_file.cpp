@@ -28,6 +28,11 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
     if (!given) return pairs;
     std::vector<std::string> parts;
     boost::split(parts, *given, [](char c) { return c == ','; });
+    for (std::size_t i = parts.size(); name == "columns" && i-- > 1;) // "stock=Qty, shop"
+        if (parts[i].find('=') == std::string::npos) {
+            parts[i - 1] += ',' + parts[i];
+            parts.erase(parts.begin() + static_cast<std::ptrdiff_t>(i));
+        }
     for (const std::string& part : parts) {
         const std::size_t equals = part.find('=');
         if (equals == std::string::npos ||

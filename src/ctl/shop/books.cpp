@@ -11,15 +11,6 @@ namespace {
 
 using boost::asio::awaitable;
 
-/// True when a frontend of an earlier release does not know the route, a parameter or a member.
-bool is_too_new(const http::Response& response, bool is_new_route) {
-    if (response.status == 404)
-        return is_new_route && response.body.find("unknown-item") == std::string::npos;
-    if (response.status != 400) return response.status == 503; // see ShopClient::wait_for_level()
-    const std::string problem = problem_text(response);
-    return problem.starts_with("There is no query parameter") || problem.starts_with("there is no member");
-}
-
 /// True for 10 or 13 digits with hyphens between them.
 bool is_written_as_isbn(const std::string& text) {
     const auto hyphens = static_cast<std::size_t>(std::ranges::count(text, '-'));
@@ -30,36 +21,11 @@ bool is_written_as_isbn(const std::string& text) {
 
 } // namespace
 
-NotUpgraded::NotUpgraded()
-    : CommandFailed("this needs a feature level that the shop does not use yet; finish the upgrade of all "
-                    "its processes, and try "
-                    "again (`bookstorectl doctor` shows their versions)") {}
-
-awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::ClientRequest request) {
-    const bool is_new_route = request.verb == http::Verb::post || request.target.starts_with("/v1/reorder");
-    try {
-        http::Response response = co_await shop.send(std::move(request), Repeat::always);
-        if (is_too_new(response, is_new_route)) throw NotUpgraded();
-        co_return response;
-    } catch (const CommandFailed& e) {
-        // The client has repeated this 503 until its time was up: the level may rise at any moment.
-        if (std::string_view(e.what()).find("needs feature level") == std::string_view::npos) throw;
-        throw NotUpgraded();
-    }
-}
-
-awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string target) {
-    auto request = request_to(http::Verb::get, std::move(target));
-    http::Response response = co_await send_to_upgraded(shop, std::move(request));
-    require_success(response);
-    co_return response;
-}
-
 awaitable<http::Response> send_with_key(Context& context, http::ClientRequest request) {
     const std::string key = purchase_key(context);
     request.headers.emplace_back("Idempotency-Key", key);
     try {
-        http::Response response = co_await send_to_upgraded(context.shop, std::move(request));
+        http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
         require_success(response);
         co_return response;
     } catch (const OutcomeUnknown& e) {
@@ -72,13 +38,8 @@ awaitable<std::vector<Book>> find_by_code(ShopClient& shop, std::string code) {
     const auto isbn = shop::parse_isbn(code);
     if (!isbn && std::cmp_greater(code.size(), shop::sku_rules.max)) co_return std::vector<Book>();
     std::string target = isbn ? "/v1/books?isbn=" + *isbn : "/v1/books?sku=" + http::percent_encode(code);
-    try {
-        const http::Response response = co_await fetch_from_upgraded(shop, std::move(target));
-        co_return parse<Page>(response).books;
-    } catch (const NotUpgraded&) {
-        if (isbn) throw; // a shop of an earlier release has no SKUs
-    }
-    co_return std::vector<Book>();
+    const http::Response response = co_await fetch(shop, std::move(target));
+    co_return parse<Page>(response).books;
 }
 
 awaitable<ItemId> find_item(ShopClient& shop, std::string argument) {

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// Shared by the commands that keep the catalogue: names of books, requests that need feature level 7, and
-/// progress. Loop thread only.
+/// Shared by the commands that keep the catalogue: names of books, changes with a key, and progress.
+/// Loop thread only.
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -24,8 +24,7 @@ extern const Command set_command, unlist_command, count_command, export_command,
 /// Returns the URL of the image. Throws CommandFailed.
 boost::asio::awaitable<std::string> upload_image(ShopClient& shop, std::string bytes);
 
-/// Previews the file, and saves it unless --dry-run is given. Throws UsageError, NotUpgraded and
-/// CommandFailed.
+/// Previews the file, and saves it unless --dry-run is given. Throws UsageError and CommandFailed.
 boost::asio::awaitable<int> import_file(Context& context, std::string file, shop::Purpose purpose);
 
 /// The copies that a delivery has left in the shop's stock, after its corrections and undoings.
@@ -43,19 +42,8 @@ boost::asio::awaitable<std::string> show_moved_copies(Context& context, std::vec
                                                       std::vector<shop::PutAside> taken,
                                                       const std::vector<Book>& books);
 
-/// The shop refuses a request because some of its processes are of an earlier release.
-class NotUpgraded : public CommandFailed {
-public:
-    NotUpgraded();
-};
-
-/// As ShopClient::send(), for a request that is safe to repeat and needs a later feature level. Also throws
-/// NotUpgraded.
-boost::asio::awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::ClientRequest request);
-/// The same for a GET. Throws CommandFailed unless the status is 2xx.
-boost::asio::awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string target);
-
-/// The same for a change under --key, or under a random key. OutcomeUnknown names the key.
+/// Sends a change under --key, or under a random key. Throws CommandFailed unless the status is 2xx;
+/// OutcomeUnknown names the key.
 boost::asio::awaitable<http::Response> send_with_key(Context& context, http::ClientRequest request);
 
 /// The books above `after`, by id: those to reorder, or with `last`, all books at least up to that one.

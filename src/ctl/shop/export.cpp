@@ -33,7 +33,7 @@ public:
             ids_.pop_front();
         if (ids_.empty() && more_) {
             const std::string target = after == ItemId{} ? target_ : target_ + "&after=" + decimal(after);
-            const http::Response response = co_await fetch_from_upgraded(shop_, target);
+            const http::Response response = co_await fetch(shop_, target);
             const Page page = parse<Page>(response);
             for (const Book& book : page.books)
                 if (book.id > after) ids_.push_back(book.id);
@@ -116,14 +116,13 @@ bool wants_csv(const Context& context) {
 awaitable<int> export_waiting(Context& context) {
     const bool csv = wants_csv(context);
     for (std::string after;;) {
-        const http::Response response =
-            co_await fetch_from_upgraded(context.shop, "/v1/books?waiting=true" + after);
+        const http::Response response = co_await fetch(context.shop, "/v1/books?waiting=true" + after);
         const Page page = parse<Page>(response);
         if (csv && after.empty())
             context.out << shop::csv_byte_order_mark
                         << "isbn,sku,title,variant,authors,publisher,arrives,quantity\r\n";
         for (const Book& book : page.books) {
-            std::string line = book.isbn.empty() ? "," : std::string(book.isbn).insert(3, "-") + ',';
+            std::string line = shop::csv_isbn(book.isbn) + ',';
             for (const std::string& text : {book.sku, book.title, edition_label(book),
                                             boost::join(book.authors, "; "), book.publisher, book.arrives})
                 line += shop::csv_text(text) + ',';

@@ -93,7 +93,7 @@ boost::asio::awaitable<int> write_pages(Context& context, std::string path, std:
     path += "?after=";
     for (std::optional after = roles::LedgerTransaction::before_all; after;) {
         const std::string target = std::string(path).append(std::to_string(*after)).append(days);
-        const http::Response response = co_await fetch_from_upgraded(context.shop, target);
+        const http::Response response = co_await fetch(context.shop, target);
         const auto page = parse<Page>(response);
         if (!csv_header.empty())
             context.out << shop::csv_byte_order_mark << std::exchange(csv_header, {}) << "\r\n";

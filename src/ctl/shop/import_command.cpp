@@ -156,7 +156,7 @@ constexpr CommandOption import_options[] = {
 } // namespace
 
 awaitable<BookedDelivery> read_delivery(Context& context, shop::EntryNumber id) {
-    const http::Response listed = co_await fetch_from_upgraded(context.shop, "/v1/imports");
+    const http::Response listed = co_await fetch(context.shop, "/v1/imports");
     const auto imports = parse<roles::FoundImports>(listed).imports;
     const auto named = std::ranges::find(imports, id, &shop::ImportRecord::id);
     if (named == imports.end() || named->purpose != "delivery")

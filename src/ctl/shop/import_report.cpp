@@ -88,12 +88,18 @@ std::vector<shop::RowProblem> by_line(std::vector<shop::RowProblem> problems) {
     return problems;
 }
 
+/// Quoted for a shell, if it needs that.
+std::string as_argument(const std::string& text) {
+    const auto is_plain = [](unsigned char c) {
+        return std::isalnum(c) != 0 || c > 0x7f || c == '_' || c == '=' || c == ',';
+    };
+    return std::ranges::all_of(text, is_plain) ? text
+                                               : "'" + boost::replace_all_copy(text, "'", "'\\''") + "'";
+}
+
 std::string column_question(const std::string& column, const std::vector<std::uint64_t>& lines,
                             shop::Purpose purpose) {
-    const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c > 0x7f; };
-    const std::string option = "--rows=" + (std::ranges::all_of(column, is_plain)
-                                                ? column
-                                                : "'" + boost::replace_all_copy(column, "'", "'\\''") + "'");
+    const std::string option = "--rows=" + as_argument(column);
     return "line " + std::to_string(lines.front()) + " and " + std::to_string(lines.size() - 1) +
            " more: the column '" + column + "' has remarks, so the " +
            (lists_quantities(purpose) ? "quantities" : "prices") + " may not hold; answer with " + option +
@@ -149,6 +155,36 @@ std::string show_surprise(const std::string& surprise, const Book& row, const sh
 
 } // namespace
 
+std::string show_choices(const shop::CatalogFileError& error, shop::Purpose purpose,
+                         const std::map<std::string, std::string>& chosen) {
+    constexpr std::size_t choices_max = 12;
+    std::vector<shop::ColumnDoubt> doubts = error.doubts;
+    if (error.code == "no-number" || std::ranges::count(error.missing, "price") > 0 ||
+        (error.code == "no-column" && purpose == shop::Purpose::prices)) {
+        doubts = {{lists_quantities(purpose) ? "stock" : "price", {}}};
+        for (const auto& [name, field, values] : error.columns)
+            if (field.empty() && !values.empty() && values[0].find_first_of("0123456789") < 5)
+                doubts[0].columns.push_back(name);
+    } else if (error.code != "ambiguous-columns" && error.code != "cost-unit") {
+        return "";
+    }
+    std::string text;
+    for (const auto& [field, names] : doubts)
+        for (const std::string& name : names | std::views::take(choices_max)) {
+            auto answer = chosen;
+            answer[field] = name;
+            std::vector<std::string> pairs;
+            for (const auto& pair : answer)
+                pairs.push_back(pair.first + '=' + pair.second);
+            const auto column = std::ranges::find(error.columns, name, &shop::FileColumn::name);
+            text += "\n  " + printable("--columns=" + as_argument(boost::join(pairs, ",")) + "  takes " +
+                                       (column == error.columns.end() || column->values.empty()
+                                            ? "its cells"
+                                            : boost::join(column->values, " | ")));
+        }
+    return text;
+}
+
 void ChangedBooks::add(const std::vector<std::string>& changed) {
     ++count;
     for (const std::string& member : changed)
@@ -198,11 +234,13 @@ void ImportReport::refuse(const shop::BookRow& row, const shop::ImportResult& re
         return refuse(row, std::vector{shop::repetition_of(row)});
     }
     if (result.reason == "repeated") text += "; --rows=LINE=skip leaves the wrong one out";
-    // Shops of earlier releases give only the text. With --update, only the shop knows which books are new.
-    if (text.starts_with("the shop has another book")) text += "; --columns=id= ignores the file's ids";
+    // With --update, only the shop knows which books are new.
+    if (result.reason == "other_book") text += "; --columns=id= ignores the file's ids";
     if (text.ends_with("has this SKU already.")) text += " --columns=sku= ignores a supplier's numbers";
-    if (text.ends_with("needs a topic")) text += "; --defaults=topic=books gives it one";
-    if (text.ends_with("needs a price")) text += "; --defaults=price=AMOUNT gives it one";
+    if (result.reason == "needs_topic") text += "; --defaults=topic=books gives it one";
+    if (result.reason == "needs_price") text += "; --defaults=price=AMOUNT gives it one";
+    if (result.reason == "tax_class")
+        text += "; correct it, add the class to the taxes, or ignore the column with --columns=tax_class=";
     if (result.reason == "unknown") text += "; --add-new adds it";
     if (result.reason == "held") text += "; --take-from-orders lets the newest orders wait again";
     if (result.reason == "outdated")

@@ -19,6 +19,11 @@
 
 namespace bookstore::ctl {
 
+/// For a question about columns: a line for each column that could be meant, with its first values and the
+/// option that takes it. Else empty. `chosen` is the present --columns.
+std::string show_choices(const shop::CatalogFileError& error, shop::Purpose purpose,
+                         const std::map<std::string, std::string>& chosen);
+
 /// Books that have other values in the shop than in the file.
 struct ChangedBooks {
     std::uint64_t count = 0;

@@ -3,6 +3,7 @@
 #include <bookstore/base/limits.hpp>
 
 #include "ctl/shop/books.hpp"
+#include "import/book_csv.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -28,34 +29,65 @@ std::string show_reordered(const std::vector<roles::ReorderedBook>& books, const
     return table.text(style);
 }
 
+/// Prints the `suggested` copies as a file for the supplier, in the --format.
+void print_order_file(Context& context, const std::vector<roles::ReorderedBook>& books) {
+    const bool is_bare = context.options.setting("format") == "isbn";
+    if (!is_bare) context.out << shop::csv_byte_order_mark << "isbn,quantity,title,variant,sku\r\n";
+    for (const roles::ReorderedBook& book : books) {
+        if (book.suggested <= 0) continue;
+        if (!is_bare)
+            context.out << shop::csv_isbn(book.isbn) << ',' << book.suggested << ','
+                        << shop::csv_text(book.title) << ',' << shop::csv_text(book.variant) << ','
+                        << shop::csv_text(book.sku) << "\r\n";
+        else if (!book.isbn.empty())
+            context.out << book.isbn << ',' << book.suggested << "\r\n";
+        else
+            context.warn("item " + decimal(book.item) + " has no ISBN, and is not in the list");
+    }
+}
+
 awaitable<int> reorder_books(Context& context) {
+    const std::optional<std::string> format = context.options.setting("format");
+    if (format && ((*format != "csv" && *format != "isbn") || context.json()))
+        throw UsageError("--format=" + *format + ": allowed is csv or isbn, without --output=json");
     const std::optional<std::string> supplier = context.options.setting("supplier");
     if (context.options.arguments.empty()) {
         roles::ReorderPage all = co_await fetch_supplies(context.shop, ItemId{}, std::nullopt);
         std::erase_if(all.books, [&](const roles::ReorderedBook& book) {
             return supplier && book.supplier != *supplier;
         });
-        context.out << (context.json() ? record::to_json(all) + "\n"
-                                       : show_reordered(all.books, context.style));
+        if (format)
+            print_order_file(context, all.books);
+        else
+            context.out << (context.json() ? record::to_json(all) + "\n"
+                                           : show_reordered(all.books, context.style));
         co_return 0;
     }
     shop::OrderFromSupplier order;
     order.supplier = supplier.value_or("");
     std::uint64_t copies = 0;
+    std::vector<roles::ReorderedBook> books;
     for (const std::string& argument : context.options.arguments) {
         const Line line = co_await find_line(context.shop, argument);
         order.lines.push_back({line.item, line.quantity});
         copies += static_cast<std::uint64_t>(line.quantity);
+        if (!format) continue;
+        const http::Response found = co_await fetch(context.shop, "/v1/books/" + decimal(line.item));
+        const auto book = parse<Book>(found);
+        books.push_back({{}, book.id, book.title, book.isbn, book.sku, book.variant, 0, 0, line.quantity});
     }
     auto request = request_to(http::Verb::post, "/v1/supplier-orders", record::to_json(order));
     const http::Response response = co_await send_with_key(context, std::move(request));
-    context.out << (context.json() ? response.body : quantity_of(copies, "copy", "copies") + " put on order")
-                << "\n";
+    if (format) print_order_file(context, books);
+    (format ? context.err : context.out)
+        << (context.json() ? response.body : quantity_of(copies, "copy", "copies") + " put on order") << "\n";
     co_return 0;
 }
 
 constexpr CommandOption reorder_options[] = {
     {"supplier", "NAME", "Whose books to list, or who has got the order."},
+    {"format", "csv|isbn",
+     "Prints the order or the suggestions for the supplier:\nas a table, or as bare ISBN,quantity lines."},
     {"key", "K", "The same key again is the same order."},
 };
 
@@ -67,7 +99,7 @@ awaitable<roles::ReorderPage> fetch_supplies(ShopClient& shop, ItemId after, std
     roles::ReorderPage all;
     while (!last || after < *last) {
         const std::string target = after == ItemId{} ? path : path + "&after=" + decimal(after);
-        const http::Response response = co_await fetch_from_upgraded(shop, target);
+        const http::Response response = co_await fetch(shop, target);
         const auto page = parse<roles::ReorderPage>(response);
         all.books.insert(all.books.end(), page.books.begin(), page.books.end());
         if (!page.next) break;

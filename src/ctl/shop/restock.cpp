@@ -1,7 +1,6 @@
-#include <filesystem>
+
 #include <utility>
 
-#include "ctl/shop/book_file.hpp"
 #include "ctl/shop/books.hpp"
 
 namespace bookstore::ctl {
@@ -20,7 +19,7 @@ awaitable<http::Response> send_stock_changes(Context& context, ChangeStock chang
     auto request = request_to(http::Verb::post, "/v1/stock-changes", record::to_json(change));
     request.headers.emplace_back("Idempotency-Key", std::move(key));
     try {
-        http::Response response = co_await send_to_upgraded(context.shop, std::move(request));
+        http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
         require_success(response);
         co_return response;
     } catch (const OutcomeUnknown& e) {
@@ -43,67 +42,6 @@ ChangeStock change_with_reason(const Options& options, StockMember member) {
     return change;
 }
 
-/// A shop below level 11 takes the rows as they are, without a preview and for good.
-awaitable<int> change_stock_below_level_11(Context& context, std::string name, shop::Purpose purpose,
-                                           StockMember member) {
-    ChangeStock change = change_with_reason(context.options, member);
-    shop::CatalogFileOptions wanted = file_options(context.options);
-    wanted.purpose = purpose;
-    wanted.merges_repeats = true;
-    shop::CatalogFile rows = open_rows(open_input(name), std::move(wanted));
-    while (const auto row = rows.next()) {
-        if (row->left_out) continue;
-        const Book& book = row->book;
-        if (!row->problems.empty()) throw CommandFailed(name + ": " + to_string(row->problems.front()));
-        change.changes.push_back(book.isbn.empty() ? StockChange{book.id}
-                                                   : StockChange{{}, book.isbn, book.variant});
-        change.changes.back().*member = book.stock;
-    }
-    if (const auto problem = record::check(change)) throw CommandFailed(name + ": " + *problem);
-    const std::string key = purchase_key(context);
-    const int decimals = co_await shown_decimals(context);
-    std::string advice = "; repeat it with --key=" + key + " to learn the outcome: it will not count twice";
-    const http::Response response =
-        co_await send_stock_changes(context, std::move(change), key, std::move(advice));
-    context.out << (context.json() ? response.body + "\n"
-                                   : show_books(parse<Page>(response).books, decimals, context.style));
-    co_return 0;
-}
-
-awaitable<int> change_stock_by_file(Context& context, std::string name, StockMember member) {
-    const auto purpose = member == &StockChange::delta ? shop::Purpose::delivery : shop::Purpose::count;
-    const Options& options = context.options;
-    const bool has_old_way = !options.has("dry-run") && !options.has("add-new") && !options.has("match") &&
-                             !options.has("replaces") && !options.has("take-from-orders") &&
-                             std::filesystem::is_regular_file(name);
-    if (has_old_way) context.shop.wait_for_level(base::seconds(1)); // a new shop is just raising its level
-    try {
-        co_return co_await import_file(context, name, purpose);
-    } catch (const NotUpgraded&) {
-        if (!has_old_way) throw;
-    }
-    context.warn("the shop's upgrade is not finished, so this cannot be undone");
-    co_return co_await change_stock_below_level_11(context, std::move(name), purpose, member);
-}
-
-/// False also in a shop that cannot tell.
-awaitable<bool> is_awaited(ShopClient shop, ItemId item) {
-    shop.wait_for_level({});
-    auto request = request_to(http::Verb::get,
-                              "/v1/books?waiting=true&limit=1" +
-                                  (number(item) > 1 ? "&after=" + std::to_string(number(item) - 1) : ""));
-    const http::Response response = co_await shop.send(std::move(request), Repeat::always);
-    co_return response.status == 200 && std::ranges::count(parse<Page>(response).books, item, &Book::id) > 0;
-}
-
-/// False below feature level 13, and at a frontend that would refuse ChangeStock::delivery.
-awaitable<bool> knows_supply(ShopClient shop, ItemId item) {
-    shop.wait_for_level({});
-    auto request = request_to(http::Verb::get, "/v1/books/" + decimal(item) + "/supply");
-    const http::Response response = co_await shop.send(std::move(request), Repeat::always);
-    co_return response.status == 200;
-}
-
 awaitable<int> change_stock_of_book(Context& context, StockMember member) {
     const Options& options = context.options;
     const bool is_delta = member == &StockChange::delta;
@@ -113,12 +51,8 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
     const int decimals = co_await shown_decimals(context);
     http::Response response;
     shop::StockChanged changed;
-    bool is_delivery = is_delta && copies > 0;
-    if (is_delivery) is_delivery = co_await knows_supply(context.shop, item);
-    // A patch works at every feature level, but names no orders.
-    bool patches = is_delta && !is_delivery && !options.has("reason") && !options.has("take-from-orders");
-    if (patches && copies > 0) patches = !co_await is_awaited(context.shop, item);
-    if (patches) {
+    const bool is_delivery = is_delta && copies > 0;
+    if (is_delta && !is_delivery && !options.has("reason") && !options.has("take-from-orders")) {
         response = co_await change_book(context, item, "delta", copies);
     } else {
         ChangeStock change = change_with_reason(options, member);
@@ -146,17 +80,18 @@ awaitable<int> change_stock(Context& context, StockMember member) {
     const auto file = options.setting("file");
     if (file && !options.arguments.empty())
         throw UsageError("'" + options.arguments.front() + "': allowed is either a book or --file");
-    if (file) co_return co_await change_stock_by_file(context, *file, member);
+    const auto purpose = member == &StockChange::delta ? shop::Purpose::delivery : shop::Purpose::count;
+    if (file) co_return co_await import_file(context, *file, purpose);
     if (options.arguments.size() < 2)
         throw UsageError(options.command + ": an argument is missing; usage: bookstorectl " +
                          options.command + " " + std::string(options.definition->synopsis));
     for (const std::string name :
-         {"columns", "defaults", "encoding", "dry-run", "add-new", "rows", "match", "replaces"})
+         {"columns", "defaults", "encoding", "dry-run", "add-new", "rows", "match", "replaces", "confirm"})
         if (options.has(name)) throw UsageError("--" + name + ": allowed only with --file");
     co_return co_await change_stock_of_book(context, member);
 }
 
-/// `count` lacks the last one.
+/// `count` lacks the last two.
 constexpr CommandOption stock_options[] = {
     {"file", "FILE", "Books and quantities, as CSV, xlsx or JSON; - is the\nstandard input."},
     {"take-from-orders", "",
@@ -174,6 +109,7 @@ constexpr CommandOption stock_options[] = {
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
     {"replaces", "ID",
      "The file corrects this delivery: only the differences\nare booked. `import --list` has the ids."},
+    confirm_option,
 };
 
 } // namespace
@@ -190,6 +126,7 @@ const Command restock_command{
         "The file has a line of column names, and rows that name a book and a quantity. Rows about one book\n"
         "add up. One refused row stops the whole file. `import --undo` takes a file back. If the outcome\n"
         "cannot be established, the command prints its key: repeating the command with it is always safe.\n"
+        "A file that equals a booked delivery needs --confirm=repeated-delivery, or a new --key.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = stock_options,
     .arguments_max = 2,
@@ -205,7 +142,7 @@ const Command count_command{
         "\n"
         "The file is that of `restock --file`: rows about one book add up, and one refused row stops it.\n"
         "Books that it does not name keep their stock. Needs the admin credential when the shop has one.\n",
-    .options = std::span(stock_options).first(std::size(stock_options) - 1),
+    .options = std::span(stock_options).first(std::size(stock_options) - 2),
     .arguments_max = 2,
     .run = [](Context& context) { return change_stock(context, &StockChange::counted); },
 };

@@ -48,22 +48,14 @@ std::string next_in(const boost::json::value& page) {
     return next->is_string() ? std::string(next->get_string()) : boost::json::serialize(*next);
 }
 
-/// Returns nothing if `may_be_refused` and the shop is too old for the parameters.
-boost::asio::awaitable<std::optional<FoundBooks>> find_books(Context& context, std::string parameters,
-                                                             bool may_be_refused) {
+boost::asio::awaitable<FoundBooks> find_books(Context& context, std::string parameters) {
     const auto limit = static_cast<std::size_t>(context.options.number("limit", 100, 1, 1'000'000));
     FoundBooks found;
     do {
         const std::size_t wanted = std::min(limit - found.books.size(), base::limits::page_books_max);
         auto request = request_to(http::Verb::get, "/v1/books?limit=" + std::to_string(wanted) + parameters);
         if (!found.next.empty()) request.target += "&after=" + http::percent_encode(found.next);
-        http::Response response;
-        try {
-            response = co_await send_to_upgraded(context.shop, std::move(request));
-        } catch (const NotUpgraded&) {
-            if (!may_be_refused) throw;
-            co_return std::nullopt;
-        }
+        const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
         require_success(response);
         auto page = parse<FoundBooks>(response);
         found.next = page.books.empty() ? "" : with_json(response, next_in); // so that this always ends
@@ -87,13 +79,11 @@ void hint_at_query(Context& context) {
 }
 
 boost::asio::awaitable<int> search(Context& context) {
-    const std::string parameters = search_parameters(context.options);
-    std::optional<FoundBooks> answer;
+    std::string parameters = search_parameters(context.options);
     // People get the best book first. Programs get the order of the interface, and no corrected query.
     if (context.options.has("query") && !context.options.has("sort") && !context.json())
-        answer = co_await find_books(context, parameters + "&sort=relevance", true);
-    if (!answer) answer = co_await find_books(context, parameters, false);
-    const FoundBooks found = std::move(answer).value_or(FoundBooks());
+        parameters += "&sort=relevance";
+    const FoundBooks found = co_await find_books(context, std::move(parameters));
 
     if (context.json()) {
         context.out << record::to_json(found) << "\n";

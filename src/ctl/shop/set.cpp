@@ -91,7 +91,7 @@ awaitable<int> patch_book(Context& context, std::string patch, int decimals, boo
     auto request = request_to(http::Verb::patch, "/v1/books/" + decimal(item), std::move(patch));
     request.headers.emplace_back("Idempotency-Key", context.random.uuid());
     try {
-        const http::Response response = co_await send_to_upgraded(context.shop, std::move(request));
+        const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
         print_book(context, response, decimals);
     } catch (const OutcomeUnknown& e) {
         throw OutcomeUnknown(std::string(e.what()) + "; it may have been done: see `bookstorectl lookup " +

@@ -181,6 +181,21 @@ std::uint32_t delivery_checksum(const StockDelta& copies) {
                                       static_cast<std::uint64_t>(copies.delta));
 }
 
+const ImportRecord* same_delivery(const std::vector<ImportRecord>& imports,
+                                  const std::vector<std::uint32_t>& checksums) {
+    std::map<EntryNumber, std::uint32_t> corrected;
+    for (const ImportRecord& one : imports)
+        if (!one.undone) corrected[one.original()] += one.checksum;
+    const auto is_wanted = [&](std::uint32_t sum) {
+        return sum != 0 && std::ranges::count(checksums, sum) > 0;
+    };
+    const auto same = std::ranges::find_if(imports, [&](const ImportRecord& one) {
+        return !one.undone && one.original() == one.id &&
+               (is_wanted(one.checksum) || is_wanted(corrected[one.id]));
+    });
+    return same == imports.end() ? nullptr : &*same;
+}
+
 void enact_import(Catalog& catalog, const Entry& entry) {
     // Below level 12 a count matters only to earlier imports.
     if (entry.count && (!catalog.imports.empty() || catalog.rules_level() >= 12))

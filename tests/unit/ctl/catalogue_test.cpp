@@ -80,16 +80,6 @@ TEST_CASE("lookup and search show details, but no control characters", "[ctl][ca
     CHECK(at(shop.address(), {"search", "--sort=colour"}).status == 2);
 }
 
-TEST_CASE("a search by words works in a shop that cannot sort yet", "[ctl][catalogue]") {
-    const FakeShop shop([](const http::Request& request) {
-        return request.parameter("sort") ? http::problem(400, R"(There is no query parameter "sort" here.)")
-                                         : http::json_response(R"({"next":null,"books":[)" + rpcs + "]}");
-    });
-    CHECK_THAT(at(shop.address(), {"search", "--query=rpcs"}).out, Contains("RPCs for Dummies"));
-    CHECK_THAT(at(shop.address(), {"search", "--query=rpcs", "--sort=title"}).err,
-               Contains("finish the upgrade"));
-}
-
 TEST_CASE("set sends one patch, in which an empty value removes a detail", "[ctl][catalogue]") {
     const FakeShop shop(three_editions);
     CHECK(at(shop.address(), {"set", "3", "title=E=mc2", "authors=Grimm, Jacob; Wilhelm Grimm", "price=12",
@@ -107,36 +97,6 @@ TEST_CASE("set sends one patch, in which an empty value removes a detail", "[ctl
                              R"("cover":null,"listed":true})");
 }
 
-TEST_CASE("a shop of an earlier release gets a delivery or a count as one stock change", "[ctl][catalogue]") {
-    const FakeShop shop([](const http::Request& request) {
-        return request.path == "/v1/book-batches" ? http::problem(400, R"(there is no member "purpose" here)")
-                                                  : three_editions(request);
-    });
-    const TempFile file("id,isbn,variant,quantity\n," + dracula_isbn + ",signed,1\n3,,,4\n3,,,1\n");
-    const std::string option = "--file=" + file.path();
-    CHECK_THAT(at(shop.address(), {"restock", option, "--reason=note 47", "--key=k"}).err,
-               Contains("cannot be undone"));
-    CHECK(at(shop.address(), {"count", option}).status == 0);
-    CHECK_THAT(at(shop.address(), {"count", option, "--dry-run"}).err, Contains("finish the upgrade"));
-    auto changes = changes_at(shop);
-    std::erase_if(changes, [](const http::Request& request) { return request.path != "/v1/stock-changes"; });
-    REQUIRE(changes.size() == 2);
-    CHECK(changes[0].header("Idempotency-Key") == "k");
-    CHECK(changes[0].body == R"({"reason":"note 47","changes":[{"isbn":")" + dracula_isbn +
-                                 R"(","variant":"signed","delta":1},{"item":3,"delta":5}]})");
-    CHECK_THAT(changes[1].body, Contains(R"({"item":3,"counted":5})"));
-}
-
-TEST_CASE("a delivery does not wait for the end of an upgrade", "[ctl][catalogue]") {
-    const FakeShop shop([](const http::Request& request) {
-        return request.path == "/v1/book-batches" ? roles::feature_level_response(11)
-                                                  : three_editions(request);
-    });
-    const TempFile file("id,quantity\n3,1\n");
-    CHECK(at(shop.address(), {"restock", "--file=" + file.path(), "--timeout=60"}).status == 0);
-    CHECK(shop.requests().size() < 15);
-}
-
 TEST_CASE("a delivery with an unknown outcome names its key", "[ctl][catalogue]") {
     const FakeShop shop([](const http::Request& request) {
         return request.parameter("dry_run")
@@ -148,24 +108,6 @@ TEST_CASE("a delivery with an unknown outcome names its key", "[ctl][catalogue]"
     CHECK(ran.status == 1);
     CHECK_THAT(ran.err, Contains("--key=" +
                                  std::string(shop.requests().at(1).header("Idempotency-Key").value_or("?"))));
-}
-
-TEST_CASE("a frontend of release 0.4.0 gets no member of level 13", "[ctl][catalogue]") {
-    const FakeShop shop([](const http::Request& request) {
-        for (const char* member : {"\"delivery\":", "supplier", "counter_only"})
-            if (request.body.find(member) != std::string::npos)
-                return http::problem(400, "there is no member");
-        return request.path == "/v1/book-batches"
-                   ? http::json_response(R"({"results":[{"result":"added","item":3}],"planned":true})")
-                   : three_editions(request);
-    });
-    CHECK(at(shop.address(), {"restock", "3", "1", "--reason=a note"}).status == 0);
-    const TempFile file("title,topic,price,sku,supplier,counter_only\nEmma,t,9.00,E-1,Tide,false\n");
-    const Ran ran = at(shop.address(), {"import", file.path()});
-    CHECK(ran.status == 0);
-    CHECK_THAT(ran.err, Contains("cannot store supplier"));
-    CHECK_THAT(changes_at(shop).back().body, Contains("E-1"));
-    CHECK_THAT(at(shop.address(), {"reorder"}).err, Contains("finish the upgrade"));
 }
 
 TEST_CASE("restock and count take a book or a file", "[ctl][catalogue]") {

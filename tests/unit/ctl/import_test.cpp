@@ -67,9 +67,10 @@ TEST_CASE("a batch has what the rows give, and numbered ids as wishes", "[ctl][i
     CHECK(ran.status == 0);
     REQUIRE(saved_by(shop).size() == 1);
     CHECK(boost::json::parse(shop.requests()[0].body) ==
-          boost::json::parse(R"({"defaults":{"topic":"t"},"update":false,"update_stock":false,"books":[)"
-                             R"({"title":"a, b","cost":250,"stock":5,"new_id":100},)"
-                             R"({"title":"c","cost":1,"new_id":101}]})"));
+          boost::json::parse(
+              R"({"defaults":{"topic":"t"},"update":false,"update_stock":false,"books":[)"
+              R"({"title":"a, b","cost":250,"stock":5,"new_id":100},)"
+              R"({"title":"c","cost":1,"new_id":101}],"import":0,"counted":false,"matches":[]})"));
 }
 
 TEST_CASE("a row without an id does not take the id of a later row", "[ctl][import]") {
@@ -198,21 +199,6 @@ TEST_CASE("a file that cannot be read to its end imports nothing", "[ctl][import
     CHECK(ran.status == 1);
     CHECK_THAT(ran.err, Contains("--encoding="));
     CHECK(shop.requests().empty());
-}
-
-TEST_CASE("a shop that is not upgraded gets no import, and a dry run only checks the file", "[ctl][import]") {
-    const http::Response refusal =
-        GENERATE(http::problem(404, "No such route."), roles::feature_level_response(7));
-    ctl::FakeShop shop([&](const http::Request&) { return refusal; });
-    const ctl::TempFile file(".jsonl", three_books);
-    const auto ran = ctl::at(shop.address(), {"import", file.path(), "--timeout=1"});
-    CHECK(ran.status == 1);
-    CHECK_THAT(ran.err, Contains("finish the upgrade"));
-    if (refusal.status != 404) return;
-    const auto dry = ctl::at(shop.address(), {"import", file.path(), "--dry-run"});
-    CHECK(dry.status == 0);
-    CHECK_THAT(dry.out, EndsWith("3 books could be added; nothing was sent\n"));
-    CHECK_THAT(dry.err, Contains("no preview"));
 }
 
 TEST_CASE("a dry run shows old and new values, and refuses a repeated row", "[ctl][import]") {

@@ -166,14 +166,9 @@ TEST_CASE("help is general, or a command's", "[ctl][options]") {
     CHECK(parse({"search", "--query=-h"}).setting("query") == "-h");
 }
 
-TEST_CASE("an option of an earlier release is accepted with a warning", "[ctl][options]") {
-    const TempFile books(".txt", "id,title,topic,cost,stock\n1,RPCs,ds,200,5\n");
-    const Ran ran = at(nowhere, {"import", books.path(), "--format", "csv", "--dry-run"});
-    CHECK(ran.status == 0);
-    CHECK(ran.err == "bookstorectl: warning: --format is obsolete and ignored: import recognises the format "
-                     "by the contents of the file\n");
-    CHECK_THAT(complaint({"lookup", "1", "--format=csv"}),
-               Catch::StartsWith("--format: not an option of lookup"));
+TEST_CASE("an option of another command is refused", "[ctl][options]") {
+    CHECK_THAT(complaint({"import", "books.csv", "--format=csv"}),
+               Catch::StartsWith("--format: not an option of import"));
 }
 
 TEST_CASE("words of a title in the place of a topic or an item get a hint at --query", "[ctl][options]") {
