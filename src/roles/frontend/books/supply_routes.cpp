@@ -1,7 +1,8 @@
-// The books to reorder, and orders to suppliers.
+// The books to reorder, orders to suppliers, and the back office's CSV files.
 
 #include <bookstore/base/time_zone.hpp>
 
+#include "import/book_csv.hpp"
 #include "roles/frontend/orders/sales_report.hpp"
 #include "roles/frontend/routes.hpp"
 
@@ -94,6 +95,43 @@ Handling order_from_supplier(const RouteContext& context, http::Request& request
     co_return Reply(order, 201);
 }
 
+struct CsvCell {
+    std::string text = {}, code = {}; ///< see shop::csv_text() and shop::csv_code()
+    static constexpr auto fields() {
+        constexpr record::Rules any{.optional = true, .free_text = true};
+        return record::list(record::field("text", &CsvCell::text, any),
+                            record::field("code", &CsvCell::code, any));
+    }
+};
+
+struct CsvRow {
+    std::vector<CsvCell> cells;
+    static constexpr auto fields() {
+        return record::list(record::field("cells", &CsvRow::cells, {.min = 1, .max = 100}));
+    }
+};
+
+struct CsvFile {
+    static constexpr std::size_t json_bytes_max = 1u << 20;
+    std::vector<CsvRow> rows;
+    static constexpr auto fields() {
+        return record::list(record::field("rows", &CsvFile::rows, {.min = 1, .max = 2'000}));
+    }
+};
+
+Handling write_csv_file(const RouteContext&, http::Request&, CsvFile file) {
+    http::Response response = http::json_response(std::string(shop::csv_byte_order_mark));
+    response.content_type = "text/csv; charset=utf-8";
+    for (const CsvRow& row : file.rows)
+        for (const CsvCell& cell : row.cells) {
+            if (!cell.text.empty() && !cell.code.empty())
+                co_return http::problem(400, "a cell has either a text or a code");
+            response.body += cell.code.empty() ? shop::csv_text(cell.text) : shop::csv_code(cell.code);
+            response.body += &cell == &row.cells.back() ? "\r\n" : ",";
+        }
+    co_return response;
+}
+
 } // namespace
 
 void supply_routes(Routes& routes, const RouteContext& context) {
@@ -104,6 +142,9 @@ void supply_routes(Routes& routes, const RouteContext& context) {
     route(get, "/v1/books/{id}/supply", rules, &show_supply);
     route(patch, "/v1/books/{id}/supply", {rules.access, rules.level, BodyType::merge_patch}, &edit_supply);
     route(post, "/v1/supplier-orders", rules, &order_from_supplier);
+    route(post, "/v1/csv-files",
+          {.access = rules.access, .body = BodyType::json, .body_bytes_max = CsvFile::json_bytes_max},
+          &write_csv_file);
 }
 
 } // namespace bookstore::roles::frontend

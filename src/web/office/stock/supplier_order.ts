@@ -1,7 +1,7 @@
 /** An order to a supplier. Its answer may come while another page is shown, or after a reload. */
 import {stored} from '../../common/signal';
 import {act, after_success} from '../shared/actions';
-import {csv_name, save_csv} from '../uploads/csv';
+import {csv_name, save_csv, save_dated} from '../uploads/csv';
 import {t} from '../shared/texts';
 
 export interface OrderedLine { item: number; quantity: number; on_order: number; title: string; isbn?: string; sku?: string; variant?: string }
@@ -16,9 +16,16 @@ export const quantities = stored<Record<number, string>>('office-reorder', {}, (
 
 export const supplier_order = 'supplier order';
 
+const file_name = (supplier: string) => [t.reorder.file, ...supplier.slice(0, 50).match(/[\p{L}\d]+/gu) ?? []].join('-');
+
+/** Bare lines, which the upload forms of suppliers take. Books without an ISBN are left out. */
+export function save_isbn_lines({supplier, lines}: SupplierOrder): void {
+    save_dated(`${file_name(supplier)}-isbn`, new Blob(lines.filter(line => line.isbn).map(({isbn, quantity}) => `${isbn},${quantity}\r\n`), {type: 'text/csv'}));
+}
+
 /** The hyphen keeps a spreadsheet from rounding an ISBN. */
 export function save_order_file({supplier, lines}: SupplierOrder): void {
-    save_csv([t.reorder.file, ...supplier.slice(0, 50).match(/[\p{L}\d]+/gu) ?? []].join('-'), [
+    save_csv(file_name(supplier), [
         ['isbn', 'quantity', 'title', 'variant', 'sku'],
         ...lines.map(({isbn, quantity, title, variant = '', sku = ''}) => [isbn?.replace(/^.../, '$&-'), quantity, ...[title, variant, sku].map(csv_name)]),
     ]);

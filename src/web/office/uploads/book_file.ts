@@ -26,7 +26,7 @@ export interface Contents extends Header {
     recalled?: RowAnswers; ///< set by this page: the answers that earlier files of this layout have given
 }
 
-export type Unreadable = Problem & Header & {code?: string; missing?: string[]; encoding?: string};
+export type Unreadable = Problem & Header & {code?: string; missing?: string[]; encodings?: {encoding: string; text: string}[]};
 
 /** The name of the column for each field that the staff has chosen; empty: none. */
 export type ChosenColumns = Record<string, string>;
@@ -65,11 +65,11 @@ export function remember_columns(header: Header, chosen?: ChosenColumns) {
     choices.value = chosen ? [[key_of(header), chosen], ...others.slice(0, headers_max - 1)] : others;
 }
 
-/** `columns` have harmless remarks. `texts` are the remarks that were answered, the latest first. */
-interface Layout { key: string; columns: string[]; texts: [string, string][] }
+/** `texts` are the remarks that were answered, the latest first. */
+interface Layout { key: string; texts: [string, string][] }
 const texts_max = 100;
 const layouts = stored<Layout[]>('office-layouts', [], (value): value is Layout[] =>
-    Array.isArray(value) && value.every((one: Partial<Layout> | null) => Array.isArray(one?.columns) && Array.isArray(one.texts) && one.texts.every(Array.isArray)));
+    Array.isArray(value) && value.every((one: Partial<Layout> | null) => Array.isArray(one?.texts) && one.texts.every(Array.isArray)));
 const layout_key = (header: Header, purpose: Purpose) => purpose + key_of(header);
 export const remembered_layout = (header: Header, purpose: Purpose) => layouts.value.find(({key}) => key === layout_key(header, purpose));
 
@@ -86,28 +86,29 @@ const remark_key = ({number, text}: Remark) => `${number} ${text}`;
 /** A number of copies, and an answer to a title or a heading, hold only for this file. */
 export function remember_answers(file: File, header: Header, {purpose, rows = {}}: Answers) {
     const former = remembered_layout(header, purpose), asked = [...questions.get(file)?.values() ?? []];
-    const texts = new Map<string, string>(), columns = new Set(former?.columns);
+    const texts = new Map<string, string>();
     for (const remark of asked) {
         const {line, column = ''} = remark, answer = rows[line] ?? rows[column] ?? rows['all'];
         if (answer === 'take' || answer === 'skip') texts.set(remark_key(remark), answer);
-        if (rows[column] === 'take') columns.add(column);
     }
     if (texts.size === 0) return;
     forget_layout(header, purpose);
-    const layout = {key: layout_key(header, purpose), columns: [...columns], texts: [...texts, ...former?.texts.filter(([text]) => !texts.has(text)) ?? []].slice(0, texts_max)};
+    const layout = {key: layout_key(header, purpose), texts: [...texts, ...former?.texts.filter(([text]) => !texts.has(text)) ?? []].slice(0, texts_max)};
     layouts.value = [layout, ...layouts.value.slice(0, headers_max - 1)];
 }
 
-/** The answers of earlier files to the questions of `contents`. */
+/** The answers of earlier files to the questions of `contents`. A remark that nobody has answered stays a question. */
 function recall(file: File, contents: Contents, {purpose, rows = {}}: Answers): RowAnswers {
     const asked = contents.remarks?.filter(({outcome, column}) => outcome === 'asked' && column) ?? [];
     questions.set(file, new Map([...questions.get(file) ?? [], ...asked.map(remark => [remark.line, remark] as const)]));
     const layout = remembered_layout(contents, purpose), texts = new Map(layout?.texts), recalled: RowAnswers = {};
     const without_code = new Set(contents.if_known?.map(row => row.line)); // an answer would make such a line a book
+    const harmless = new Set([...texts].filter(([, answer]) => answer === 'take').map(([key]) => key.slice(key.indexOf(' ') + 1)));
+    const is_known = (column: string) => asked.every(remark => remark.column !== column || harmless.has(remark.text));
     for (const remark of asked.filter(({line}) => !(line in rows))) {
         const {line, column = ''} = remark, answer = texts.get(remark_key(remark));
         if (answer && !without_code.has(line)) recalled[line] = answer;
-        else if (layout?.columns.includes(column) && !(column in rows)) recalled[column] = 'ignore';
+        else if (is_known(column) && !(column in rows)) recalled[column] = 'ignore'; // the shop still asks about numbers and doubts
     }
     return recalled;
 }
@@ -128,10 +129,10 @@ async function read_books_or_changes(file: File, answers: Answers, chosen: Chose
         return await read_file(file, answers, chosen);
     } catch (failure) {
         const problem: Unreadable | undefined = failure instanceof Refusal ? failure.problem : undefined;
-        if (answers.partial || answers.purpose !== 'catalogue' || problem?.status !== 422 || problem.missing || problem.encoding) throw failure;
+        if (answers.partial || answers.purpose !== 'catalogue' || problem?.status !== 422 || problem.missing || problem.encodings) throw failure;
         const changes = await read_file(file, {...answers, partial: true}, chosen).catch((second: unknown) => {
             const other: Unreadable | undefined = second instanceof Refusal ? second.problem : undefined;
-            throw other?.encoding || other?.doubts?.length ? second : failure;
+            throw other?.encodings || other?.doubts?.length ? second : failure;
         });
         return {...changes, lacks_titles: true};
     }

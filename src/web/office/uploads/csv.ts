@@ -1,20 +1,19 @@
-/** Files for spreadsheets and label programs. */
+/** Files for spreadsheets and label programs. The shop writes them, so that one rule holds for all cells. */
 import {save_file} from '../shared/parts';
+import {persist, staff_request} from '../shared/session';
 import {today} from '../shared/shop';
 
-type Cell = string | number | undefined;
+/** A plain cell is a code, such as a postal code, which a program needs unchanged. */
+type Cell = string | number | undefined | {text: string};
 
-/** A spreadsheet would run a cell that begins like a formula, and some begin a new cell after a semicolon or a tab.
- *  A telephone number can run nothing, and a label program needs it unchanged. */
-function csv_cell(value: Cell = '', column: Cell) {
-    const text = String(value), is_phone = column === 'phone' && /^\+\d[\d ()./-]*$/.test(text);
-    return `"${(is_phone ? text : text.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'")).replaceAll('"', '""')}"`;
-}
+/** A spreadsheet shows this cell as text, also if it is 007 or August 1914. */
+export const csv_name = (text: string) => ({text});
 
-/** A name such as 007 or 1-2 would become a number or a date. */
-export const csv_name = (name: string) => /^\P{L}+$/u.test(name) ? `'${name}` : name;
+/** Today's date ends the name of the file. */
+export const save_dated = (name: string, file: Blob) => save_file(file, `${name}-${today()}.csv`);
 
-/** The first row names the columns. Today's date ends the name of the file. */
+/** The first row names the columns. Asks until the shop answers. */
 export function save_csv(name: string, rows: Cell[][]) {
-    save_file(new Blob(['\ufeff', ...rows.map(row => `${row.map((cell, at) => csv_cell(cell, rows[0]![at])).join()}\r\n`)], {type: 'text/csv'}), `${name}-${today()}.csv`);
+    const body = {rows: rows.map(row => ({cells: row.map((cell = '') => typeof cell === 'object' ? cell : {code: String(cell)})}))};
+    void persist(() => staff_request<Blob>('v1/csv-files', {method: 'POST', body, read: response => response.blob()})).then(file => save_dated(name, file));
 }

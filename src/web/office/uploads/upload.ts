@@ -6,7 +6,8 @@ import {signal} from '../../common/signal';
 import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, remember_answers, sentence_of} from './book_file';
 import {Correction, differences, read_booked} from './booked';
 import {byte_count, shown_value} from '../shared/fields';
-import {make, new_key, persist, staff_request, unless_upgrading} from '../shared/session';
+import {make, new_key, persist, staff_request} from '../shared/session';
+import {confirmed, questions_of} from '../shared/questions';
 import {t} from '../shared/texts';
 import {remember_put_aside} from '../shared/waiting';
 
@@ -23,7 +24,7 @@ interface Result {
 }
 export interface OrderCopies { order: number; item: number; quantity: number }
 interface Moved { put_aside: OrderCopies[]; taken_from_orders: OrderCopies[] }
-interface Imported extends Partial<Moved> { results: Result[]; planned?: boolean; import?: number; checksum?: number }
+interface Imported extends Partial<Moved> { results: Result[]; import?: number; checksum?: number }
 /** `match`: the book that the row means; 0: a new one. `booked`: its copies in the delivery that is corrected. */
 export interface Row extends Partial<Result> { line: number; book: Contents['rows'][0]['book']; match?: number; booked?: number }
 export interface Refused { line: number; reason: string; title?: string }
@@ -32,8 +33,6 @@ export interface Refused { line: number; reason: string; title?: string }
 export type Matches = Record<number, number>;
 
 export interface Preview extends Moved {
-    planned: boolean; ///< false during an upgrade: the shop takes no matches yet
-    takes_fields: boolean; ///< false during an upgrade: known books take all details or none
     matches: Matches;
     open: Row[]; ///< they are left out until the staff chooses a book
     added: Row[];
@@ -46,13 +45,14 @@ export interface Preview extends Moved {
     remarks: Remark[];
     lacks_held: boolean; ///< a count has fewer copies than open orders hold
     contents: Contents;
+    checksums: number[]; ///< of a delivery, after each batch
     same_delivery?: Import; ///< it has booked the same copies of the same books
     deliveries?: Import[]; ///< with their corrections, the latest first
     correction?: Correction;
 }
 
 export type Step =
-    | {name: 'reading' | 'too large' | 'upgrading'}
+    | {name: 'reading' | 'too large'}
     | {name: 'unreadable'; problem?: Unreadable}
     | {name: 'comparing' | 'saving'; done: number; total: number}
     | {name: 'preview'; preview: Preview; outdated?: boolean}
@@ -63,7 +63,7 @@ export const upload = signal<{file: File; answers: Answers; step: Step} | null>(
 export const file_bytes_max = Number(document.documentElement.dataset['uploadBytes']);
 
 /** The shop takes 500 books and 512 KiB, but a large batch holds up checkouts on a narrow link between its hosts. */
-const batch_books_max = 500, batch_bytes_max = 64 << 10;
+const batch_books_max = 500, batch_bytes_max = 64 << 10, checksums_max = 1000;
 
 /** The rows that have found one book are a group. */
 function by_book(rows: Row[]) {
@@ -100,8 +100,6 @@ const refusal_of = ({line, book, reason = '', problem = ''}: Row): Refused =>
 /** The id in the file may be another system's, which would turn the book into another one. */
 export const has_doubtful_id = (row: Row) => row.reason === 'other_book' || row.surprises?.includes('other_title');
 
-type Level = Pick<Preview, 'planned' | 'takes_fields' | 'correction'>;
-
 /** The staff decides about a doubtful id and an outdated row. Of the rows about one book, only quantities all count. */
 function as_shown(row: Row, {purpose}: Answers): Row {
     if (has_doubtful_id(row) || row.reason === 'outdated') return {...row, result: 'refused', candidates: row.candidates ?? [row.item!]};
@@ -120,12 +118,11 @@ function remarks_of({remarks = []}: Contents, rows: Row[]): Remark[] {
     return [...found.values()].sort(by_line);
 }
 
-function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matches): Omit<Preview, keyof Moved> {
+function preview_of(contents: Contents, rows: Row[], matches: Matches): Omit<Preview, keyof Moved | 'checksums'> {
     const having = (result: Result['result']) => rows.filter(row => row.result === result);
     const lacks = (member: string) => rows.some(({reason, book}) => (reason === 'needs_topic' || reason === 'needs_price') && !(member in {...contents.defaults, ...book}));
     const unread = (contents.problems ?? []).map(problem => ({line: problem.line, reason: sentence_of(problem), title: problem.field && field_label(problem.field)}));
     return {
-        ...level,
         matches,
         open: rows.filter(row => row.candidates),
         added: having('added'),
@@ -141,10 +138,10 @@ function preview_of(contents: Contents, rows: Row[], level: Level, matches: Matc
     };
 }
 
-function body_of(batch: Row[], {defaults, counts_shelf}: Contents, {purpose, add_new, counted = counts_shelf, take_from_orders}: Answers, {planned, correction}: Level) {
+function body_of(batch: Row[], {defaults, counts_shelf}: Contents, {purpose, add_new, counted = counts_shelf, take_from_orders}: Answers, correction?: Correction) {
     const matches = batch.flatMap(({match, booked}, row) => match === undefined ? [] : [{row, item: match || undefined, booked}]);
     const books = batch.map(({book}) => purpose === 'prices' ? {...book, keeps_cost: undefined} : book); // as_shown() asks instead
-    return {books, defaults, ...correction, ...take_from_orders && {take_from_orders}, ...planned && {counted, matches}, ...purpose !== 'catalogue' && {purpose, add_new}};
+    return {books, defaults, ...correction, ...take_from_orders && {take_from_orders}, counted, matches, ...purpose !== 'catalogue' && {purpose, add_new}};
 }
 
 const dry_run = (body: object) => staff_request<Imported>('v1/book-batches?dry_run=true', {method: 'POST', body, timeout_ms: 20_000});
@@ -167,11 +164,6 @@ async function without_unknown(contents: Contents): Promise<Contents> {
     };
 }
 
-async function ask_level(): Promise<Level> {
-    const books = [{id: 1}], with_fields = await unless_upgrading(dry_run({books, fields: ['cost']}));
-    return {planned: (with_fields ?? await dry_run({books})).planned ?? false, takes_fields: with_fields !== undefined};
-}
-
 /** Changes nothing in the shop. Stops when another file is chosen. A preview stays on the page until the next one is ready. */
 export async function examine(file: File, answers: Answers, matches: Matches = {}) {
     const former = upload.value?.file === file ? upload.value.step : undefined;
@@ -181,14 +173,13 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
     // The shop would close the connection, and a browser that is still sending shows no reason.
     if (file.size > file_bytes_max) return show({name: 'too large'});
     try {
-        const level = await persist(ask_level), is_catalogue = answers.purpose === 'catalogue';
-        if (!level.takes_fields && !is_catalogue) return show({name: 'upgrading'});
+        const is_catalogue = answers.purpose === 'catalogue';
         const contents = await without_unknown(await read_as_remembered(file, answers));
         // The staff's answer replaces what the row says about its book's id and version.
         const rows = contents.rows.map(row => row.line in matches ? {...row, book: {...row.book, id: undefined, exported: undefined}, match: matches[row.line]} : row);
         const {imports} = answers.purpose === 'delivery' ? await persist(() => staff_request<{imports: Import[]}>('v1/imports')) : {imports: []};
         const replaced = answers.replaces ? await read_booked(answers.replaces, imports) : undefined;
-        level.correction = replaced?.correction;
+        const correction = replaced?.correction;
         const moved: Moved = {put_aside: [], taken_from_orders: []};
         const judge = async (given: Row[]) => {
             const judged: Row[] = [];
@@ -196,7 +187,7 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
             for (const batch of batches(given)) {
                 if (upload.value?.answers !== answers) break;
                 show(meanwhile({name: 'comparing', done: judged.length, total: given.length}));
-                const answer = await persist(() => dry_run({...body_of(batch, contents, answers, level), ...is_catalogue && {update: true, update_stock: true}}));
+                const answer = await persist(() => dry_run({...body_of(batch, contents, answers, correction), ...is_catalogue && {update: true, update_stock: true}}));
                 judged.push(...batch.map(({line, book, match, booked}, index) => ({line, book, match, booked, ...answer.results[index]})));
                 for (const list of ['put_aside', 'taken_from_orders'] as const)
                     moved[list] = [...moved[list].filter(({item}) => !answer.results.some(one => one.item === item)), ...answer[list] ?? []];
@@ -218,7 +209,7 @@ export async function examine(file: File, answers: Answers, matches: Matches = {
         }
         const corrected = ({id}: Import) => imports.reduce((sum, one) => (one.replaces ?? one.id) === id && !one.undone ? (sum + (one.checksum ?? 0)) % 2 ** 32 : sum, 0);
         const same_delivery = replaced ? undefined : imports.find(one => !one.undone && !one.replaces && [one.checksum ?? -1, corrected(one)].some(sum => checksums.includes(sum)));
-        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), level, matches), ...moved, same_delivery, deliveries: imports.filter(one => one.purpose === 'delivery')}});
+        show({name: 'preview', preview: {...preview_of(contents, judged.sort(by_line), matches), ...moved, correction, checksums, same_delivery, deliveries: imports.filter(one => one.purpose === 'delivery')}});
     } catch (failure) {
         show({name: 'unreadable', problem: failure instanceof Refusal ? failure.problem : undefined});
     }
@@ -230,12 +221,9 @@ export function revise(change: Partial<Answers>, matches?: Matches) {
     void examine(file, {...answers, ...change}, matches ?? (step.name === 'preview' ? step.preview.matches : {}));
 }
 
-/** The option with which known books take this member of a catalogue. */
-export const option_for = (member: string, {takes_fields}: Level) => takes_fields ? member : member === 'stock' ? 'update_stock' : 'update';
-
-/** `chosen`: the options of a catalogue. A count also records the books whose stock is right. */
+/** `chosen`: the members that known books take from a catalogue. A count also records the books whose stock is right. */
 export function rows_to_save(preview: Preview, {purpose}: Answers, chosen: string[]) {
-    const is_taken = (row: Row) => purpose !== 'catalogue' || row.changed?.some(member => chosen.includes(option_for(member, preview)));
+    const is_taken = (row: Row) => purpose !== 'catalogue' || row.changed?.some(member => chosen.includes(member));
     return ids_first([...preview.added, ...preview.differing.filter(is_taken), ...purpose === 'count' ? preview.same : []]);
 }
 
@@ -244,26 +232,32 @@ function as_previewed({item, book, changed = []}: Row): Row['book'] {
     return {id: item, ...Object.fromEntries(Object.entries(book).filter(([member]) => changed.includes(member)))};
 }
 
-function terms_of({purpose}: Answers, {takes_fields}: Level, chosen: string[], file: File) {
+function terms_of({purpose}: Answers, chosen: string[], file: File) {
     // 45 characters of a name always fit into the 200 bytes of a reason.
     if (lists_quantities(purpose)) return {reason: `${t[purpose].reason} ${[...file.name.replace(/\p{C}/gu, '')].slice(0, 45).join('')}`};
-    if (purpose === 'prices' || chosen.length === 0) return {};
-    return takes_fields ? {fields: chosen} : Object.fromEntries(chosen.map(option => [option, true]));
+    return purpose === 'prices' || chosen.length === 0 ? {} : {fields: chosen};
 }
 
 /** Does nothing unless a current preview is shown. */
 export async function save_upload(chosen: string[]) {
     if (upload.value?.step.name !== 'preview' || upload.value.step.outdated) return;
     const {file, answers, step: {preview}} = upload.value;
-    const has_fields = preview.takes_fields && answers.purpose === 'catalogue', saved: Row[] = [];
+    const has_fields = answers.purpose === 'catalogue', saved: Row[] = [];
     // With a match, the shop would not notice that a counted book has changed since the preview.
     const match_of = (row: Row) => answers.purpose === 'count' && row.book.exported ? undefined : row.item ?? 0;
     const rows = rows_to_save(preview, answers, chosen).map(row => ({...row, match: match_of(row), book: has_fields && row.item ? as_previewed(row) : row.book}));
     let problem: Problem | undefined, id: number | undefined, stopped = false;
     for (const batch of batches(rows)) {
         upload.value = {file, answers, step: {name: 'saving', done: saved.length, total: rows.length}};
-        const body = {...body_of(batch, preview.contents, answers, preview), ...terms_of(answers, preview, chosen, file), import: id};
-        const key = new_key(), outcome = await make<Imported>({method: 'POST', path: 'v1/book-batches', body}, key, 'results');
+        const body = {...body_of(batch, preview.contents, answers, preview.correction), ...terms_of(answers, chosen, file), import: id,
+            ...!id && preview.checksums.length > 1 && {checksums: preview.checksums.slice(-checksums_max)}};
+        const change = {method: 'POST' as const, path: 'v1/book-batches', body};
+        let key = new_key(), outcome = await make<Imported>(change, key, 'results');
+        if (outcome.problem && questions_of(outcome.problem).length > 0) {
+            const answered = await confirmed(change, outcome.problem);
+            if (!answered) return void (upload.value = {file, answers, step: {name: 'preview', preview}});
+            outcome = await make<Imported>(answered, key = new_key(), 'results');
+        }
         if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         problem = outcome.problem;
         const results = outcome.problem ? [] : batch.map((row, index) => ({...row, ...outcome.answer.results[index]}));

@@ -10,7 +10,7 @@ import {FieldName, field_names, label_of, parse_field, shown_value} from '../sha
 import {count_text} from '../shared/numbers';
 import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from '../shared/parts';
 import {t} from '../shared/texts';
-import {Preview, Refused, Row, Step, examine, file_bytes_max, name_of, option_for, revise, rows_to_save, save_upload, upload} from './upload';
+import {Preview, Refused, Row, Step, examine, file_bytes_max, name_of, revise, rows_to_save, save_upload, upload} from './upload';
 import {EarlierImports, OpenRows, Quantities, Replaces, Surprises, Undo, may_be_corrected_note, times} from './upload_lists';
 import {CopiesOfOrders, LeaveOut, Remarks} from './upload_remarks';
 import {PutAside} from '../shared/waiting';
@@ -39,9 +39,9 @@ function Chooser({purpose}: {purpose: Purpose}) {
     );
 }
 
-/** Asks for the topic and the price if `missing` has them, and for the encoding if the shop has a `likely` one. */
-function Questions({missing, likely}: {missing: string[]; likely?: string}) {
-    const {topic, price, encoding = likely} = upload.value!.answers;
+/** Asks for the topic and the price if `missing` has them, and for the one of the `encodings` in which a line reads right. */
+function Questions({missing, encodings}: {missing: string[]; encodings?: Unreadable['encodings']}) {
+    const {topic, price, encoding} = upload.value!.answers;
     const [answers, setAnswers] = useState({topic, price, encoding});
     const [invalid, setInvalid] = useState<Partial<Answers>>({});
     const asked = (['topic', 'price'] as const).filter(name => missing.includes(name));
@@ -59,14 +59,17 @@ function Questions({missing, likely}: {missing: string[]; likely?: string}) {
                     list={name === 'topic' ? 'topics' : undefined} inputMode={name === 'price' ? 'decimal' : undefined}
                     change={text => setAnswers({...answers, [name]: text})} />
             ))}
-            {likely && (
-                <div class="labelled">
-                    <label for="encoding">{t.asks.encoding}</label>
-                    <select id="encoding" class="field" value={answers.encoding} onChange={event => setAnswers({...answers, encoding: event.currentTarget.value})}>
-                        {Object.entries({[likely]: likely, ...t.encodings}).map(([name, text]) => <option key={name} value={name}>{text}</option>)}
-                    </select>
+            {encodings && (
+                <fieldset id="encoding" class="stack">
+                    <legend>{t.asks.encoding}</legend>
+                    {encodings.map(({encoding: name, text}) => (
+                        <label key={name} class="option">
+                            <input type="radio" name="encoding" value={name} required checked={name === answers.encoding} onChange={() => setAnswers({...answers, encoding: name})} />
+                            <span><strong><bdi>{text}</bdi></strong><br /><span class="soft small">{(t.encodings as Record<string, string>)[name] ?? name}</span></span>
+                        </label>
+                    ))}
                     <p class="small soft">{t.asks.encoding_hint}</p>
-                </div>
+                </fieldset>
             )}
             <TopicList />
             <div class="buttons"><button class="button main">{t.go_on}</button></div>
@@ -107,6 +110,9 @@ function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_note
                     <p>{t.columns.doubt(field_label(doubt.field))}</p>
                     <div class="buttons doubt">
                         {doubt.columns.map(name => <button key={name} type="button" class="button" onClick={() => read_with({...remembered, [doubt.field]: name})}>{name}</button>)}
+                        {refused && doubt.field === 'stock' && upload.value!.answers.purpose === 'catalogue' && (
+                            <button type="button" class="button" onClick={() => read_with({...remembered, stock: ''})}>{t.columns.unused}</button>
+                        )}
                     </div>
                 </Notice>
             ))}
@@ -132,7 +138,7 @@ function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_note
 function NotRead({problem}: {problem?: Unreadable}) {
     const {file, answers} = upload.value!;
     const missing = problem?.missing ?? [];
-    const can_answer = problem?.encoding !== undefined || missing.length > 0;
+    const can_answer = problem?.encodings !== undefined || missing.length > 0;
     const is_unreadable = problem?.type.endsWith(':unreadable-file');
     if (!is_unreadable) {
         return (
@@ -145,7 +151,7 @@ function NotRead({problem}: {problem?: Unreadable}) {
     return (
         <>
             {can_answer
-                ? <Card title={t.asks.title}><Questions missing={missing} likely={problem!.encoding} /></Card>
+                ? <Card title={t.asks.title}><Questions missing={missing} encodings={problem!.encodings} /></Card>
                 : <Notice kind="bad"><p>{translated(t.file_errors, problem!.code, t.unreadable)}</p><details><summary>{t.file_details}</summary><p class="reason" lang="en">{without_options(problem!.detail)}</p></details></Notice>}
             {missing.length > 0 && answers.purpose === 'catalogue' && !answers.partial && (
                 <Card title={t.partial_title}>
@@ -189,10 +195,8 @@ function RefusedRows({rows}: {rows: Refused[]}) {
 /** What known books may take from a catalogue, each with the number of books in which it differs. */
 function FieldChoice({preview, chosen, choose}: {preview: Preview; chosen: string[]; choose: (chosen: string[]) => void}) {
     const books = new Map<string, number>();
-    for (const {changed = []} of preview.differing)
-        for (const name of new Set(changed.map(member => option_for(member, preview)))) books.set(name, (books.get(name) ?? 0) + 1);
+    for (const name of preview.differing.flatMap(({changed = []}) => changed)) books.set(name, (books.get(name) ?? 0) + 1);
     if (books.size === 0) return null;
-    const texts = t.choices as Record<string, string>;
     return (
         <>
             <h2>{t.choices.title}</h2>
@@ -200,7 +204,7 @@ function FieldChoice({preview, chosen, choose}: {preview: Preview; chosen: strin
                 <label key={name} class="option">
                     <input type="checkbox" name={`take-${name}`} checked={chosen.includes(name)}
                         onChange={event => choose(event.currentTarget.checked ? [...chosen, name] : chosen.filter(other => other !== name))} />
-                    <span>{name.startsWith('update') ? texts[name] : label_of(name)} ({count_text(count)}){name.endsWith('stock') && <><br /><span class="soft small">{t.choices.stock_hint}</span></>}</span>
+                    <span>{label_of(name)} ({count_text(count)}){name === 'stock' && <><br /><span class="soft small">{t.choices.stock_hint}</span></>}</span>
                 </label>
             ))}
         </>
@@ -224,9 +228,9 @@ const warnings = ['wrong-total', 'more-remarks', 'filtered-row', 'hidden-column'
 function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
     const {answers, step} = upload.value!, {purpose} = answers, rows = rows_to_save(preview, answers, chosen);
     const [agreed, setAgreed] = useState<Preview>(), leaves_out = agreed === preview; // another preview refuses other rows
-    const [books_again, setBooksAgain] = useState(false), {same_delivery} = preview;
+    const {same_delivery} = preview;
     const has_open_text = preview.remarks.some(({book, number, outcome}) => outcome === 'asked' && !book && !number);
-    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = has_open_text || (asks && !leaves_out) || (same_delivery && !books_again) || may_be_corrected_note(preview, answers);
+    const asks = lists_quantities(purpose) && preview.refused_count > 0 && rows.length > 0, is_held = has_open_text || (asks && !leaves_out) || may_be_corrected_note(preview, answers);
     if (step.name === 'preview' && step.outdated) return <><p role="status">{t.reading}</p><progress aria-label={t.reading} /></>;
     const copies = rows.reduce((sum, row) => sum + (row.book.stock ?? 0), 0);
     return (
@@ -234,7 +238,6 @@ function Confirmation({preview, chosen}: {preview: Preview; chosen: string[]}) {
             {lists_quantities(purpose) && !preview.correction && <p><span class="figure number">{t.copies(copies, count_text(copies))}</span> <span class="soft">{t.of_books(new Set(rows.map(row => row.item ?? row)).size)}</span></p>}
             {preview.contents.coded_notes?.filter(({code}) => warnings.includes(code)).map(note => <Notice key={note.text} kind="warn">{note_text(note)}</Notice>)}
             {same_delivery && <Notice kind="warn">{t.imports.same_delivery(times.format(new Date(same_delivery.at)))}</Notice>}
-            {same_delivery && <Switch name="book-again" label={t.imports.book_again} hint="" checked={books_again} change={setBooksAgain} />}
             {asks && <Switch name="leave-out" label={t.leave_out(preview.refused_count)} hint={t.leave_out_hint} checked={leaves_out} change={on => setAgreed(on ? preview : undefined)} />}
             <div class="buttons confirm">
                 <span class="soft">{rows.length > 0 ? t.nothing_saved_yet : t.nothing_to_save}</span>
@@ -254,10 +257,8 @@ function Previewed({preview}: {preview: Preview}) {
     const asked = new Set(preview.remarks.filter(({outcome}) => outcome === 'asked').map(({line}) => line)), refused = preview.refused.filter(({line}) => !asked.has(line));
     const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', ...warnings].includes(code)).map(note_text); // these are shown above
     const empty = [...empty_fields(preview.contents), ...add_new ? preview.lacking : []];
-    // During an upgrade the shop does not ask about ids that may be another system's.
-    const renames = !preview.planned && differing.some(row => row.book.id && row.changed?.includes('title'));
-    const [chosen, setChosen] = useState(renames ? [] : [option_for('cost', preview)]);
-    const is_taken = (member: string) => purpose !== 'catalogue' || chosen.includes(option_for(member, preview));
+    const [chosen, setChosen] = useState(['cost']);
+    const is_taken = (member: string) => purpose !== 'catalogue' || chosen.includes(member);
     const counts = {added: added.length, differing: differing.length, same: same.length, refused: refused_count};
     const labels = {...t.counts, ...purpose === 'delivery' && t.delivery_counts};
     const new_row = ({line, book}: Row) => {
@@ -284,7 +285,6 @@ function Previewed({preview}: {preview: Preview}) {
                 <Card><Switch name="round-prices" label={t.remarks.round} hint="" checked={!!round_prices} change={on => revise({round_prices: on})} /></Card>
             )}
             {lacks_titles && <Notice kind="info">{t.no_titles}</Notice>}
-            {renames && <Notice kind="warn">{t.renames}</Notice>}
             {empty.length > 0 && <Card title={add_new ? t.asks.new_books : t.asks.some_rows}><Questions missing={empty} /></Card>}
             <Columns header={preview.contents} />
             {lists_quantities(purpose) && <><Quantities preview={preview} purpose={purpose} /><RefusedRows rows={refused} /></>}
@@ -310,7 +310,6 @@ function StepView({step, purpose}: {step: Step; purpose: Purpose}) {
     switch (step.name) {
         case 'reading': return <Card><p role="status">{t.reading}</p><progress aria-label={t.reading} /></Card>;
         case 'too large': return <Notice kind="bad">{t.too_large(Math.floor(file_bytes_max / 2 ** 20))}</Notice>;
-        case 'upgrading': return <Notice kind="warn">{t.only_catalogues}</Notice>;
         case 'unreadable': return <><NotRead problem={step.problem} />{step.problem && <Columns header={step.problem} refused />}</>;
         case 'preview': return <Previewed preview={step.preview} />;
         case 'comparing':
