@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <openssl/evp.h>
 
 #include <bookstore/base/text.hpp>
@@ -64,30 +65,13 @@ std::string to_header_text(std::string_view text) {
     return words;
 }
 
-std::string to_quoted_printable(std::string_view text) {
-    constexpr std::size_t columns_max = 75; // and the "=" of a soft line break
-    constexpr std::string_view digits = "0123456789ABCDEF";
-    std::string out;
-    std::size_t column = 0;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        if (text[i] == '\n') {
-            out += "\r\n";
-            column = 0;
-            continue;
-        }
-        const std::size_t byte = static_cast<unsigned char>(text[i]);
-        const bool ends_line = i + 1 == text.size() || text[i + 1] == '\n';
-        const bool literal = byte == ' ' ? !ends_line : byte > ' ' && byte <= '~' && byte != '=';
-        const std::string piece =
-            literal ? std::string{text[i]} : std::string{'=', digits[byte / 16], digits[byte % 16]};
-        if (column + piece.size() > columns_max) {
-            out += "=\r\n";
-            column = 0;
-        }
-        out += piece;
-        column += piece.size();
-    }
-    return out;
+std::string to_mail_body(std::string_view text) {
+    constexpr std::size_t columns_max = 76;
+    const std::string encoded = to_base64(boost::replace_all_copy(std::string(text), "\n", "\r\n"));
+    std::string lines;
+    for (std::size_t at = 0; at < encoded.size(); at += columns_max)
+        lines.append(encoded, at, columns_max).append("\r\n");
+    return lines;
 }
 
 } // namespace bookstore::outside

@@ -149,8 +149,8 @@ Mail make_mail(const Envelope& envelope, const Letter& letter) {
     header("Auto-Submitted", "auto-generated");
     header("MIME-Version", "1.0");
     header("Content-Type", "text/plain; charset=utf-8");
-    header("Content-Transfer-Encoding", "quoted-printable");
-    mail.message += "\r\n" + to_quoted_printable(letter.body);
+    header("Content-Transfer-Encoding", "base64");
+    mail.message += "\r\n" + to_mail_body(letter.body);
     return mail;
 }
 

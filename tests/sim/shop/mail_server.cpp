@@ -2,9 +2,9 @@
 
 #include <ranges>
 
-#include <boost/algorithm/string/erase.hpp>
-
 #include <bookstore/outside/notifications.hpp>
+
+#include "support/mail_text.hpp"
 
 namespace bookstore::shopsim {
 namespace {
@@ -28,7 +28,7 @@ std::set<shop::OrderNumber> orders_with_customer(const Entries& entries, const O
 
 void SimMailServer::send(const outside::Mail& mail, const std::function<void(outside::Reply)>& answer) {
     if (mail.to.ends_with("@staff.example")) {
-        const std::string text = boost::erase_all_copy(mail.message, "=\r\n"), link = "#/join/";
+        const std::string text = outside::mail_text(mail.message), link = "#/join/";
         codes_[mail.to] = text.substr(text.find(link) + link.size(), 40);
         schedule_.after(base::milliseconds(1), [answer] { answer({250}); });
         return;

@@ -2,7 +2,7 @@
 
 #include <sstream>
 
-#include "outside/encodings.hpp"
+#include "support/mail_text.hpp"
 
 namespace bookstore::api {
 namespace {
@@ -22,20 +22,6 @@ std::string mail_header(const std::string& message, const std::string& name) {
     return value;
 }
 
-std::string from_quoted_printable(const std::string& encoded) {
-    std::string text;
-    for (std::size_t i = 0; i < encoded.size(); ++i) {
-        if (encoded[i] == '=') {
-            const std::string code = encoded.substr(i + 1, 2);
-            if (code != "\r\n") text += static_cast<char>(std::stoi(code, nullptr, 16));
-            i += 2;
-        } else if (encoded[i] != '\r') {
-            text += encoded[i];
-        }
-    }
-    return text;
-}
-
 } // namespace
 
 ReceivedMail::ReceivedMail(const outside::Mail& mail)
@@ -43,7 +29,7 @@ ReceivedMail::ReceivedMail(const outside::Mail& mail)
       message(mail.message),
       id(mail_header(message, "Message-ID")),
       subject(mail_header(message, "Subject")),
-      text(from_quoted_printable(message.substr(message.find("\r\n\r\n") + 4))) {}
+      text(outside::mail_text(message)) {}
 
 std::vector<ReceivedMail> Outside::mails_to(std::string_view address) const {
     std::vector<ReceivedMail> found;

@@ -2,6 +2,8 @@
 
 #include "unit/findings/healthy.hpp"
 
+#include "support/mail_text.hpp"
+
 namespace bookstore::findings::alarm_test {
 namespace {
 
@@ -167,8 +169,9 @@ TEST_CASE("a mail has a limited number of details, and no text can add a header"
                    {std::vector(100, found("replica-down")), {}, Effect::none, "frontend-0", "shop-1"}, {})
             .message;
     CHECK(mail.find("\nBcc:") == std::string::npos);
+    const std::string text = outside::mail_text(mail);
     std::size_t details = 0;
-    for (auto at = mail.find("its remedy"); at != std::string::npos; at = mail.find("its remedy", at + 1))
+    for (auto at = text.find("its remedy"); at != std::string::npos; at = text.find("its remedy", at + 1))
         ++details;
     CHECK(details == 40);
 }

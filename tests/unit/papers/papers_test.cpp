@@ -173,8 +173,8 @@ TEST_CASE_METHOD(MailedOrder, "a mail is the same at each attempt", "[papers][ma
                           "Message-ID: <41.1769902200000.customer@books.example>\r\n"
                           "Auto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\n"
                           "Content-Type: text/plain; charset=utf-8\r\n"
-                          "Content-Transfer-Encoding: quoted-printable\r\n\r\n"
-                          "1 =3D 1=20\r\n=C3=A9\r\n");
+                          "Content-Transfer-Encoding: base64\r\n\r\n"
+                          "MSA9IDEgDQrDqQ0K\r\n");
     CHECK_THAT(make_mail(config, config.settings.name, entry, {"", ""}, std::nullopt).message,
                Contains("To: orders@books.example\r\n") && Contains(".staff@books.example>"));
 }
