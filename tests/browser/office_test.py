@@ -415,9 +415,8 @@ class BackOffice(unittest.TestCase):
         office.find('.notice', 'not the sum of its rows')
         office.find('.notice', 'no copies came')
         office.find('.rows.quantities tr', '14 → 16')
-        self.assertFalse(office.find('.confirm button', 'Book the delivery').is_enabled())
-        office.click('[name=book-again]')
         office.click('.confirm button', 'Book the delivery')
+        office.click('.asking .main')
         office.find('.notice', 'Changed books')
         self.assertEqual(16, self.now(book)['stock'])
 
@@ -507,7 +506,7 @@ class BackOffice(unittest.TestCase):
         office, same, dearer, new = self.office, self.add('Gull'), self.add('Tern'), next(isbns)
         self.upload(f'title;isbn;topic;price;stock\nGull;{same["isbn"]};Sea;9,00;10\nTern;{dearer["isbn"]};Sea;9,90;4\n'
                     f'Möwe und Küste;{new};Sea;5,00;1\nMöwe;{new};Sea;6,00;1\nSkua;;Sea;dear;1\n', 'windows-1252')
-        office.find('#encoding')
+        office.click('#encoding label', 'Möwe und Küste')
         office.click('button', 'Continue')
         self.assertEqual([1, 1, 1, 2], office.counts())
         office.find('.difference:not(.kept)', 'Price $9.00 → $9.90')

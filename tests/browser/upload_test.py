@@ -61,17 +61,40 @@ class Upload(unittest.TestCase):
         office.click('button', 'Take back the answer for all rows')
         office.find('.notice', 'Rows without an answer: 4.')
 
-    def test_a_layout_is_asked_about_once(self) -> None:
+    def test_a_remark_is_asked_about_once(self) -> None:
         note = 'ISBN,Title,Qty,Report\n9780141439587,Odes,0,\n,Middlemarch,2,{}\n,Postage,1,\n'
         self.upload('delivery', note.format('dusty'))
         self.office.click('.doubt button', 'changes nothing')
         self.office.find('.remarks tr', 'Postage')
         self.assertEqual([7], self.save('stock', 7))
-        self.upload('delivery', note.format('with a bookmark').replace(',2,', ',3,'))
-        self.office.find('.remarks tr', 'with a bookmark')
+        self.upload('delivery', note.format('dusty').replace(',2,', ',3,'))
+        self.office.find('.remarks tr', 'dusty')
         self.assertEqual([10], self.save('stock', 7))
-        self.upload('delivery', note.format('Not sent'))
-        self.office.find('.notice', 'Rows without an answer: 1.')
+        for remark in ('Not sent', 'Ei toimitettu'):
+            self.upload('delivery', note.format(remark))
+            self.office.find('.notice', 'Rows without an answer: 1.')
+
+    def test_an_encoding_is_chosen_by_its_letters_and_a_repeated_delivery_is_asked_about(self) -> None:
+        book = self.shop.post('/v1/books', {'title': 'Café Nord', 'topic': 'Novels', 'cost': 900, 'stock': 0}).json()
+        (file := self.shop.folder / 'mac.csv').write_text('Title,Qty\nCafé Nord,20\n', 'mac-roman')
+
+        def choose() -> None:
+            self.office.open('/office?upload=delivery')
+            self.office.choose_file(file)
+            self.office.click('#encoding label', 'Café Nord')
+            self.office.click('button', 'Continue')
+
+        choose()
+        self.assertEqual([20], self.save('stock', book['id']))
+        choose()
+        for answer, following in (('button:not(.main)', '.confirm'), ('.main', '.notice')):
+            self.office.click('.confirm button:enabled')
+            self.office.find('.asking')
+            self.assertEqual(20, self.shop.get(f'/v1/books/{book["id"]}').json()['stock'])
+            self.office.click(f'.asking {answer}')
+            self.office.find(following)
+        self.office.find('.notice', 'Changed books')
+        self.assertEqual(40, self.shop.get(f'/v1/books/{book["id"]}').json()['stock'])
 
     def test_an_answer_is_recalled_only_beside_the_same_quantity(self) -> None:
         note = 'Title,Qty,Remarks\nWaverley,{},only 4 sent\n'

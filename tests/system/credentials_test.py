@@ -72,6 +72,7 @@ ACCESS = {
                  'GET /v1/imports': 'administrator',
                  'POST /v1/imports/{id}/undo': 'administrator',
                  'POST /v1/book-files': 'administrator',
+                 'POST /v1/csv-files': 'administrator',
                  'POST /v1/orders': 'public',
                  'GET /v1/orders/{number}': 'public',   # for who knows its key
                  'GET /v1/orders': 'administrator',
@@ -155,7 +156,7 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'PATCH /v1/orders/{number}/shipment': {'tracking': 'A'}, 'POST /v1/orders/{number}/adjustments': {'write_off': True},
           'POST /v1/sales': {**LINES, 'payments': [{'method': 'cash'}]}, 'PATCH /v1/books/{id}/supply': {'minimum': 1},
           'POST /v1/supplier-orders': LINES, 'POST /v1/orders/{number}/tax-class': {'item': 1, 'tax_class': 'books'},
-          'POST /v1/book-lookups': {'isbn': '9786000000011'},
+          'POST /v1/book-lookups': {'isbn': '9786000000011'}, 'POST /v1/csv-files': {'rows': [{'cells': [{}]}]},
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],

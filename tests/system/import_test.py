@@ -158,7 +158,7 @@ class Import(unittest.TestCase):
             self.assertIn('1 updated, 1 is there', self.ctl('import', both, f'--clients={size}', '--update', '--dry-run'))
         self.assertIn('1 book added, 1 was there', self.ctl('import', both, '--clients=1', '--update', '--match=2=new'))
 
-    def test_the_same_delivery_again_gives_a_warning_and_a_sku_is_bought(self):
+    def test_the_same_delivery_again_is_a_question_and_a_sku_is_bought(self):
         self.ctl('import', '-', input=b'sku,title,topic,price\nbox12,Crate,wood,9\n')
 
         def warnings(*options):
@@ -167,7 +167,9 @@ class Import(unittest.TestCase):
             self.assertNotIn('same copies', warnings('--key=crates'))
         self.assertIn('counting the earlier run', self.ctl('restock', '--file=-', '--key=crates', input=b'sku,qty\nbox12,4\n'))
         self.assertIn('do not book it again', warnings('--dry-run'))
-        self.assertRegex(warnings(), r'same copies.*import --undo \d+')
+        self.assertIn('--confirm=repeated-delivery', self.ctl('restock', '--file=-', input=b'qty;sku\n4;box12\n', status=1))
+        self.assertEqual(4, self.book('box12')[3])
+        self.assertRegex(warnings('--confirm=repeated-delivery'), r'same copies.*import --undo \d+')
         self.ctl('buy', 'box12')
         self.ctl('buy', 'BOX12x2')
         self.assertEqual(5, self.book('box12')[3])
@@ -181,7 +183,7 @@ class Import(unittest.TestCase):
             self.assertEqual([",,RPCs for Dummies,,,,'2-4,4"], self.ctl('export', 'waiting').splitlines()[1:])
             self.assertIn('put aside 1 of item 2 "RPCs for Dummies" for order 1, ann', self.ctl('restock', 2, 1))
             self.ctl('restock', '--file=-', input=b'id,qty\n2,1\n')
-            self.assertIn('add a new --key', self.ctl('restock', '--file=-', input=b'id,qty\n2,1\n', status=1, warnings=True))
+            self.assertIn('--confirm=repeated-delivery', self.ctl('restock', '--file=-', input=b'id,qty\n2,1\n', status=1, warnings=True))
             self.assertIn('put aside 2 of item 2 "RPCs for Dummies" for order 1, ann', self.ctl('restock', '--file=-', input=b'id,qty\n2,6\n'))
             self.assertIn('has booked the same copies', self.ctl('restock', '--file=-', '--dry-run', input=b'id,qty\n2,6\n', warnings=True))
             self.assertEqual(4, self.book(2)[3])
@@ -193,9 +195,23 @@ class Import(unittest.TestCase):
             part, whole = (('id,title,topic,rrp,qty\n' + ''.join(some)).encode() for some in (rows[:500], rows))
             self.ctl('import', '-', input=whole)
             self.ctl('restock', '--file=-', input=part, warnings=True)
-            self.assertIn('has booked its first rows', self.ctl('restock', '--file=-', input=whole, status=1, warnings=True))
+            self.assertIn('--confirm=repeated-delivery', self.ctl('restock', '--file=-', input=whole, status=1, warnings=True))
             self.ctl('restock', '--file=-', '--key=another', input=whole, warnings=True)
             self.assertEqual([6, 4], [self.book(item)[3] for item in (100, 600)])
+
+    def test_a_question_about_columns_shows_their_values_and_its_answers(self):
+        self.ctl('import', '-', input=b'sku,title,topic,price\npeg1,Peg,wood,9\npeg2,Pin,wood,9\n')
+        note = b'sku,Darab,"Polc, sor"\npeg1,5,3\npeg2,2,9\n'
+        question = self.ctl('restock', '--file=-', input=note, status=1)
+        self.assertIn("\n  --columns=stock=Darab  takes 5 | 2\n  --columns='stock=Polc, sor'  takes 3 | 9\n", question)
+        self.ctl('restock', '--file=-', '--columns=stock=Polc, sor', input=note)
+        self.assertEqual([3, 9], [self.book(sku)[3] for sku in ('peg1', 'peg2')])
+
+    def test_an_order_is_printed_for_the_supplier(self):
+        self.ctl('import', '-', input=b'sku,isbn,title,topic,price\nsol1,9780374519995,August 1914,war,9\nsol2,,Map,war,9\n')
+        self.assertEqual('\ufeffisbn,quantity,title,variant,sku\r\n978-0374519995,5,\'August 1914,,sol1\r\n',
+                         self.ctl('reorder', 'sku:sol1x5', '--format=csv'))
+        self.assertEqual('9780374519995,2\r\n', self.ctl('reorder', '9780374519995x2', 'sol2', '--format=isbn'))
 
     def test_an_export_serves_as_a_count_sheet(self):
         self.ctl('import', '-', input=b'id,title,topic,price,stock\n810,Knots,sea,20,5\n')

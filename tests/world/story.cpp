@@ -77,7 +77,7 @@ bool Story::check() {
 
 bool Story::deliver(std::size_t title, std::int64_t copies) {
     const Json booked =
-        send("POST", "/v1/book-batches",
+        send("POST", "/v1/book-batches?confirm=repeated-delivery",
              filled(R"({"purpose": "delivery", "books": [{"id": $, "stock": $}]})", title + 1, copies));
     last_delivery_ = number_in(booked, "import");
     reality_.titles[title].shelf += copies;

@@ -220,6 +220,8 @@ std::uint64_t request_hash(const Command& command) {
 /// The feature level may rise between a request and its repetition.
 inline std::uint64_t request_hash(ImportBooks import) {
     import.planned = false;
+    import.checksums.clear();
+    import.tax_classes.clear();
     for (auto& row : import.books) {
         fit_below_level_11(row);
         fit_below_level_10(row, import.update);

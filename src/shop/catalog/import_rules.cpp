@@ -5,6 +5,8 @@
 #include <map>
 #include <set>
 
+#include <boost/algorithm/string/join.hpp>
+
 #include <bookstore/base/text.hpp>
 
 #include "shop/catalog/book_edits.hpp"
@@ -270,11 +272,24 @@ private:
                    : taken.refusal().detail;
     }
 
+    /// Such a book would sell at the rate of the first class.
+    bool gets_unknown_tax_class(const Book& book) const {
+        const StoredBook* known = catalog_.inventory.find(book.id);
+        return !import_.tax_classes.empty() && !book.tax_class.empty() &&
+               std::ranges::count(import_.tax_classes, base::lower_ascii(book.tax_class)) == 0 &&
+               (known == nullptr || known->book().tax_class != book.tax_class);
+    }
+
     std::optional<RowDecision> refuse_invalid(const Book& book, ItemId item = {}) const {
         if (auto problem = check_edited(book)) return refuse_row("invalid", std::move(*problem), item);
         if (const StoredBook* known = catalog_.inventory.find(book.id);
             known != nullptr && untracks_orders(catalog_, *known, book))
             return refuse_row("invalid", "an item cannot be untracked while it has open orders", item);
+        if (gets_unknown_tax_class(book))
+            return refuse_row("tax_class",
+                              "the shop has no tax class '" + book.tax_class + "', only " +
+                                  boost::join(import_.tax_classes, ", "),
+                              item);
         const auto taken = isbn_conflict(catalog_, book);
         return taken ? std::optional(refuse_row("isbn_taken", problem_text_of(*taken), item)) : std::nullopt;
     }
@@ -542,6 +557,20 @@ void correct_supply(Catalog& catalog, const ImportBooks& import, const std::vect
     }
 }
 
+/// Whether the batch begins a delivery that is booked already, wholly or in its first batches.
+bool repeats_delivery(const Catalog& catalog, const ImportBooks& import,
+                      const std::vector<RowDecision>& plan) {
+    if (catalog.rules_level() < 14 || purpose_of(import) != Purpose::delivery || is_correction(import) ||
+        import.import != EntryNumber{})
+        return false;
+    std::vector<std::uint32_t> checksums = import.checksums;
+    std::uint32_t& own = checksums.emplace_back();
+    for (std::size_t i = 0; i < plan.size(); ++i)
+        own += delivery_checksum({plan[i].result.item, import.books[i].values.stock});
+    const auto imports = catalog.imports.rows();
+    return same_delivery({imports.begin(), imports.end()}, checksums) != nullptr;
+}
+
 std::optional<CatalogOutcome> refuse_batch(const Catalog& catalog, const ImportBooks& import) {
     if (record::check(import)) return InvalidCommand{};
     if ((import.take_from_orders || is_correction(import)) && catalog.rules_level() < 12) return NotReady{};
@@ -616,6 +645,10 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
     if (lists_quantities(purpose) && std::ranges::any_of(plan, is_refused))
         std::ranges::replace_if(plan, std::not_fn(is_refused),
                                 refuse_row("other_row", "another row is refused"));
+    else if (NeedsConfirmation asked; repeats_delivery(catalog, import, plan)) {
+        asked.ask(Question::repeated_delivery, import.terms.confirmed);
+        if (!asked.questions.empty()) return asked;
+    }
     if (id != EntryNumber{})
         entry.import = ImportMark{.id = id,
                                   .purpose = purpose == Purpose::catalogue ? "" : import.purpose,

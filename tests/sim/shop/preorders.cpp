@@ -185,7 +185,10 @@ private:
         if (reserves) // customers must not find other copies
             co_await post("/v1/stock-changes",
                           R"({"take_from_orders":true,"changes":[{"counted":0,"item":)" + item + "}]}");
-        const SentChange made = co_await send("/v1/book-batches", note + to_string(booked) + "}]}");
+        const std::string delivery = note + to_string(booked) + "}]}";
+        SentChange made = co_await send("/v1/book-batches", delivery);
+        if (made.answer.contains("questions"))
+            made = co_await send("/v1/book-batches", delivery, http::Verb::post, true);
         if (!made.answer.contains("import")) co_return;
         const auto import = made.answer.at("import").to_number<std::uint64_t>();
         if (reserves) co_await check_out(R"({"item":)" + item + "}", true);
@@ -247,7 +250,7 @@ private:
                         .call = now(),
                         .confirms = confirms};
         http::Request wanted = make_request(verb, path, {}, std::move(body));
-        if (confirms) wanted.query.emplace_back("confirm", "embargo");
+        if (confirms) wanted.query.emplace_back("confirm", "embargo,repeated-delivery");
         wanted.headers.emplace_back("Idempotency-Key", sent.key);
         for (unsigned attempts = 0; sent.status == 0 && attempts < context_.scenario.attempts_max;
              ++attempts) {

@@ -24,6 +24,8 @@ http::Request request_for(const SentChange& change) {
     auto request = make_request(change.kind == edit ? http::Verb::patch : http::Verb::post, path, {},
                                 json::serialize(change.body));
     request.headers.emplace_back("Idempotency-Key", change.key);
+    if (change.body.contains("purpose") && change.body.at("purpose") == "delivery")
+        request.query.emplace_back("confirm", "repeated-delivery");
     return request;
 }
 

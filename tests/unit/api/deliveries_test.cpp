@@ -19,7 +19,7 @@ struct WrongDelivery : counter::Counter {
         id = deliver(3).number("/import");
     }
     Answer deliver(int copies) const {
-        return staff.post("/v1/book-batches",
+        return staff.post("/v1/book-batches?confirm=repeated-delivery",
                           filled(R"({"purpose": "delivery", "books": [{"id": 2, "stock": $}]})", copies));
     }
     void take_back(bool by_correction) {
@@ -184,6 +184,57 @@ TEST_CASE("an ISBN has room for 100 books if they are unlisted", "[api][import][
             "isbn": "9780131103627", "variant": $})",
                                       std::to_string(i)))
             .expect(i < shop::isbn_books_max ? 201 : 409);
+}
+
+TEST_CASE("the shop asks about a delivery that is booked already", "[api][import]") {
+    counter::Counter counter;
+    const auto book = [&](const std::string& rows, const std::string& query = "",
+                          const std::string& more = "") {
+        return counter.shop.staff.post("/v1/book-batches" + query,
+                                  R"({"purpose": "delivery", "books": [)" + rows + "]" + more + "}");
+    };
+    const auto stock = [&] { return counter.shop.staff.get("/v1/books/1").number("/stock"); };
+    const std::string one = R"({"id": 1, "stock": 20})", other = R"({"id": 2, "stock": 3})";
+    const char* question = R"({"questions": ["repeated-delivery"]})";
+    const std::int64_t before = stock(), first = book(one + "," + other).number("/import");
+    book(other + "," + one).expect(409, question);
+    const std::int64_t checksum = book(one + "," + other, "?dry_run=true").number("/checksum");
+    book(one, "", filled(R"(, "checksums": [1, $])", checksum))
+        .expect(409, question); // the first of two batches
+    CHECK(stock() == before + 20);
+
+    const std::int64_t second = book(one + "," + other, "?confirm=repeated-delivery").number("/import");
+    CHECK(stock() == before + 40);
+    undo(counter.shop, second).expect(200);
+    book(one + "," + other).expect(409, question);
+    undo(counter.shop, first).expect(200);
+    book(one + "," + other).expect(200);
+    book(one).expect(200);
+    CHECK(stock() == before + 40);
+}
+
+TEST_CASE("a file gives no book a tax class that the shop lacks", "[api][import]") {
+    counter::Counter counter;
+    const std::string row = R"({"title": $, "topic": "t", "cost": 900, "tax_class": $})";
+    const std::string rows = filled(row, "Mug", "good") + "," + filled(row, "Cup", "GOODS") +
+                             R"(, {"id": 1, "tax_class": "good"})";
+    for (const std::string query : {"?dry_run=true", ""})
+        counter.shop.staff.post("/v1/book-batches" + query, R"({"update": true, "books": [)" + rows + "]}")
+            .expect(
+                200,
+                R"({"results": [{"reason": "tax_class"}, {"result": "added"}, {"reason": "tax_class"}]})");
+}
+
+TEST_CASE("the shop writes the back office's CSV files", "[api]") {
+    counter::Counter counter;
+    const Answer file = counter.shop.staff.post("/v1/csv-files", R"({"rows": [
+        {"cells": [{"text": "August 1914"}, {"text": "DE000000000"}, {}]}, {"cells": [{"code": "01234"}, {"code": "=1,2"}]}]})");
+    CHECK(file.expect(200).response.body == "\ufeff'August 1914,DE000000000,\r\n01234,\"'=1,2\"\r\n");
+    counter.shop.staff.post("/v1/csv-files", R"({"rows": [{"cells": [{"text": "a", "code": "b"}]}]})").expect(400);
+    std::string rows = R"({"cells": [{}]})";
+    for (int i = 0; i < 2'000; ++i)
+        rows += R"(,{"cells": [{}]})";
+    counter.shop.staff.post("/v1/csv-files", R"({"rows": [)" + rows + "]}").expect(400);
 }
 
 } // namespace

@@ -50,8 +50,18 @@ struct ImportPath {
 };
 
 Handling import_books(const RouteContext& context, http::Request& request, shop::ImportBooks batch,
-                      BatchOptions options) {
-    return propose_change(context.changes, request, std::move(batch), options.dry_run);
+                      BatchOptions options, Confirmation answers) {
+    const auto names_class = [](const auto& row) { return !row.values.tax_class.empty(); };
+    if (context.link.feature_level() >= 14 &&
+        (names_class(batch.defaults) || std::ranges::any_of(batch.books, names_class))) {
+        CO_TRY(view, co_await context.settings.read(request.deadline));
+        for (const shop::Tax& tax : view->settings.taxes)
+            if (std::ranges::count(batch.tax_classes, base::lower_ascii(tax.tax_class)) == 0)
+                batch.tax_classes.push_back(base::lower_ascii(tax.tax_class));
+    }
+    shop::CatalogCommand command = std::move(batch);
+    co_return co_await propose_change(context.changes, request, std::move(command), options.dry_run,
+                                      answers.confirmed);
 }
 
 /// Adds the import's entries in `page`, the newest first.

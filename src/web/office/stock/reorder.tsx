@@ -11,7 +11,7 @@ import {Trouble, sum, useFresh} from '../shared/order_parts';
 import {Explained, More, PageHead} from '../shared/parts';
 import {usePlace, useSteps} from '../shared/place';
 import {staff_request} from '../shared/session';
-import {OrderedLine, order_from, placed, quantities, save_order_file, supplier_order} from './supplier_order';
+import {OrderedLine, order_from, placed, quantities, save_isbn_lines, save_order_file, supplier_order} from './supplier_order';
 import {stored} from '../../common/signal';
 import {t} from '../shared/texts';
 
@@ -105,6 +105,7 @@ export function ReorderPage(): JSX.Element {
             <PageHead title={words.title} hint={words.hint}>
                 {books.some(book => book.waiting > 0) && <a class="button" href="?orders=books">{t.waiting.to_orders}</a>}
                 {latest && <button type="button" class="button" onClick={() => save_order_file(latest)}>{words.save_again}</button>}
+                {latest?.lines.some(line => line.isbn) && <button type="button" class="button" onClick={() => save_isbn_lines(latest)}>{words.save_isbns}</button>}
             </PageHead>
             <div class="stack">
                 <Trouble {...answer} />
