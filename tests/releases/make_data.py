@@ -34,7 +34,7 @@ LEVEL_MAX = 'BOOKSTORED_CONSENSUS_FEATURE_LEVEL_MAX'
 CHECKOUT = ['--checkout.payment=later,stripe', '--checkout.delivery=post 3.90 DE', '--checkout.tax=books 7',
             '--checkout.url=https://books.example']
 OFFICE_READS = ('/v1/settings', '/v1/staff', '/v1/imports', '/v1/pages', '/v1/pages/terms', '/v1/images', '/v1/mails',
-                '/v1/ledger')
+                '/v1/ledger?test=true')
 # Moves only the wall clock. With libfaketime, processes that start with a shifted clock never get ready.
 DAYS_AHEAD_C = '''#include <stdlib.h>
 #include <sys/syscall.h>
@@ -311,7 +311,7 @@ class Checkouts:
 
 
 class Office:
-    """The additions of feature levels 10 to 13."""
+    """The additions of feature levels 10 to 14."""
 
     def __init__(self, checkouts: Checkouts) -> None:
         self.checkouts, self.send = checkouts, checkouts.send
@@ -458,6 +458,20 @@ class Office:
         self.send('POST', f'{order}/withdrawal', key=self.send('GET', order)['key'])
         self.send('POST', f'{order}/withdrawal/settlement', {})
 
+    def use_level_14(self) -> None:
+        self.send('POST', '/v1/books', {'id': 10, 'title': 'Not out', 'topic': 'gs', 'cost': 1500, 'stock': 5,
+                                        'published': '2099-01-01'})
+        self.send('POST', '/v1/checkouts', {'lines': [{'item': 10}], 'delivery': 'post', 'payment': 'later', 'customer': {
+            'name': 'Early', 'address': {'line1': 'Straße 1', 'city': 'Town', 'postal_code': '12345', 'country': 'DE'}}})
+        self.send('PATCH', '/v1/books/10', {'published': '2099-02-01'})
+        self.send('POST', '/v1/sales?confirm=embargo', {'lines': [{'item': 10}], 'payments': [{'method': 'cash'}]})
+
+        order = self.checkouts.order('goodwill', ('invoices', None), ('payment', None), ('shipment', None),
+                                     ('adjustments', {'item': 1, 'amount': -50, 'refund': {}}))
+        self.send('PATCH', f'{order}/customer', {'name': 'Renamed'})
+        self.send('POST', f'{order}/withdrawal', key=self.send('GET', order)['key'])
+        self.send('POST', f'{order}/returns', {'refund': 'later'})
+
     def use(self, days: int) -> None:
         """Nothing listens at the mail server's port, so the mails stay in the outbox."""
         self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',
@@ -471,6 +485,8 @@ class Office:
             self.use_level_12()
         if self.checkouts.story.has_counter:
             self.use_level_13()
+        if self.checkouts.story.folder.name == 'level14':
+            self.use_level_14()
         shops.wait_until(lambda: self.send('GET', '/v1/mails')['mails'])
         self.send('POST', '/v1/mails/retry')
 

@@ -311,6 +311,22 @@ class Level13(Level12):
         return new_types
 
 
+class Level14(Level13):
+    """It has an order under an embargo, and a withdrawn one whose last return has also lowered the shipping."""
+    release = 'level14'
+
+    def check_shop(self, shop, shown, later_keys=()):
+        new_types = super().check_shop(shop, shown, later_keys)
+        early, = read(shop, '/v1/orders?needs=embargo')['orders']
+        self.assertEqual(('2099-02-01', '2099-02'), (early['embargo'], early['pay_by'][:7]))
+        withdrawn, = read(shop, '/v1/orders?q=Renamed')['orders']
+        for balance, adjustments, refunded in ((0, 1, withdrawn['refunded']), (0, 0, 0)):
+            undone = send(shop, 'POST', f'/v1/orders/{withdrawn["order"]}/undo')
+            self.assertEqual((balance, adjustments, refunded),
+                             (undone['balance'], len(undone.get('adjustments', [])), undone['refunded']))
+        return new_types
+
+
 class C3dabca(ReleaseTest):
     """`bookstorectl upgrade` converts its data."""
 

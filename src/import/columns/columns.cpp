@@ -2,6 +2,7 @@
 #include "import/columns/columns.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "import/later_fields.hpp"
 

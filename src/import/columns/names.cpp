@@ -1,5 +1,6 @@
 // Looks the name of a column up in names.txt. It knows neither the file's purpose nor its values.
 #include <algorithm>
+#include <ranges>
 #include <unordered_map>
 
 #include "import/columns/columns.hpp"

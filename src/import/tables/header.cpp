@@ -1,5 +1,6 @@
 // Finds a table's header among its first rows.
 #include <algorithm>
+#include <ranges>
 
 #include "import/tables/table.hpp"
 
