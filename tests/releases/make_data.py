@@ -461,8 +461,9 @@ class Office:
     def use_level_14(self) -> None:
         self.send('POST', '/v1/books', {'id': 10, 'title': 'Not out', 'topic': 'gs', 'cost': 1500, 'stock': 5,
                                         'published': '2099-01-01'})
-        self.send('POST', '/v1/checkouts', {'lines': [{'item': 10}], 'delivery': 'post', 'payment': 'later', 'customer': {
-            'name': 'Early', 'address': {'line1': 'Straße 1', 'city': 'Town', 'postal_code': '12345', 'country': 'DE'}}})
+        address = {'line1': 'Straße 1', 'city': 'Town', 'postal_code': '12345', 'country': 'DE'}
+        self.send('POST', '/v1/checkouts', {'lines': [{'item': 10}], 'delivery': 'post', 'payment': 'later',
+                                            'customer': {'name': 'Early', 'address': address}})
         self.send('PATCH', '/v1/books/10', {'published': '2099-02-01'})
         self.send('POST', '/v1/sales?confirm=embargo', {'lines': [{'item': 10}], 'payments': [{'method': 'cash'}]})
 

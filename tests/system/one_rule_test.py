@@ -1,5 +1,5 @@
-"""Three equal shops get the same actions of the staff: one through the interface, one through bookstorectl, and one as the back
-office sends them. Their outcomes, orders, journals and mails must be equal."""
+"""Three equal shops get the same actions of the staff: one through the interface, one through bookstorectl, and one as
+the back office sends them. Their outcomes, orders, journals and mails must be equal."""
 import concurrent.futures
 import datetime
 import json
@@ -190,7 +190,8 @@ class Interface:
 
     def mails(self) -> list:
         return sorted(comparable(f'{mail["To"]}\n{mail["Subject"]}\n{mail.get_body("plain").get_content()}')
-                      for mail in self.mail.mails() if mail['To'] != 'orders@books.example' or 'withdr' in mail['Subject'].lower())
+                      for mail in self.mail.mails()
+                      if mail['To'] != 'orders@books.example' or 'withdr' in mail['Subject'].lower())
 
 
 class Page(Interface):

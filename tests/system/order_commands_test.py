@@ -94,7 +94,8 @@ class OrderCommands(unittest.TestCase):
         number = json.loads(entered)['order']
         for arguments, expected in (
                 (['adjust', number, '1', '--amount=1.00', '--reason=a torn cover'], r'customer owes +13\.00\n'),
-                (['paid', number, '--amount=10.00', f'--date={json.loads(entered)["at"][:10]}'], r'customer owes +3\.00\n'),
+                (['paid', number, '--amount=10.00', f'--date={json.loads(entered)["at"][:10]}'],
+                 r'customer owes +3\.00\n'),
                 (['adjust', number, 'write-off'], 'open, written off'),
                 (['order', number], 'undoes +write-off'),
                 (['undo', number, '--key=slip'], r'customer owes +3\.00\n'),

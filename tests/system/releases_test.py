@@ -14,7 +14,7 @@ from typing import Any
 
 from support import releases
 from support.entries import explained_journal, read, types
-from support.released_orders import accounts_of, send, without_additions
+from support.released_orders import accounts_of, send, without_later_members
 from support.releases import RELEASES, books_of, orders_of
 from support.schemas import mismatches
 from support.shop import BIN, QUICK_ELECTIONS, TEST_ALL, TIMEOUT_S, Shop, wait_until
@@ -148,8 +148,9 @@ class Ce5ceac(ReleaseTest):
             for process in catalogs:
                 process.start()
             wait_until(lambda: all(process.ready() for process in catalogs), what='the catalog')
-            wait_until(lambda: any(process.request('POST', f'/update?item={book["id"]}', {'cost': book['cost'] + 1},
-                                                   repeat=False).status == 200 for process in catalogs), what='the update')
+            update = ('POST', f'/update?item={book["id"]}', {'cost': book['cost'] + 1})
+            wait_until(lambda: any(process.request(*update, repeat=False).status == 200 for process in catalogs),
+                       what='the update')
             found, = catalogs[1].get(f'/query?item={book["id"]}').json()['books']
             self.assertEqual((book['stock'], book['cost'] + 1), (found['stock'], found['cost']))
 
@@ -193,12 +194,12 @@ class Level8(Level7):
 
     def check_shop(self, shop, shown, later_keys=()):
         for former in shown['checkouts']:
-            order = self.as_released(without_additions(read(shop, f'/v1/orders/{former["order"]}')))
+            order = self.as_released(without_later_members(read(shop, f'/v1/orders/{former["order"]}')))
             if 'actions' in order:      # feature levels 11 and 13 allow more
                 added = {'pay_more', 'adjust', 'write_off', 'replace_invoice', 'settle_withdrawal',
                          'correct_tax_class'} - set(former['actions'])
                 order['actions'] = [action for action in order['actions'] if action not in added]
-            self.assertEqual(without_additions(former), order)
+            self.assertEqual(without_later_members(former), order)
         self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
         new_types = super().check_shop(shop, shown, later_keys)
         unpaid, = read(shop, '/v1/orders?status=open&email=open@example.org')['orders']

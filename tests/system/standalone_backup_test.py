@@ -235,7 +235,8 @@ class Following(ShopTest):
         order = f"/v1/orders/{check_out(shop, 'first').json()['order']}"
         self.assertEqual(200, shop.post(f'{order}/cancellation', {}, headers=shop.administrator).status)
         copy_all(shop, '', '.snapshot')
-        self.assertLess(shop.frontend().request('DELETE', f'{order}/customer?confirm=open-order', headers=shop.administrator).status, 300)
+        erased = shop.frontend().request('DELETE', f'{order}/customer?confirm=open-order', headers=shop.administrator)
+        self.assertLess(erased.status, 300)
         follower = self.follow()
         copy_all(shop, '.snapshot', '')
         follower.wait_for('has changes that the shop has lost')

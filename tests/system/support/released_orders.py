@@ -37,8 +37,8 @@ def ledger_of(shop: Shop) -> list[Any]:
     return transactions
 
 
-def without_additions(order: dict[str, Any]) -> dict[str, Any]:
-    """Release 0.5.0 has added `line` to the lines of checkouts, and 0.6.0 three amounts that follow from the account."""
+def without_later_members(order: dict[str, Any]) -> dict[str, Any]:
+    """Release 0.5.0 has added `line` to the lines of checkouts, and 0.6.0 three amounts from the account."""
     assert all(line.get('line', n) == n for n, line in enumerate(order['lines'], 1)), order
     order = {name: order[name] for name in order if name not in ('due', 'adjustable', 'repayable')}
     return {**order, 'lines': [{name: line[name] for name in line if name != 'line'} for line in order['lines']]}
@@ -49,7 +49,7 @@ def accounts_of(shop: Shop) -> dict[str, Any]:
     found = {'ledger': ledger_of(shop), 'books': read(shop, '/v1/books')['books']}
     for listed in all_orders(shop):
         path = f'/v1/orders/{listed["order"]}'
-        found[path] = without_additions(read(shop, path))
+        found[path] = without_later_members(read(shop, path))
         found[path].pop('actions', None)
         for paper in found[path].get('invoices', []):
             found[paper['number']] = shop.get(f'{path}/papers/{paper["number"]}', headers={'Accept': 'text/plain'}).text

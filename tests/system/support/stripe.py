@@ -23,7 +23,7 @@ def events_of(shop: Shop) -> list[str]:
 
 
 class StripeStandIn:
-    """Runs from its construction until close(), or until the block is left. Unless it is `live`, its orders are tests."""
+    """Runs until close(), or until the block is left. Unless it is `live`, its orders are tests."""
 
     def __init__(self, events: Iterable[str] = (), rate: int = 25, live: bool = True) -> None:
         self.key = SECRET_KEY if live else 'sk_test_stand_in'

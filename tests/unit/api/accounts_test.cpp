@@ -57,7 +57,7 @@ TEST_CASE_METHOD(Counter, "a return that is repeated after a restore is refunded
     shop.run_for(base::seconds(10));
     shows(staff_is_first ? R"({"refunded": 0})" : R"({"flags": ["refund_unexplained"], "due": null})");
     CHECK_THAT(post("returns", one).expect(201).text("/invoices/1/number"),
-               Catch::Matches("TEST-2026-R20260131[0-9]{6}-0001"));
+               Catch::Matches("2026-R20260131[0-9]{6}-0001"));
     stripe.behaviour().forbidden = "";
     shop.run_for(base::seconds(70));
     shows(R"({"refunded": 1070, "balance": 0, "flags": null})");

@@ -128,7 +128,7 @@ TEST_CASE("a batch waits for the order group, but at most a second", "[api][impo
     Shop shop({.settings = pay_later});
     const auto batch_ms = [&] {
         const auto began = static_cast<std::int64_t>(shop.now());
-        shop.staff.post("/v1/book-batches", R"({"purpose": "delivery", "books": [{"id": 1, "stock": 2}]})")
+        shop.staff.post("/v1/book-batches?confirm=repeated-delivery", R"({"purpose": "delivery", "books": [{"id": 1, "stock": 2}]})")
             .expect(200);
         return static_cast<std::int64_t>(shop.now()) - began;
     };

@@ -23,7 +23,7 @@ struct Buyer : Counter {
         const std::string note =
             filled(R"({"purpose": "delivery", "books": [{"id": $, "stock": $}]})", item, copies);
         return shop.staff.new_key()
-            .post("/v1/book-batches", merged(note, more))
+            .post("/v1/book-batches?confirm=repeated-delivery", merged(note, more))
             .expect(200, R"({"results": [{"result": "updated"}]})")
             .number("/import");
     }

@@ -134,7 +134,7 @@ TEST_CASE("restock and price change one thing each, with the credential", "[ctl]
 TEST_CASE("amounts have the decimals of the shop's currency", "[ctl][commands]") {
     FakeShop yen(answers(200, xen), 0), dinar(answers(200, xen), 3);
     CHECK_THAT(at(yen.address(), {"lookup", "3"}).out, Catch::Contains("price  123,456\n"));
-    CHECK_THAT(at(dinar.address(), {"restock", "3", "1"}).out, Catch::Contains("price  123.456\n"));
+    CHECK_THAT(at(dinar.address(), {"lookup", "3"}).out, Catch::Contains("price  123.456\n"));
     CHECK(at(yen.address(), {"price", "3", "15.00"}).status == 2);
     CHECK(at(yen.address(), {"price", "3", "1500"}).status == 0);
     CHECK(yen.requests().back().body == R"({"cost":1500})");
@@ -158,8 +158,9 @@ TEST_CASE("invalid amounts and numbers of copies are refused", "[ctl][commands]"
         CHECK(at(shop.address(), {"buy", line}).status == 2);
     CHECK(shop.requests().empty());
     CHECK(at(shop.address(), {"price", "7", "100000000.00"}).status == 0);
-    CHECK(at(shop.address(), {"restock", "7", "+5"}).status == 0);
-    CHECK(shop.requests().at(1).body == R"({"delta":5})");
+    FakeShop stocked(answers(200, R"({"books":[)" + rpcs + "]}"));
+    CHECK(at(stocked.address(), {"restock", "7", "+5"}).status == 0);
+    CHECK_THAT(stocked.requests().at(0).body, Catch::Contains(R"({"item":7,"delta":5})"));
 }
 
 TEST_CASE("a failure to write the output is reported", "[ctl][commands]") {

@@ -15,6 +15,9 @@ FakeShop::Handler answers(int status, const std::string& body) {
 FakeShop::Handler cannot_serve() {
     return [](const http::Request&) { return http::problem(503, "no leader"); };
 }
+FakeShop::Handler restocks() {
+    return answers(200, R"({"books":[)" + rpcs + "]}");
+}
 const std::string order = R"({"order":17,"key":"k","at":"2026-01-31T12:00:00.000Z","lines":[)"
                           R"({"item":2,"title":"RPCs for Dummies","quantity":2,"cost":200}],"total":400})";
 
@@ -92,7 +95,7 @@ TEST_CASE("a shop without a leader is asked again until it has one", "[ctl][fail
 }
 
 TEST_CASE("a restock whose outcome is unknown is repeated elsewhere with its key", "[ctl][failover]") {
-    FakeShop cannot(cannot_serve()), can(answers(200, rpcs));
+    FakeShop cannot(cannot_serve()), can(restocks());
     const Ran ran = at(cannot.address() + "," + can.address(), {"restock", "2", "5"});
     CHECK(ran.status == 0);
     const auto refused = cannot.requests(), done = can.requests();
@@ -103,7 +106,7 @@ TEST_CASE("a restock whose outcome is unknown is repeated elsewhere with its key
 }
 
 TEST_CASE("a restock that reached no frontend is tried elsewhere", "[ctl][failover]") {
-    FakeShop shop(answers(200, rpcs));
+    FakeShop shop(restocks());
     CHECK(at(nowhere + "," + shop.address(), {"restock", "2", "5"}).status == 0);
 }
 

@@ -75,7 +75,7 @@ private:
             {http::Verb::get, "/v1/orders?status&payment&email&flagged&sort&after&limit", handler},
             {http::Verb::post, "/v1/orders/{id}/{change}", handler},
             {http::Verb::patch, "/v1/orders/{id}/{change}", handler},
-            {http::Verb::delete_, "/v1/orders/{id}/{change}", handler},
+            {http::Verb::delete_, "/v1/orders/{id}/{change}?keep", handler},
             {http::Verb::get, "/v1/orders/{id}/papers/{name}", handler},
             {http::Verb::get, "/v1/reports/sales?from&to&by&format", handler},
             {http::Verb::get, "/v1/payments?after", handler},

@@ -122,7 +122,7 @@ TEST_CASE("init refuses a host that has a shop", "[ctl][init]") {
         return bookstorectl({"--config=" + config + "/bookstored.conf", "init", "--tls", host});
     };
     for (const std::string host : {"shop-1", "localhost"}) {
-        REQUIRE(init({host}).status == 0);
+        REQUIRE(init({"--no-tls", host}).status == 0); // a TLS shop's files would be in /etc
         fs::rename("bookstore/" + host, host);
         fs::remove_all("bookstore");
     }

@@ -118,7 +118,8 @@ TEST_CASE("each change to an order is one request", "[ctl][orders]") {
          R"(POST /v1/orders/12/tax-class {"tax_class":"goods","item":2})"},
         {{"customer", "12", "name=A=B", "line2=", "city=Ulm"},
          R"(PATCH /v1/orders/12/customer {"name":"A=B","address":{"line2":null,"city":"Ulm"}})"},
-        {{"erase", "12"}, "DELETE /v1/orders/12/customer "}};
+        {{"erase", "12"}, "DELETE /v1/orders/12/customer?keep=invoices "},
+        {{"erase", "12", "--with-invoices"}, "DELETE /v1/orders/12/customer "}};
     for (const auto& [arguments, request] : changes) {
         CHECK_THAT(at(shop.address(), arguments).out, Catch::StartsWith("Order 12 "));
         CHECK(last_request(shop) == request);

@@ -231,7 +231,7 @@ TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
     pin_order(AdvanceFollower{"f", EntryNumber{2}}, "03016602");
     pin_order(StoreCustomer{2, customer, base::WallTime{3}, 4, true},
               "040200000000000000016e01650101310132016301700173024445060801");
-    pin_order(StoreCustomer{2, customer, base::WallTime{3}, 4, true, 0, 0, 7, true},
+    pin_order(StoreCustomer{2, customer, base::WallTime{3}, 4, true, true, 0, 0, 7},
               "040200000000000000016e016501013101320163017001730244450608010207010702080101");
     pin_order(ChangeCustomers{2, {{3, 4, customer}}, base::WallTime{5}},
               "05020103040000000000000001016e0165010131013201630170017302444500000a");
