@@ -132,12 +132,6 @@ export async function staff_request<T>(path: string, options: Options = {}): Pro
     }
 }
 
-/** Undefined if the shop lacks the feature level for the request. */
-export const unless_upgrading = <T>(answer: Promise<T>) => answer.catch((failure: unknown) => {
-    if (failure instanceof Refusal && failure.problem.detail.includes('needs feature level')) return undefined;
-    throw failure;
-});
-
 /** An upgrade may stay unfinished for days, so the staff gets this refusal at once. */
 export const awaits_upgrade = ({detail}: Problem) => detail.includes('needs feature level');
 
