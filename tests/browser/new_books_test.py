@@ -143,7 +143,7 @@ class NewBooks(unittest.TestCase):
         office.driver.execute_cdp_cmd('Browser.setDownloadBehavior',
                                       {'behavior': 'allow', 'downloadPath': str(folder)})
         awaited = self.add('=1+1', isbn=isbn(400), sku='007', orderable=9, supplier='Quay & Co')
-        other = self.add('Knots', isbn=isbn(401), stock=2)
+        other = self.add('August 1914', isbn=isbn(401), stock=2)
         self.add('Masts', minimum=1, supplier='Wharf')
         self.order(awaited, 2)
         self.order(other)
@@ -161,13 +161,16 @@ class NewBooks(unittest.TestCase):
         office.double_click('.reorder .main', 'Ordered')
         office.find('.notice', 'The copies are on order.')
         text = wait_until(lambda: ''.join(file.read_text('utf-8-sig') for file in folder.glob('order-Quay-Co-*.csv')))
-        self.assertEqual([[isbn(400), '2', "'=1+1", '', "'007"], [isbn(401), '5', 'Knots', '', '']],
+        self.assertEqual([[isbn(400), '2', "'=1+1", '', "'007"], [isbn(401), '5', "'August 1914", '', '']],
                          [[code.replace('-', ''), *rest] for code, *rest in list(csv.reader(text.splitlines()))[1:]])
         self.assertEqual([2, 5], on_order())
+        office.click('.page-head button', 'ISBN list')
+        bare = wait_until(lambda: b''.join(file.read_bytes() for file in folder.glob('order-Quay-Co-isbn-*.csv')))
+        self.assertEqual(f'{isbn(400)},2\r\n{isbn(401)},5\r\n', bare.decode())
 
         office.go('Goods in')
         office.scan(*[isbn(400)] * 3, isbn(401))
-        office.wait_lines([('Knots', 1), ('=1+1', 3)])
+        office.wait_lines([('August 1914', 1), ('=1+1', 3)])
         office.double_click(BOOK, 'Book the delivery')
         office.find('.notice', 'The delivery is booked')
         self.assertEqual([0, 4], on_order())

@@ -97,6 +97,12 @@ class Undo(counter_test.AtTheCounter):
         self.check(number, 'Keep the surplus')
         self.check(number, 'Refund money', undo='Undo')
 
+    def test_a_debt_that_is_paid_back(self):
+        number = self.place(2650, steps=['shipment'])
+        self.ask('POST', f'/v1/orders/{number}/returns', {'lines': [{'item': self.map}], 'refund': 'later'})
+        for undo in 'Undo the last refund', 'Undo a refund':
+            self.check(number, 'Refund money', undo=undo)
+
     def test_a_sale_at_the_counter(self):
         office, item = self.office, self.add('Scanned', isbn=isbn(1))
         before = self.sums()
