@@ -116,9 +116,10 @@ private:
     std::string key_, text_;
 };
 
+/// Without comments: Boost 1.81 reports a wrong length when a piece of input ends within one.
 boost::json::parse_options as_people_write_it() {
     boost::json::parse_options options;
-    options.allow_comments = options.allow_trailing_commas = true;
+    options.allow_trailing_commas = true;
     return options;
 }
 
@@ -167,7 +168,9 @@ private:
         if (failure == boost::json::error::too_deep)
             refuse("the JSON is nested deeper than " + std::to_string(as_people_write_it().max_depth) +
                    " levels");
-        if (failure) refuse("is not JSON: " + failure.message());
+        if (failure)
+            refuse("is not JSON: " +
+                   (rest.substr(used).starts_with('/') ? "delete the comment" : failure.message()));
         if (parser_.done()) parser_.reset();
         if (rest.empty())
             text_.get();

@@ -46,7 +46,7 @@ TEST_CASE("the common file formats are read", "[shop][catalog_file]") {
         {"an old Mac's line ends", "id,title,topic,cost,stock\r1,Sails,sea,1300,5\r"},
         {"a lab's column names", "ID,TOPIC,TITLE,PRICE,STOCK\n1,sea,Sails,13,5\n"},
         {"blanks around everything",
-         " Id , Title , Topic , Cost , Stock \n 1 , Sails , sea\xc2\xa0, 1300 , 5 \n"},
+         " Id , title , topic , cost , Stock \n 1 , Sails , sea\xc2\xa0, 1300 , 5 \n"},
         {"quotes behind a blank", "id, title, topic, cost, stock\n1, \"Sails\" , \"sea\", 1300, 5\n"},
         {"pandas: an index, and 5.0", ",id,title,topic,cost,stock\n0,1.0,Sails,sea,1300.0,5.0\n"},
         {"a spreadsheet's empty columns and rows",
@@ -244,6 +244,12 @@ TEST_CASE("an error in the syntax of JSON refuses the file, and names its line",
         CHECK_THROWS_WITH(contents(good_object + "\r\n" + broken + "\r\n" + good_object),
                           Contains("line 2: is not JSON"));
     CHECK_THROWS_WITH(contents("[" + good_object + ","), Contains("the file is not complete"));
+}
+
+TEST_CASE("a comment in JSON refuses the file", "[shop][catalog_file]") {
+    for (const std::string& file : {"// books\n" + good_object, "[ /* the\nbooks */ " + good_object + "]",
+                                    good_object + " // Knots", "{\"title\": // its name\n\"Knots\"}"s})
+        CHECK_THROWS_WITH(contents(file), Contains("line 1: is not JSON: delete the comment"));
 }
 
 TEST_CASE("records have a maximum size", "[shop][catalog_file]") {
