@@ -1,4 +1,4 @@
-// Writes books as CSV. The reader recognises such a file by its columns: see System::own.
+// Writes books as CSV. The reader recognises such a file by its columns: see system_of().
 #include "import/book_csv.hpp"
 
 #include <algorithm>
@@ -118,14 +118,6 @@ std::string book_csv_line(const Book& book, int decimals, bool with_supply) {
         if (with_supply || !is_supply_field(F::name)) (line += csv_cell<F>(book, decimals)) += ',';
     });
     return (line += book.change_number == 0 ? "" : std::to_string(book.change_number)) += "\r\n";
-}
-
-std::string book_csv_header() {
-    return book_csv_header(true);
-}
-
-std::string book_csv_line(const Book& book, int decimals) {
-    return book_csv_line(book, decimals, true);
 }
 
 } // namespace bookstore::shop

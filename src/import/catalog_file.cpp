@@ -20,6 +20,8 @@ namespace {
 
 /// A file lacks a field if this many rows at its beginning do. As many are read ahead for the order of dates.
 constexpr std::size_t rows_sampled_max = 100;
+/// Of the records in which no value can be read, such as `null` or `<Product/>`.
+constexpr std::size_t unreadable_rows_max = 100'000;
 
 CatalogFileOptions checked(CatalogFileOptions options) {
     for (const auto* given : {&options.columns, &options.defaults})
@@ -300,7 +302,6 @@ private:
     auto explaining_errors(auto read) {
         try {
             return read();
-
         } catch (CatalogFileError& e) {
             e.columns = notes_.columns;
             e.doubts = notes_.doubts;
@@ -320,7 +321,7 @@ private:
     files::RawBooks books_;
     std::deque<files::RawBook> sampled_;
     boost::icl::interval_set<std::uint64_t> ids_;
-    std::uint64_t highest_id_ = 0, rows_ = 0;
+    std::uint64_t highest_id_ = 0, rows_ = 0, unreadable_rows_ = 0;
     bool has_number_ = false; ///< a row so far has had its price or quantity, or a problem
 };
 
@@ -336,6 +337,12 @@ CatalogFile::Reader::Reader(ByteSource source, CatalogFileOptions options)
 bool CatalogFile::Reader::read_ahead() {
     auto raw = explaining_errors([&] { return books_(); });
     if (!raw) return false;
+    if (raw->cells.empty() && raw->codes.empty() && ++unreadable_rows_ > unreadable_rows_max)
+        throw CatalogFileError("has more than " + std::to_string(unreadable_rows_max) +
+                                   " unreadable rows without a book, such as line " +
+                                   std::to_string(raw->line) +
+                                   (raw->problems.empty() ? "" : ": " + raw->problems.front().reason),
+                               "too-large");
     has_number_ |=
         !raw->problems.empty() || (lists_quantities(options_.purpose)
                                        ? raw->has("stock") || options_.defaults.contains("stock")

@@ -224,9 +224,9 @@ private:
 };
 
 /// The beginning of a CSV file of books: a byte order mark, which Excel needs, and the line of column names.
-std::string book_csv_header();
+std::string book_csv_header(bool with_supply = true);
 /// One book, with the line's end. `decimals` are those of the shop's currency. A spreadsheet shows its texts
 /// and its ISBN as text and evaluates none of them.
-std::string book_csv_line(const Book& book, int decimals);
+std::string book_csv_line(const Book& book, int decimals, bool with_supply = true);
 
 } // namespace bookstore::shop

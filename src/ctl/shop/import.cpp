@@ -136,7 +136,6 @@ awaitable<int> import_file(Context& context, std::string file, shop::Purpose pur
         throw CommandFailed(file + ": " + problem +
                             (lacks_values ? ". For a list of changes to known books, add --update" : "") +
                             show_choices(e, purpose, parse_pairs(context.options, "columns")));
-
     } catch (const CommandFailed& e) {
         throw CommandFailed(file + ": " + e.what());
     }

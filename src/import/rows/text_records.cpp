@@ -140,7 +140,6 @@ std::size_t TextReader::read(char* buffer, std::size_t size) {
 }
 
 bool TextReader::fill() {
-
     text_.clear();
     at_ = 0;
     while (text_.empty() && !ended_) {
@@ -198,7 +197,7 @@ void TextReader::decode(std::string_view bytes) {
     icu::UnicodeString(false, units.data(), static_cast<std::int32_t>(out - units.data()))
         .toUTF8String(text_);
     // No header has zeros, but UTF-16 without its mark would pass as UTF-8 with them.
-    const bool has_zero = decoded_lines_ == 0 && text_.find('\0') < 2;
+    const bool has_zero = decoded_lines_ == 0 && text_.find('\0') < 2 && text_[0] != text_[1];
     if (!has_zero)
         decoded_lines_ += static_cast<std::uint64_t>(
             std::max(std::ranges::count(text_, '\n'), std::ranges::count(text_, '\r')));

@@ -68,6 +68,16 @@ bool has_struck_run(const XmlElement& text) {
                                [](const XmlElement& run) { return strikes_out(run.child("rPr")); });
 }
 
+/// Whether a piece of a sheet has a cell with a value: "7</v>", but not a formula's "<v></v>".
+bool has_value(std::string_view xml) {
+    for (std::size_t at = xml.find("</", 1); at != std::string_view::npos; at = xml.find("</", at + 2)) {
+        if (xml[at - 1] == '>' || xml[at - 1] == ' ') continue;
+        const std::string_view tag = xml.substr(at + 2, xml.find('>', at) - at - 2);
+        if (is_among(tag.substr(tag.find(':') + 1), "v t")) return true;
+    }
+    return false;
+}
+
 /// "C7" -> 2. Nothing if the cell does not say.
 std::optional<std::size_t> column_index(std::string_view reference) {
     std::size_t column = 0;
@@ -218,8 +228,7 @@ void Workbook::read_layout(const std::string& name) {
     std::swap(bytes_left_, merge_bytes_left_);
     const auto counting_empty = [this, source = part(name)](char* buffer, std::size_t size) {
         const std::string_view xml(buffer, source(buffer, size));
-        if (!has_any_part(xml, "v> :t> /t>")) // no cell has a value
-            empty_.add(static_cast<std::size_t>(std::ranges::count(xml, '<')), xml.size());
+        if (!has_value(xml)) empty_.add(static_cast<std::size_t>(std::ranges::count(xml, '<')), xml.size());
         return xml.size();
     };
     XmlReader ranges(counting_empty, "col mergeCell");

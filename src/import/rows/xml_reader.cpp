@@ -6,7 +6,6 @@
 #include <new>
 
 #include "import/cells.hpp"
-
 #include "import/values/html_text.hpp"
 
 namespace bookstore::shop::files {

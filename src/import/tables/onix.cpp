@@ -242,7 +242,7 @@ std::string first_isbn(const RawBook& book) {
 class OnixReader {
 public:
     OnixReader(TextReader& text, const CatalogFileOptions& options, Notes& notes)
-        : xml_([&text](char* buffer, std::size_t size) { return text.read(buffer, size); },
+        : xml_([this, &text](char* buffer, std::size_t size) { return counted(text.read(buffer, size)); },
                "Header header Product product"),
           options_(options),
           notes_(notes),
@@ -265,6 +265,7 @@ public:
         while (waiting_bytes_ <= options_.waiting_bytes_max) {
             auto element = xml_.next();
             if (!element) break;
+            skipped_bytes_ = 0;
             use_reference_names(*element);
             take_record(*element);
         }
@@ -277,6 +278,13 @@ public:
     }
 
 private:
+    std::size_t counted(std::size_t bytes) {
+        if (skipped_bytes_ += bytes; skipped_bytes_ <= skipped_bytes_max) return bytes;
+        throw CatalogFileError("has more than " + std::to_string(skipped_bytes_max >> 20) +
+                                   " MiB of XML without a book",
+                               "too-large");
+    }
+
     void take_record(const XmlElement& element) {
         const std::string_view notification = element.value("notificationtype");
         if (element.name == "header")
@@ -347,6 +355,7 @@ private:
         return book;
     }
 
+    std::size_t skipped_bytes_ = 0; ///< since the last record; xml_ reads while it is constructed
     XmlReader xml_;
     const CatalogFileOptions& options_;
     Notes& notes_;

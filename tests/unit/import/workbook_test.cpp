@@ -1,7 +1,6 @@
 #include <zip.h>
 
 #include <map>
-
 #include <random>
 
 #include <catch2/catch.hpp>
@@ -24,7 +23,7 @@ std::string zipped(const Parts& parts) {
         zip_set_file_compression(archive, static_cast<zip_uint64_t>(index), ZIP_CM_DEFLATE, 6);
     }
     REQUIRE(zip_close(archive) == 0);
-    std::string file(1u << 20, '\0');
+    std::string file(4u << 20, '\0');
     zip_source_open(memory);
     file.resize(static_cast<std::size_t>(zip_source_read(memory, file.data(), file.size())));
     zip_source_close(memory);
@@ -223,9 +222,12 @@ TEST_CASE("workbooks beyond a limit are refused", "[import][xlsx]") {
 
 TEST_CASE("the empty rows of a workbook have a limit", "[import][xlsx][heavy]") {
     std::mt19937 random(GENERATE(1u)); // so that the workbook does not shrink beyond its other limit
+    const auto [count, cells] = GENERATE(
+        table<int, std::string>({{1'500'000, ""}, {30'000, times(10, "<c t='str'><f>A1</f><v></v></c>")}}));
     std::string rows = emma_row;
-    for (int i = 0; i < 1'500'000; ++i)
-        rows += "<row ht='" + std::to_string(random() % 100) + "'/>";
+    for (int i = 0; i < count; ++i)
+        rows +=
+            "<row ht='" + std::to_string(random() % 100) + (cells.empty() ? "'/>" : "'>" + cells + "</row>");
     CHECK_THROWS_WITH(contents(zipped(workbook_parts(rows)), shop_in("USD")),
                       Contains("rows without a book"));
 }
