@@ -30,21 +30,19 @@ void note_rival(const Rival& rival, const Columns& columns, Notes& notes) {
 }
 
 /// "cost" is the shop's own name for a price in the smallest unit. Others mean amounts by it, or what they
-/// paid. A file of the shop has its own names, and two of these: the name in lower case, ids, and no tiny
-/// prices.
+/// paid. A file of the shop has its own names, and ids or no tiny prices.
 bool has_own_cost(const Columns& columns, const Column& cost, const Sample& rows,
                   const CatalogFileOptions& options) {
     const auto is_own = [](const Column& column) {
-        return !is_among(column.field, "title topic") || column.key == column.field;
+        return !is_among(column.field, "title topic cost") || trimmed(column.name) == column.field;
     };
-    const bool has_id = columns.find("id") != nullptr,
-               are_large = has_mostly(rows, cost.index, [&](std::string_view text) {
-                   return !all_digits(text) || std::ssize(text) > options.decimals;
-               });
-    return columns.system == "own" ||
-           (std::ranges::all_of(columns.taken, is_own) &&
-            (has_id || (columns.find("topic") != nullptr && options.purpose == Purpose::catalogue)) &&
-            (trimmed(cost.name) == "cost" ? has_id || are_large : has_id && are_large));
+    const auto is_large = [&](std::string_view text) {
+        return !all_digits(text) || std::ssize(text) > options.decimals;
+    };
+    return std::ranges::all_of(columns.taken, is_own) &&
+           (columns.system == "own" || columns.find("id") != nullptr ||
+            (columns.find("topic") != nullptr && options.purpose == Purpose::catalogue &&
+             has_mostly(rows, cost.index, is_large)));
 }
 
 } // namespace
@@ -130,8 +128,8 @@ void ask_about_guesses(const Columns& columns, const Sample& rows, bool is_workb
         throw CatalogFileError(
             "the column " + shown(cost->name) +
                 " may have purchase prices, amounts or the smallest unit of the currency; name it "
-                "Price if it has the selling prices; --columns=price=NAME takes it as amounts, and "
-                "--columns=cost=NAME as the smallest unit",
+                "Price if it has the selling prices. In an import, --columns=price=NAME takes it as amounts, "
+                "and --columns=cost=NAME as the smallest unit",
             "cost-unit");
     }
     if (options.purpose != Purpose::catalogue || !columns.system.empty() ||

@@ -74,7 +74,8 @@ Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
     if (is_among(role, "status remark") && says_not_delivered(text))
         return options.purpose == Purpose::count ? nothing : missing;
     if (sounds_doubtful(text) || (role == "status" && key == "0")) return doubtful;
-    if (role.empty() && !mentions(column, "status availability")) return nothing;
+    const bool is_status = role == "status" || mentions(column, word_list("statuses"));
+    if (role.empty() && !is_status) return nothing;
     if (is_day) return !options.today.empty() && day > options.today ? open : nothing;
     if (names_other_day(text, options.today)) return open;
     const auto words = split(text, " ");
@@ -88,7 +89,10 @@ Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {
         ((words.size() == 1 || is_labelled) && std::ranges::any_of(words, is_reference)))
         return nothing; // a reference or an amount
     if (consists_of(text, word_list("came")) && !is_among(key, "in stock")) return came;
-    if (is_constant && !mentions(text, word_list("not-yet")) && digits == 0) return nothing; // such as "Paid"
+    // A status that the shop cannot read may say that nothing came.
+    if (is_constant && digits == 0 &&
+        (is_status ? consists_of(text, word_list("settled")) : !mentions(text, word_list("not-yet"))))
+        return nothing;
     const bool is_harmless = is_delivery && consists_of(text, word_list("harmless")) &&
                              (!mentions(text, "return") || mentions(text, "sale-or-return"));
     return is_harmless ? nothing : open;

@@ -88,6 +88,18 @@ Sense sense_of(const std::vector<std::string>& words, bool skips_unknown = false
     return sum;
 }
 
+bool names_stock(const std::string& key, const Sense& sense) {
+    const auto found = name_table().names.find(' ' + key);
+    return (found != name_table().names.end() && found->second.first == "stock") ||
+           sense.has_only("copies held") || key == "count";
+}
+
+/// Whether a stock with this remark is still one: "Qty (pcs)" and "Stock (31.12.)", but not "Copies (sold)".
+bool leaves_stock(const std::string& remark, bool is_location) {
+    return all_digits(key_of(remark)) ||
+           sense_of(words_of("qty " + remark), is_location).has_only("copies held supplied counted fresh");
+}
+
 /// Column::kind, as far as the whole name shows it.
 Field kind_of(const std::string& key, const Sense& sense) {
     if (is_among(key, word_list("line-total"))) return "total";
@@ -136,8 +148,11 @@ Column::Column(std::string_view text) : name(text) {
         if (plain.ends_with(" in")) plain.remove_suffix(3);
     }
     key = key_of(plain);
-    if (const Sense before = sense_of(words_of(plain));
-        sense.meanings.empty() && (of_location || is_currency_mark(remark) || !before.has("price money")))
+    const Sense before = sense_of(words_of(plain));
+    if (!remark.empty() && names_stock(key, before) && !leaves_stock(remark, of_location))
+        key += ' ' + remark; // no list has such a key
+    else if (sense.meanings.empty() &&
+             (of_location || is_currency_mark(remark) || !before.has("price money")))
         sense = before;
     if (sense.country.empty() && is_currency_mark(remark)) sense.currency = remark;
 }

@@ -38,8 +38,8 @@ struct Comparison {
     static constexpr int rows_min = 4; ///< fewer rows agree or rise by chance
 
     int rows = 0, same = 0, above = 0, multiples = 0;
+    std::set<double> values;
     std::set<double> steps; ///< from each row to the next
-    double least = 1;
 
     Comparison(const Sample& sample, std::size_t index, std::size_t other_index) {
         double last = 0;
@@ -49,7 +49,7 @@ struct Comparison {
             const double other = number_at(*row, other_index).value_or(0);
             if (rows++ > 0) steps.insert(*value - last);
             last = *value;
-            least = std::min(least, last);
+            values.insert(last);
             same += last == other ? 1 : 0;
             above += last > other ? 1 : 0;
             multiples += other > 0 && last >= other && std::fmod(last, other) == 0 ? 1 : 0;
@@ -59,7 +59,13 @@ struct Comparison {
     bool counts_up() const { return steps == std::set{1.0} || steps == std::set{10.0}; }
     /// 1, 1, 2, 3, 3, or one number throughout.
     bool counts_boxes() const {
-        return rows >= rows_min && least >= 1 && std::ranges::includes(std::set{0.0, 1.0}, steps);
+        return rows >= rows_min && *values.begin() >= 1 && std::ranges::includes(std::set{0.0, 1.0}, steps);
+    }
+    /// Running numbers after rows were deleted or sorted: all differ, and they are close or in order.
+    bool may_number_rows() const {
+        return rows > 1 && std::ssize(values) == rows &&
+               (*values.rbegin() - *values.begin() + 1 < 2 * rows ||
+                (rows > 2 && (*steps.begin() > 0 || *steps.rbegin() < 0)));
     }
 };
 
@@ -197,8 +203,9 @@ void Columns::take_only_quantity(const Sample& rows, const CatalogFileOptions& o
                has_enough = numbers.rows >= Comparison::rows_min,
                is_supplied = ordered != all.end() && has_enough && numbers.mostly_agrees(),
                may_run = numbers.counts_up() || (has_enough && *numbers.steps.begin() > 0) ||
-                         (!is_hinted && (numbers.counts_boxes() || rows[0]->is_object ||
-                                         (numbers.rows == 1 && number_at(*rows[0], only.index) <= 1)));
+                         (!is_hinted &&
+                          (numbers.counts_boxes() || numbers.may_number_rows() || rows[0]->is_object ||
+                           (numbers.rows == 1 && number_at(*rows[0], only.index) <= 1)));
     if (!is_among(only.kind, " stock") || only.key.empty() || is_digit(only.key[0]) ||
         sounds_doubtful(only.name) ||
         !only.hints.is_within(is_hinted ? "copies supplied counted label parcel" : "copies") ||

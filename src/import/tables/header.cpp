@@ -16,12 +16,18 @@ std::vector<Cell> merged_names(const TextRecord& upper, const TextRecord& lower)
         if (!above.empty()) group = above.substr(0, 200);
         const std::string both = join({group, below}, " ");
         const bool is_purchase = is_among(folded(group), word_list("purchase"));
+        // "Old" above "Price", "Sold" above "Qty" and "Net price" above "€" are neither price nor stock.
+        const bool is_one_name =
+            !above.empty() &&
+            (!usual_field(both).empty() || Column(both).sense.has("old net other ordered backorder"));
         if (below.empty())
             names.push_back({above});
-        else if (is_purchase ? usual_field(below) == "price" : !above.empty() && !usual_field(both).empty())
+        else if (is_purchase ? usual_field(below) == "price" : is_one_name)
             names.push_back({both});
         else
-            names.push_back({usual_field(below).empty() ? join({group, below}, " (") + ")" : below});
+            names.push_back({usual_field(below).empty() || (!above.empty() && is_currency_mark(below))
+                                 ? join({group, below}, " (") + ")"
+                                 : below});
     }
     return names;
 }

@@ -52,11 +52,12 @@ TEST_CASE("a running number is no quantity", "[import]") {
     const std::string name = GENERATE("Index", "INDEX", "Lfd. Nr.", "Number", "Sorszám", "Lp.", "Zzz");
     const Purpose purpose = GENERATE(delivery, count);
     INFO(name);
-    for (const char* rows : {",ISBN|1,#|2,@", ",ISBN|10,#|20,@", ",ISBN|41,#|42,@"}) {
+    for (const char* rows : {",ISBN|1,#|2,@", ",ISBN|10,#|20,@", ",ISBN|41,#|42,@", ",ISBN|2,#|1,@"}) {
         CHECK(read(purpose, name + rows, {{"stock", "1"}}) == "1/0 1/0");
         CHECK(read(purpose, name + rows) == "no-number");
     }
-    CHECK(read(purpose, name + ",ISBN|1,#") == "no-number");
+    for (const char* rows : {",ISBN|1,#", ",ISBN|1,#|3,@|9,^", ",ISBN|15,#|10,@|5,^", ",ISBN|2,#|1,@|4,^"})
+        CHECK(read(purpose, name + rows) == "no-number");
 }
 
 TEST_CASE("an unknown column is the quantity only if no other can be", "[import]") {
@@ -79,6 +80,24 @@ TEST_CASE("a catalogue counts only copies as its stock", "[import]") {
         CHECK(read(catalogue, "Title,Price," + name + "|Emma,9,3|Kim,8,1") == "3/900 1/800");
 }
 
+TEST_CASE("a remark in brackets is a part of a stock's name", "[import]") {
+    const auto in_catalogue = [](const std::string& name) {
+        return read(catalogue, "Title,Price," + name + "|Emma,9,30|Kim,8,1");
+    };
+    for (const std::string name :
+         {"Copies (sold)", "Qty (ordered)", "Qty [reserved]", "Stock (min)", "Count (pages)",
+          "Menge (verkauft)", "Anzahl (Seiten)", "Qty (sold last year)", "Stock (€)"}) {
+        INFO(name);
+        CHECK(in_catalogue(name) == (name == "Stock (€)" ? "ambiguous-columns" : "0/900 0/800"));
+        for (const Purpose purpose : {delivery, count})
+            CHECK(read(purpose, "ISBN," + name + "|#,30|@,1") == "no-number");
+    }
+    for (const char* name : {"Copies (printed)", "Stock (value)", "Existencias (proveedor)"})
+        CHECK(in_catalogue(name) == "ambiguous-columns");
+    for (const char* name : {"Qty (pcs)", "Menge (Stk.)", "Stock (31.12.2029)", "In stock [High Street]"})
+        CHECK(in_catalogue(name) == "30/900 1/800");
+}
+
 TEST_CASE("a catalogue asks about an unknown column that may be its stock", "[import]") {
     const std::string file = "Title,Price,Qty attic\nEmma,9,3";
     CatalogFileOptions options = meant_as(catalogue);
@@ -96,6 +115,8 @@ TEST_CASE("only the shop's own files have a cost in the smallest unit", "[import
          {"Title,Category,Cost|Glass Weirs,Fiction,12", "title,category,cost|Emma,Fiction,1200",
           "Title,Topic,Cost|Emma,Fiction,120", "title,topic,cost|Emma,Fiction,12",
           "ID,Title,Topic,Cost|1,Emma,Fiction,12", "id,name,genre,cost|1,Emma,Fiction,12",
+          "ID,Title,Topic,Cost|1,Emma,Fiction,120", "Title,Category,Cost,Listed|Emma,Fiction,12,yes",
+          "Title,Topic,Cost,Tax class|Emma,Fiction,12,books",
           R"([{"title":"Emma","category":"Fiction","cost":12}])"})
         CHECK(read(catalogue, file) == "cost-unit");
     for (const char* file : {"id,title,topic,cost|1,Emma,t,1200", "title,topic,cost|Emma,t,1200",
@@ -130,6 +151,15 @@ TEST_CASE("names with qualifiers are read", "[import]") {
     CHECK(read(prices, "ISBN,RRP excl. GST|#,24.99") == "no-column");
 }
 
+TEST_CASE("the lower row of a header does not undo the upper one", "[import]") {
+    for (const std::string other : {"Old price", "Net price", "Postage"})
+        for (const char* units : {"|,€,€|", "|-,EUR,EUR|"})
+            CHECK(read(prices, "ISBN," + other + ",RRP" + units + "#,2.00,9.00") == "0/900");
+    CHECK(read(prices, "ISBN,Old price,New price|,$,$|#,8.00,9.00") == "?");
+    CHECK(read(prices, "ISBN,Old,New|,Price,Price|#,8.00,9.00") == "0/900");
+    CHECK(read(catalogue, "Title,Retail,Sold|,Price,Qty|Emma,9.00,30") == "0/900");
+}
+
 TEST_CASE("rows of empty check boxes are skipped", "[import]") {
     for (const std::string box : {"FALSE", "FALSCH", "FAUX"})
         for (const Purpose purpose : {catalogue, delivery, count})
@@ -152,8 +182,13 @@ TEST_CASE("a remark in every row asks nothing, unless it says that the copies di
     };
     for (const char* status : {"Paid", "Fakturiert", "Betaald", "Closed"})
         CHECK(in_all_rows(status) == "3/0 2/0");
-    for (const char* status : {"Not sent", "Ordered", "Unfulfilled", "In Bearbeitung", "No enviado", "2 wet"})
+    for (const char* status : {"Not sent", "Ordered", "Unfulfilled", "In Bearbeitung", "No enviado", "2 wet",
+                               "Makulerad", "Zrušeno", "Ακυρώθηκε", "Titel unbekannt"})
         CHECK(in_all_rows(status) == "? ?");
+    CHECK(in_all_rows("Gestrichen") == "0/0 0/0");
+    CHECK(read(delivery, "ISBN,Qty,Notes|#,3,Book fair|@,2,Book fair") == "3/0 2/0");
+    for (const char* column : {"Notes", "Xy"})
+        CHECK(read(delivery, "ISBN,Qty," + std::string(column) + "|#,3,Supprimé|@,2,Supprimé") == "? ?");
     CHECK(read(delivery, "ISBN,Qty,Status|#,3,Closed|@,2,Shipped") == "? 2/0");
 }
 
@@ -226,12 +261,17 @@ TEST_CASE("a file without end meets a limit", "[import][limits]") {
                           Contains("line 3: a quote is opened and not closed within 1 MiB"));
     CHECK_THROWS_WITH(read_all(endless("", "[")), Contains("nested deeper than 32 levels"));
     CHECK_THROWS_WITH(read_all(endless("[", " ")), Contains("does not end within 16 MiB"));
+    CHECK_THROWS_WITH(read_all(endless("<ONIXMessage>", times(8, " "))),
+                      Contains("16 MiB of XML without a book"));
     CHECK_THROWS_WITH(read_all(endless(header, times(100, ",") + "\n")), Contains("rows without a book"));
 }
 
 TEST_CASE("rows without a book have a limit", "[import][limits][heavy]") {
     for (const char* line : {"\n", "\"\"\n", ",0\n"})
         CHECK_THROWS_WITH(read_all(endless("Title,Price\nEmma,9\n", line)), Contains("rows without a book"));
+    for (const auto& [beginning, row] :
+         {std::pair{"[", "null,"}, {"", "{} \n"}, {"Title,Price\n", "a,1,b\n"}})
+        CHECK_THROWS_WITH(read_all(endless(beginning, row)), Contains("100000 unreadable rows"));
 }
 
 } // namespace

@@ -121,11 +121,12 @@ TEST_CASE("a large catalogue comes in parts that fit a command and open the shop
 TEST_CASE("errors in a catalogue file name the line", "[roles][catalog_loader]") {
     check_rejected(book("a") + "\n" + "{\"title\": 1}\n",
                    ": line 3: topic must not be blank; `bookstorectl import");
-    check_rejected(book("a") + "no JSON\n", ": line 2: is not a JSON object");
+    check_rejected(book("a") + "no JSON\n", ": line 2: is not JSON");
+    check_rejected("Title,Category,Cost\na,t,12\n", "name it Price if it has the selling prices");
     check_rejected(book("a", 2) + book("b", 1) + book("c", 2), ": line 3: the id 2 was used before");
     check_rejected(book("a", 9'223'372'036'854'775'807u) + book("b"), ": line 2: there is no id left");
     // It would have other ids than its columns say.
-    check_rejected("item,title,topic,cost,stock\n7,a,t,1,1\n",
+    check_rejected("item,title,topic,cost,stock\n7,a,t,100,1\n",
                    "there is a column 'item'; allowed are id, title");
     check_rejected("", "there is no book in it");
     check_rejected("\n\n", "there is no book in it");
