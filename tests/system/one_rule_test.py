@@ -55,7 +55,8 @@ class Story(NamedTuple):
 
 PAY, SHIP, UNDO = Step('pay', 'paid', {}), Step('ship', 'ship', {}), Step('undo', 'undo')
 LOWER_MAP = Step('adjust', f'adjust {MAP} --amount=3.00', {'item': MAP, 'amount': -300})
-REFUND_MAP = Step('adjust', f'adjust {MAP} --amount=3.00 --refund', {'item': MAP, 'amount': -300, 'refund': {}})
+REFUND_MAP = Step('adjust', f'adjust {MAP} --amount=3.00 --refund-now',
+                  {'item': MAP, 'amount': -300, 'refund': {}})
 WITHDRAW = Step('withdraw', '')     # the customer's
 STORIES = {
     'an ordinary order': Story([BOOK, MAP], [

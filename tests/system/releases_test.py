@@ -52,6 +52,7 @@ def levels_of(shop):
 
 class ReleaseTest(unittest.TestCase):
     as_released = staticmethod(without_additions)
+    is_restored = False
 
     def run_ctl(self, *arguments):
         return subprocess.run([BIN / 'bookstorectl', *map(str, arguments)], capture_output=True, text=True,
@@ -67,6 +68,7 @@ class ReleaseTest(unittest.TestCase):
         for role in GROUPS:
             self.ctl(f'--config={shop.config}', 'restore', file, shop[role, 0].data, f'--role={role}')
         shop.start()
+        self.is_restored = True
         return shop
 
     def check_shop(self, shop, shown, later_keys=()):
@@ -236,6 +238,8 @@ class Level10(Level9):
             if target == '/v1/settings':    # the new ones keep the former behaviour
                 answer = {'prices': 'with-tax', 'staff_payments': ['bank', 'cash', 'card'],
                           'hours': [], 'cover_origins': [], 'redirects': [], 'withdrawal': True, **answer}
+            if target == '/v1/staff' and self.is_restored:    # a restore ends all sign-ins
+                answer = {'staff': [{**member, 'devices': 0} for member in answer['staff']]}
             if target == '/v1/ledger':      # releases before 0.6.0 list the tests unasked
                 target += '?test=true'
             if not target.startswith('/v1/ledger') or not later_keys:
@@ -244,7 +248,7 @@ class Level10(Level9):
             self.assertEqual(file, shop.get(f'/{url}').body.hex())
         for name, token in shown['tokens'].items():
             person = shop.get('/v1/sign-ins/current', headers={'Authorization': f'Bearer {token}'}).json()
-            self.assertEqual(name != 'removed', person.get('name') == name, person)
+            self.assertEqual(name != 'removed' and not self.is_restored, person.get('name') == name, person)
         new_types = super().check_shop(shop, shown, later_keys)
         orders = read(shop, '/v1/orders')['orders']
         numbers = [paper['number'] for order in orders for paper in order.get('invoices', [])]

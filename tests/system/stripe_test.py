@@ -218,7 +218,7 @@ class Payments(WithStripe):
                        'metadata': {'shop': URL, 'shop_id': self.shop.get('/v1/status').json()['shop_id'],
                                     'checkout': number},
                        'payment_intent_data': {'metadata': {'checkout': number}},
-                       'line_items': [line(TITLE, 2, 1200), line('post', 1, 390)]}
+                       'line_items': [line(TITLE, 2, 1200), line('Shipping', 1, 390)]}
         session_key = key_of(f'client_reference_id={number}&')
         new_refund = {'payment_intent': payment, 'amount': 2790, 'metadata': {'refund': session['refunds'][0]['ours']}}
         created, read, expired, refund, refunds, disputes = self.official(

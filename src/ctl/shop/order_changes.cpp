@@ -235,9 +235,9 @@ awaitable<int> adjust_charge(Context& context) {
     if (!tax_class && (what == "write-off") == options.has("amount"))
         throw UsageError("adjust: allowed is an item or shipping with --amount, or write-off without it");
     boost::json::object body = option_members(options);
-    if (options.has("refund") ? tax_class || what == "write-off" : options.has("method"))
-        throw UsageError("--refund: allowed with --amount; --method: allowed with --refund");
-    if (options.has("refund")) body["refund"].emplace_object();
+    if (options.has("refund-now") ? tax_class || what == "write-off" : options.has("method"))
+        throw UsageError("--refund-now: allowed with --amount; --method: allowed with --refund-now");
+    if (options.has("refund-now")) body["refund"].emplace_object();
     if (const auto method = options.setting("method")) body["refund"].as_object()["method"] = *method;
     body.erase("method");
     if (tax_class) body["tax_class"] = *tax_class;
@@ -423,7 +423,7 @@ constexpr CommandOption cancel_options[] = {
 constexpr CommandOption adjust_options[] = {
     {"amount", "AMOUNT",
      "The reduction, with all decimals. It is with or without\ntax, like the order's prices."},
-    {"refund", "", "The reduction also goes back, with its tax, in the same step."},
+    {"refund-now", "", "The reduction also goes back, with its tax, in the same step."},
     {"method", "METHOD", "You pay that refund yourself: bank, cash, card or voucher."},
     {"tax-class", "CLASS", "Gives the line this class's rate instead."},
     {"line", "LINE", "In place of ITEM: a line of the order, from 1."},

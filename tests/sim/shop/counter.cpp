@@ -283,6 +283,16 @@ private:
                               members(R"({"/balance":0})"));
     }
 
+    /// The shop owes a withdrawn customer all of the bill, and nothing after the undoing.
+    awaitable<void> owe_return_by_mistake(std::string path, std::int64_t total) {
+        till_.accounts["assets:cash"] += total;
+        co_await change_order(path, "/payment", members(R"({"method":"cash"})"), 200,
+                              members(R"({"/balance":0})"));
+        co_await change_order(path, "/returns", members(R"({"refund":"later"})"), 201,
+                              members(R"({"/balance":$})", -total));
+        co_await change_order(path, "/undo", members("{}"), 200, members(R"({"/balance":0})"));
+    }
+
     /// A parcel leaves during a count, and its customer withdraws.
     awaitable<void> serve_web_order() {
         if (till_.stock[item_] == 0) co_return;
@@ -296,7 +306,8 @@ private:
         --till_.stock[item_];
         co_await count(version, false);
         co_await change_order(path, "/withdrawal", members("{}"), 201,
-                              members(R"({"/flags":["withdrawn"]})"));
+                              members(R"({"/flags":["withdrawn"],"/due":null})"));
+        if (one_in(context_.random, 2)) co_await owe_return_by_mistake(path, made.answer.at("total").as_int64());
         co_await change_order(path, "/withdrawal/settlement", members("{}"), 200,
                               members(R"({"/flags/0":null})"));
     }

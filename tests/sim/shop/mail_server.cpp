@@ -105,7 +105,15 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
         };
         const bool is_excused_notice = entry.type == shop::entry_type::customer_changed &&
                                        (seen.day_passed || seen.clocks_jump || is_unreachable());
-        const bool tells_customer = !pays_all && !undoes_in_silence && !is_excused_notice &&
+        // Another book of the order may come out later, and a waiting order has no day yet.
+        const auto has_new_day = [&] {
+            const Ledger::Order& order = ledger.orders.at(number(entry.order));
+            const Ledger::OrderState& state = *order.states.at(id);
+            return order.placed->lines.size() == 1 && !entry.booking->embargo->day.empty() && !state.waits() &&
+                   !state.withdrawn;
+        };
+        const bool may_be_no_news = entry.type == shop::entry_type::embargo_changed && !has_new_day();
+        const bool tells_customer = !pays_all && !undoes_in_silence && !is_excused_notice && !may_be_no_news &&
                                     outside::may_concern_customer(entry) &&
                                     with_customer.contains(entry.order);
         if ((outside::concerns_staff(entry) && !known.contains({id, false})) ||

@@ -173,7 +173,6 @@ private:
                               {"/returns", copy + R"(,"restock":false})"},
                               {"/returns", copy + R"(,"refund":)" + amount + "}"},
                               {"/adjustments", R"({"item":)" + item + R"(,"amount":-)" + amount + "}"},
-                              {"/returns", R"({"refund":"later"})"},
                               {"/adjustments", R"({"item":)" + item + R"(,"amount":-25})"},
                               {"/adjustments", R"({"item":)" + item + R"(,"amount":-75,"refund":{}})"},
                               {"/adjustments", R"({"write_off":true})"}});

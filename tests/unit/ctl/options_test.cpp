@@ -1,6 +1,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <map>
 
 #include <unistd.h>
 
@@ -164,6 +165,16 @@ TEST_CASE("help is general, or a command's", "[ctl][options]") {
     CHECK(parse({"search", "help"}).arguments == Words{"help"});
     CHECK(parse({"search", "--", "-h"}).arguments == Words{"-h"});
     CHECK(parse({"search", "--query=-h"}).setting("query") == "-h");
+}
+
+TEST_CASE("options of one name take a value in all commands, or in none", "[ctl][options]") {
+    std::map<std::string_view, bool> is_switch; // one parser reads the options of all commands
+    for (const CommandGroup& group : all_commands())
+        for (const Command* command : group.commands)
+            for (const CommandOption& option : command->options) {
+                INFO(command->name << " --" << option.name);
+                CHECK(is_switch.emplace(option.name, option.placeholder.empty()).first->second == option.placeholder.empty());
+            }
 }
 
 TEST_CASE("an option of another command is refused", "[ctl][options]") {
