@@ -208,7 +208,7 @@ class Checkout(unittest.TestCase):
         self.fill_form(payment)
         step()
         browser.find('.bill', 'Shipping\n€3.90\nTotal\n€33.40\nIncludes 7% tax\n€2.19')
-        self.assertEqual(payment == 'stripe', bool(browser.all('.test-mark', 'no money moves')))
+        self.assertEqual([], browser.all('.test-mark'))     # the key is a live one
         self.press_in_spite_of(step)
         if payment == 'stripe':
             browser.find('[value=cancel]')
@@ -518,7 +518,7 @@ class StripeIsDown(unittest.TestCase):
         require_browser()
         books = [{'title': 'Last Copy', 'topic': 'Sea', 'cost': 1000, 'stock': 1}]
         shop = self.enterContext(Shop(1, 1, 1, books=books, settings=SETTINGS.format(url='https://books.example')))
-        with StripeStandIn() as stripe:
+        with StripeStandIn(live=False) as stripe:
             shop.arguments += stripe.options(shop.folder)
             shop.start()
         browser = self.enterContext(Browser(f'http://{shop.frontend().address}'))
@@ -528,10 +528,12 @@ class StripeIsDown(unittest.TestCase):
         browser.type('#name', 'Test Customer')
         browser.type('#email', 'customer@example.com')
         browser.click('[value=stripe]')
+        browser.find('.test-mark', 'no money moves')
         browser.click(BUTTON, '€10.00')
         browser.find('[role=alert]', 'Online payment does not work at the moment.')
         self.assertEqual(1, shop.get('/v1/books/1').json()['stock'])
         browser.click('[value=later]')
+        wait_until(lambda: not browser.all('.test-mark'), what='a payment that is no test')
         browser.click(BUTTON, '€10.00')
         browser.click('.order button', 'Receipt')
         self.assertIn('Last Copy', browser.sheets()[0])
