@@ -133,7 +133,8 @@ class PublicOffice(unittest.TestCase):
         self.assertCountEqual(['topic', 'price'], lacking.json()['missing'])
         self.assertEqual(200, self.upload(b'title\nEmma\n', '?partial=true').status)
         windows = 'title,topic,price\nLes Misérables,novels,9\n'.encode('cp1252')
-        encoding = self.upload(windows).json()['encoding']
+        readings = self.upload(windows).json()['encodings']
+        encoding = next(one['encoding'] for one in readings if 'Misérables' in one['text'])
         self.assertIn('Misérables', self.upload(windows, f'?encoding={encoding}').text)
         for query in ('?encoding=none', '?partial=perhaps', '?columns=colour%3Dx', '?defaults=topic'):
             self.assertEqual(400, self.upload(windows, query).status, query)

@@ -30,7 +30,7 @@ void note_rival(const Rival& rival, const Columns& columns, Notes& notes) {
 }
 
 /// "cost" is the shop's own name for a price in the smallest unit. Others mean amounts by it, or what they
-/// paid. A file of the shop has its own names, and ids or no tiny prices.
+/// paid. A file of the shop has its own names, and it has ids, is JSON, or has no tiny prices.
 bool has_own_cost(const Columns& columns, const Column& cost, const Sample& rows,
                   const CatalogFileOptions& options) {
     const auto is_own = [](const Column& column) {
@@ -42,7 +42,7 @@ bool has_own_cost(const Columns& columns, const Column& cost, const Sample& rows
     return std::ranges::all_of(columns.taken, is_own) &&
            (columns.system == "own" || columns.find("id") != nullptr ||
             (columns.find("topic") != nullptr && options.purpose == Purpose::catalogue &&
-             has_mostly(rows, cost.index, is_large)));
+             (has_mostly(rows, cost.index, is_large) || (!rows.empty() && rows[0]->is_object))));
 }
 
 } // namespace

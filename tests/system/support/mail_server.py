@@ -8,6 +8,7 @@ Quirks: `offers=MECHANISM` offers a login that always fails, and `only-offers=ME
 `refuses=RCPT` say when it refuses a greeting with the name books.example.
 """
 import asyncio
+import base64
 import email
 import email.policy
 import json
@@ -52,6 +53,9 @@ class MailServer:
         for line in self.inbox.read_text().split('\n')[:-1]:
             envelope = json.loads(line)
             message = email.message_from_string(envelope.pop('content'), policy=email.policy.default)
+            if message['Content-Transfer-Encoding'] == 'base64':    # MIME has CRLF; a reader shows its own line ends
+                body = message.get_payload(decode=True).replace(b'\r\n', b'\n')
+                message.set_payload(base64.encodebytes(body).decode())
             message.envelope = envelope
             found.append(message)
         return [message for message in found if to is None or message.envelope['to'] == [to]]

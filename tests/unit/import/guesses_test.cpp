@@ -122,6 +122,7 @@ TEST_CASE("only the shop's own files have a cost in the smallest unit", "[import
     for (const char* file : {"id,title,topic,cost|1,Emma,t,1200", "title,topic,cost|Emma,t,1200",
                              R"({"id":1,"title":"Emma","topic":"t","cost":1200})"})
         CHECK(read(catalogue, file) == "0/1200");
+    CHECK(read(catalogue, R"({"title":"Emma","topic":"t","cost":1})") == "0/1");
 }
 
 TEST_CASE("a purchase price is never a selling price", "[import]") {
