@@ -37,6 +37,13 @@ cluster::Condition condition_in(const bj::value& heartbeat) {
             .stuck = member_or_default<std::vector<std::string>>(heartbeat, "stuck")};
 }
 
+/// A proxy on the shop's own host, as the entrance is, lets strangers in. They must not take copies for
+/// nothing.
+bool expects_checkout(const cluster::Config& config) {
+    return !config.settings.deliveries.empty() ||
+           (!config.client_header.empty() && std::ranges::any_of(config.public_addresses, net::is_loopback));
+}
+
 } // namespace
 
 std::uint64_t supported_feature_level(const cluster::Config& config) {
@@ -65,7 +72,7 @@ http::Response heartbeat_response(const cluster::Config& config, const replicati
         body["disk_free"] = bj::value_from(status.disk_free);
         body["group_feature_level"] = status.feature_level;
     }
-    if (had_checkout || !config.settings.deliveries.empty()) body["checkout"] = true;
+    if (had_checkout || expects_checkout(config)) body["checkout"] = true;
     if (!stuck.empty()) body["stuck"] = bj::value_from(stuck);
     return http::json_response(bj::serialize(body));
 }

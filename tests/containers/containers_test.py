@@ -73,6 +73,16 @@ class Containers(unittest.TestCase):
         self.assertEqual('1000', compose('exec', '-T', 'frontend-0', 'id', '-u'))
         wait_until(lambda: 'bought' in compose('logs', 'client'), what='the client buys')
 
+    def test_2_plain_clients_need_no_options_and_other_sites_are_refused(self):
+        def status(*arguments):
+            return done('curl', '-sS', '-o', '/dev/null', '-w', '%{http_code}', *arguments)
+        bookstorectl('--admin-secret-file=/etc/bookstored/secrets/administrators', 'restock', 3, 10)
+        for frontend in ('localhost:3213', '172.18.0.22:3213'):     # the second is in the original's configuration
+            for target in ('search?topic=ds', 'lookup?item=3', 'buy?item=3'):
+                self.assertEqual('200', status(f'{frontend}/{target}'), target)
+        for header in ('Host: other.example', 'Sec-Fetch-Site: cross-site'):
+            self.assertEqual('403', status('-H', header, 'localhost:3213/buy?item=3'), header)
+
     def test_2_the_health_check_says_whether_a_server_can_serve(self):
         check = ('bookstored', '--check-ready')
         configured = done('docker', 'inspect', '-f', '{{.Config.Healthcheck.Test}}', compose('ps', '--quiet', 'catalog-0'))

@@ -87,10 +87,10 @@ def make_packages(command, folder):
     return sorted(Path(folder).glob('*.deb'))
 
 
-def boot(folder, count=len(ALL)):
+def boot(folder, count=len(ALL), tools=TOOLS):
     """Writes the packages to `folder`, and boots the hosts. Returns the packages."""
     packages = make_packages(COMMANDS[0], folder)
-    booted = run(HOSTS, 'up', count, timeout=1800, env={**os.environ, 'HOSTS_PACKAGES': ','.join([*TOOLS, *dependencies_of(packages)])})
+    booted = run(HOSTS, 'up', count, timeout=1800, env={**os.environ, 'HOSTS_PACKAGES': ','.join([*tools, *dependencies_of(packages)])})
     if booted.returncode == 77:
         raise unittest.SkipTest(booted.stderr.strip())
     assert booted.returncode == 0, booted.stderr

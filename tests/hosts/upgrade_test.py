@@ -8,6 +8,7 @@ import unittest
 from pathlib import Path
 
 import guide
+from grow_test import printed_by, run_all
 from guide import ALL, HOSTS, TOP, blocks_of, follow_block, on, run, wait_until
 
 RELEASE = 'd6657222'
@@ -76,6 +77,22 @@ class Upgrade(unittest.TestCase):
         on(3, 'test -e /etc/bookstored/ca-key.pem')
         on(3, 'systemctl restart bookstored.target')
         self.assert_works()
+
+    def test_a_public_host_gives_nothing_away_afterwards_and_waits_for_lost_data(self):
+        newer = self.enterContext(tempfile.TemporaryDirectory())
+        guide.boot(newer, 1, ['caddy'])
+        self.addCleanup(run, HOSTS, 'down')
+        guide.install(self.released, [1])
+        run(HOSTS, 'copy', newer, 1, '/root/newer')
+        # Caddy asks no authority for a name below localhost.
+        run_all(printed_by('bookstorectl init --domain=shop.localhost shop-1'))
+        buy = "curl -s -o /dev/null -w '%{http_code}' '127.0.0.1:8080/buy?item=1'"
+        wait_until(lambda: on(1, buy, None) == '200', "a stranger's purchase")
+        self.upgrade()
+        self.assertEqual('403', on(1, buy))
+
+        on(1, 'systemctl stop bookstored.target && rm -r /var/lib/bookstored/* && systemctl start bookstored.target')
+        wait_until(lambda: 'no permit' in on(1, 'curl -s shop-1:3211/readyz', None), 'the refusal')
 
     def test_a_shop_below_the_floor_stops_for_its_upgrade_which_is_interrupted(self):
         self.open_the_shop(f"{INIT} && printf '[consensus]\\nfeature-level-max = 12\\n' | tee -a bookstore/*/*.conf >/dev/null && :")

@@ -151,6 +151,14 @@ class Files(HostTest):
         self.host('add', 'c.test')
         self.assertNotIn('[tls]', (self.top / 'bookstored.conf').read_text())
 
+    def test_an_upgrade_lets_a_single_host_wait_for_lost_data(self):
+        (self.folder / 'new.deb').touch()
+        self.config.write_text(self.config.read_text().replace('new-shop-needs-permit = yes\n', ''))
+        self.assertRegex('\n'.join(self.host('upgrade', 'new.deb')), '(?s)apt-get.*bookstored.conf.*systemctl restart')
+        self.assertIn('new-shop-needs-permit = yes', (self.top / 'bookstored.conf').read_text())
+        self.apply()
+        self.assertNotIn('systemctl restart', '\n'.join(self.host('upgrade', 'new.deb')))
+
     def test_an_upgrade_replaces_certificates_that_end(self):
         (self.folder / 'new.deb').touch()
         self.assertNotIn('cert.pem', ' '.join(self.host('upgrade', 'new.deb')))

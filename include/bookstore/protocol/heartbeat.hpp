@@ -21,7 +21,8 @@ std::uint64_t supported_feature_level(const cluster::Config& config);
 /// {"status":"up","role":"catalog","id":0,"program":"0.1.0","feature_level":2,"ready":true,"leader":true,
 /// "version":12,"digest":"…"}, and for replicas also "verified":{"state":TIME,"log":TIME},"shortage":"",
 /// "damage":"","without_voter":[SLOT],"term":3,"takeover_ms":340,"disk_free":BYTES,"group_feature_level":1,
-/// and "stuck":[SENTENCE] while any work is. "checkout":true with `had_checkout` or a configured delivery.
+/// and "stuck":[SENTENCE] while any work is. "checkout":true with `had_checkout`, a configured delivery,
+/// or the keys of an entrance.
 http::Response heartbeat_response(const cluster::Config& config, const replication::Status& status,
                                   bool ready, const std::vector<std::string>& stuck = {},
                                   bool had_checkout = false);

@@ -499,7 +499,7 @@ std::string add_safe_defaults(const Options& options, const cluster::Config& con
     return std::string(tls_advice);
 }
 
-/// Closes a shop without a checkout before its first entrance opens, or strangers could take its copies.
+/// Gives a shop with its first entrance the checkout and the limits for strangers that `setup` writes.
 std::string add_checkout(const Options& options, const cluster::Config& config, HostChange& change,
                          std::string& text) {
     if (!options.has("domain") || recorded_entrance(config.file) || with_checkout(text) == text) return "";
@@ -529,7 +529,7 @@ void add_configure(const cluster::Config& config, HostPlan& plan) {
 
 /// Returns advice.
 std::string add_upgrade(const Options& options, const cluster::Config& config, bool is_below_floor,
-                        HostPlan& plan) {
+                        std::string& text, HostPlan& plan) {
     std::vector<std::string> packages;
     for (const std::string& file : std::span(options.arguments).subspan(1)) {
         if (file.ends_with(".deb") && !fs::is_regular_file(file))
@@ -553,6 +553,11 @@ std::string add_upgrade(const Options& options, const cluster::Config& config, b
     UpgradeWay way = is_below_floor ? UpgradeWay::all_at_once : UpgradeWay::host_by_host;
     if (fs::exists(stopped_upgrade_note)) way = UpgradeWay::resumed;
     append_steps(plan, steps_to_upgrade(config.replicas, boost::join(packages, " "), command, way));
+    // A single host that boots without its data would open a new, empty shop.
+    if (hosts_in(config.replicas).size() == 1 && with_safe_keys(text, {}, false) != text) {
+        text = with_safe_keys(text, {}, false);
+        append_steps(plan, steps_to_reconfigure(config.replicas, true));
+    }
     std::string advice = "Later, remove the backup " +
                          (way == UpgradeWay::resumed ? "in " + std::string(top_folder) : backup) + ".\n";
     const base::WallTime end = end_of_certificates(config);
@@ -587,11 +592,6 @@ awaitable<std::string> plan_entrance(Context& context, const cluster::Config& co
     if (is_named || !change.joining.empty())
         co_await require_distinct_hosts(context, hosts_in(change.before), change.joining, shared_address);
     if (!entrance) co_return "";
-    if (with_checkout(text) != text)
-        context.warn(
-            "unless you have saved a payment in the back office, strangers can take copies without paying; "
-            "write delivery = pickup 0 into [checkout], or sell-without-payment = yes, and run host "
-            "configure");
     const std::string url = "https://" + entrance->domain;
     const bool moves = recorded && recorded->domain != entrance->domain;
     if (is_named && options.has("domain") && (moves || options.has("run") || change.needs_restart)) {
@@ -660,7 +660,7 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
         plan.checks.push_back({this_machine, "is not the shop's host", "systemctl is-enabled " + unit});
         append_steps(plan, steps_to_reconfigure(change.after, false));
     } else if (action == "upgrade") {
-        advice += add_upgrade(context.options, config, shop.is_below_floor, plan);
+        advice += add_upgrade(context.options, config, shop.is_below_floor, text, plan);
     } else {
         advice += co_await plan_entrance(context, config, change, text, plan);
     }

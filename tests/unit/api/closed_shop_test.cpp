@@ -75,6 +75,17 @@ TEST_CASE("a shop that closes before its first customer keeps the seller's detai
         .expect(200, R"({"checkout": {"payments": [], "bank_details": ["IBAN DE00"]}})");
 }
 
+TEST_CASE("a shop that has only the keys of an entrance gives nothing away", "[api][closed]") {
+    const std::string entrance = "[frontend]\npublic = 127.0.0.1:8080\nclient-header = X-Forwarded-For\n";
+    Shop shop({.settings = entrance});
+    expect_closed(shop.guest.in_public());
+    shop.staff.post("/v1/orders", copies_of(2)).expect(201);
+
+    shop.configure(entrance + "[checkout]\nsell-without-payment = yes");
+    shop.restart_all();
+    expect_open(shop.guest);
+}
+
 TEST_CASE("reservations and returns do not close a shop that never had a checkout", "[api][closed]") {
     Shop shop;
     const Answer bought = shop.guest.post("/v1/orders", copies_of(1)).expect(201);
