@@ -365,8 +365,10 @@ class Office:
         self.send('PATCH', '/v1/settings', {'staff_payments': ['bank', 'cash'],
                                             'redirects': [{'from': '/products/emma', 'to': '/?book=2'}]})
         self.send('POST', '/v1/staff', {'name': 'owner', 'role': 'owner', 'email': 'owner@books.example'})
-        self.checkouts.order('adjusted', ('adjustments', {'item': 1, 'amount': -50, 'reason': 'dented'}),
-                             ('payment', {'amount': 838, 'date': '2026-12-28'}), ('cancellation', {'refund': 'later'}))
+        order = self.checkouts.order('adjusted', ('adjustments', {'item': 1, 'amount': -50, 'reason': 'dented'}))
+        day = self.send('GET', order)['at'][:10]
+        self.send('POST', f'{order}/payment', {'amount': 838, 'date': day})
+        self.send('POST', f'{order}/cancellation', {'refund': 'later'})
         self.send('POST', '/v1/books', {'id': 5, 'title': 'Next spring', 'topic': 'gs', 'cost': 900, 'stock': 0,
                                         'sku': 'S-5', 'condition': 'used', 'orderable': 30, 'arrives': '2-4'})
         self.send('PATCH', '/v1/settings', {'prices': 'without-tax', 'unpaid_per_client_max': 0})
@@ -494,7 +496,7 @@ class Office:
 
 def use_every_command(story: Story) -> None:
     if story.has_journal:
-        story.environment[LEVEL_MAX] = '5'
+        story.environment[LEVEL_MAX] = '13' if story.folder.name == 'level14' else '5'
     story.start(*story.shop.processes.values())
     story.wait_whole()
     story.buy('forgotten', (1, 1))
@@ -554,6 +556,8 @@ def make_stopped_shop(story: Story) -> None:
     before = json.loads((story.folder / 'backup.json').read_text())
     story.purchases = before['purchases']
     story.office = {name: before[name] for name in ('images', 'tokens') if name in before}
+    if story.folder.name == 'level14':      # the restore ends all sign-ins
+        story.office['tokens'] = {}
     for role in ('catalog', 'order'):
         story.ctl('restore', story.folder / 'backup.shop', story.shop[role, 0].data, f'--role={role}')
     story.start(*story.shop.processes.values())

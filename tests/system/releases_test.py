@@ -201,6 +201,8 @@ class Level8(Level7):
                 added = {'pay_more', 'adjust', 'write_off', 'replace_invoice', 'settle_withdrawal',
                          'correct_tax_class'} - set(former['actions'])
                 order['actions'] = [action for action in order['actions'] if action not in added]
+                if former['test']:      # since 0.6.0, a test order takes no other money
+                    former['actions'] = [action for action in former['actions'] if action != 'pay_more']
             self.assertEqual(without_later_members(former), order)
         self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
         new_types = super().check_shop(shop, shown, later_keys)
@@ -239,7 +241,8 @@ class Level10(Level9):
                 answer = {'prices': 'with-tax', 'staff_payments': ['bank', 'cash', 'card'],
                           'hours': [], 'cover_origins': [], 'redirects': [], 'withdrawal': True, **answer}
             if target == '/v1/staff' and self.is_restored:    # a restore ends all sign-ins
-                answer = {'staff': [{**member, 'devices': 0} for member in answer['staff']]}
+                answer = {'staff': [{'name': member['name'], 'role': member['role'], 'devices': 0, 'invitations': 0}
+                                    for member in answer['staff']]}
             if target == '/v1/ledger':      # releases before 0.6.0 list the tests unasked
                 target += '?test=true'
             if not target.startswith('/v1/ledger') or not later_keys:

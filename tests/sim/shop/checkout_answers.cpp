@@ -355,7 +355,8 @@ private:
             surplus += state->surplus;
             charged += state->charged;
             receivable += state->balance();
-            if (state->payment == "unpaid" && state->status != "cancelled" && !state->waits() && !state->withdrawn)
+            if (state->payment == "unpaid" && state->status != "cancelled" && !state->waits() &&
+                !state->withdrawn)
                 debts.push_back(id);
         }
         std::map<std::string, std::int64_t> strays; // by status

@@ -307,7 +307,8 @@ private:
         co_await count(version, false);
         co_await change_order(path, "/withdrawal", members("{}"), 201,
                               members(R"({"/flags":["withdrawn"],"/due":null})"));
-        if (one_in(context_.random, 2)) co_await owe_return_by_mistake(path, made.answer.at("total").as_int64());
+        if (one_in(context_.random, 2))
+            co_await owe_return_by_mistake(path, made.answer.at("total").as_int64());
         co_await change_order(path, "/withdrawal/settlement", members("{}"), 200,
                               members(R"({"/flags/0":null})"));
     }

@@ -109,12 +109,12 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
         const auto has_new_day = [&] {
             const Ledger::Order& order = ledger.orders.at(number(entry.order));
             const Ledger::OrderState& state = *order.states.at(id);
-            return order.placed->lines.size() == 1 && !entry.booking->embargo->day.empty() && !state.waits() &&
-                   !state.withdrawn;
+            return order.placed->lines.size() == 1 && !entry.booking->embargo->day.empty() &&
+                   !state.waits() && !state.withdrawn;
         };
         const bool may_be_no_news = entry.type == shop::entry_type::embargo_changed && !has_new_day();
-        const bool tells_customer = !pays_all && !undoes_in_silence && !is_excused_notice && !may_be_no_news &&
-                                    outside::may_concern_customer(entry) &&
+        const bool tells_customer = !pays_all && !undoes_in_silence && !is_excused_notice &&
+                                    !may_be_no_news && outside::may_concern_customer(entry) &&
                                     with_customer.contains(entry.order);
         if ((outside::concerns_staff(entry) && !known.contains({id, false})) ||
             (tells_customer && !known.contains({id, true})))

@@ -128,7 +128,9 @@ TEST_CASE("a batch waits for the order group, but at most a second", "[api][impo
     Shop shop({.settings = pay_later});
     const auto batch_ms = [&] {
         const auto began = static_cast<std::int64_t>(shop.now());
-        shop.staff.post("/v1/book-batches?confirm=repeated-delivery", R"({"purpose": "delivery", "books": [{"id": 1, "stock": 2}]})")
+        shop.staff
+            .post("/v1/book-batches?confirm=repeated-delivery",
+                  R"({"purpose": "delivery", "books": [{"id": 1, "stock": 2}]})")
             .expect(200);
         return static_cast<std::int64_t>(shop.now()) - began;
     };
@@ -191,7 +193,7 @@ TEST_CASE("the shop asks about a delivery that is booked already", "[api][import
     const auto book = [&](const std::string& rows, const std::string& query = "",
                           const std::string& more = "") {
         return counter.shop.staff.post("/v1/book-batches" + query,
-                                  R"({"purpose": "delivery", "books": [)" + rows + "]" + more + "}");
+                                       R"({"purpose": "delivery", "books": [)" + rows + "]" + more + "}");
     };
     const auto stock = [&] { return counter.shop.staff.get("/v1/books/1").number("/stock"); };
     const std::string one = R"({"id": 1, "stock": 20})", other = R"({"id": 2, "stock": 3})";
@@ -230,7 +232,8 @@ TEST_CASE("the shop writes the back office's CSV files", "[api]") {
     const Answer file = counter.shop.staff.post("/v1/csv-files", R"({"rows": [
         {"cells": [{"text": "August 1914"}, {"text": "DE000000000"}, {}]}, {"cells": [{"code": "01234"}, {"code": "=1,2"}]}]})");
     CHECK(file.expect(200).response.body == "\ufeff'August 1914,DE000000000,\r\n01234,\"'=1,2\"\r\n");
-    counter.shop.staff.post("/v1/csv-files", R"({"rows": [{"cells": [{"text": "a", "code": "b"}]}]})").expect(400);
+    counter.shop.staff.post("/v1/csv-files", R"({"rows": [{"cells": [{"text": "a", "code": "b"}]}]})")
+        .expect(400);
     std::string rows = R"({"cells": [{}]})";
     for (int i = 0; i < 2'000; ++i)
         rows += R"(,{"cells": [{}]})";

@@ -173,7 +173,8 @@ TEST_CASE("options of one name take a value in all commands, or in none", "[ctl]
         for (const Command* command : group.commands)
             for (const CommandOption& option : command->options) {
                 INFO(command->name << " --" << option.name);
-                CHECK(is_switch.emplace(option.name, option.placeholder.empty()).first->second == option.placeholder.empty());
+                CHECK(is_switch.emplace(option.name, option.placeholder.empty()).first->second ==
+                      option.placeholder.empty());
             }
 }
 

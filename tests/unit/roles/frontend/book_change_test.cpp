@@ -44,7 +44,8 @@ TEST_CASE("a change of stock and cost is proposed to the catalog's leader", "[fr
     CHECK(header_of(response, "ETag") == "\"42\"");
     CHECK(header_of(response, "Bookstore-Version") == "21");
     const auto update = std::get<shop::Update>(proposed(*shop));
-    CHECK(update == shop::Update{shop::ItemId{3}, 4, 250, {.author = update.terms.author, .day = update.terms.day}});
+    CHECK(update ==
+          shop::Update{shop::ItemId{3}, 4, 250, {.author = update.terms.author, .day = update.terms.day}});
     CHECK(update.terms.author.at != base::WallTime{});
     CHECK(shop->transport.made(propose).back()->to == shop->at(Role::catalog, 0));
 }
