@@ -34,15 +34,17 @@ class Story(LocalShopTest):
         for replica in ('catalog-0', 'catalog-1', 'order-0', 'order-1'):
             self.logged(f'{replica}: applied order.placed for=item/2 stock=-1 order=1 ')
 
-        leader = wait_until(lambda: re.search(r'(?m)^catalog +(\d) .*leader', self.script('status')))[1]
-        self.script('kill-replica', f'catalog-{leader}', '-SIGKILL')
+        self.assertNotRegex(self.script('logs'), 'listening|peer connected|applied a write|stock.opened')
+        self.assertIn('listening', self.script('logs', '--all'))
+
+        leader = re.search(r'catalog-(\d)', self.script('kill-replica', 'catalog-leader', '-SIGKILL'))[1]
         self.script('kill-replica', 'order', '1', '-9')
         self.buy('first-secret')
         self.buy('second-secret')
         self.assertEqual(before - 2, self.stock())
 
-        for replica in (f'catalog-{leader}', 'order-1'):
-            self.script('restart-replica', replica)
+        for name, replica in (('catalog-leader', f'catalog-{leader}'), ('order-1', 'order-1')):
+            self.assertIn(f'{replica} serves again', self.script('restart-replica', name))
             self.logged(f'{replica}: applied order.placed for=item/2 stock=-1 order=2 ')
         self.assertIn(f'"stock":{before - 2}', self.shop['catalog', int(leader)].get('/query?item=2').text)
 
@@ -51,7 +53,7 @@ class Story(LocalShopTest):
         self.shop.get('/fourth-secret')
         self.shop.frontend().request('DELETE', '/v1/reservations/98765432123')
         self.logged('DELETE /v1/reservations/{key} status=')
-        lines = self.script('logs')
+        lines = self.script('logs', '--all')
         self.assertNotRegex(lines, '-secret|98765432123|/readyz|/heartbeat')
         times = [line.split()[0] for line in lines.splitlines()]
         self.assertEqual(sorted(times), times)

@@ -52,11 +52,6 @@ on() {
     fi
 }
 
-# quoted TEXT: as one word of such a line.
-quoted() {
-    printf "'%s'" "$(printf '%s' "$1" | sed "s/'/'\\\\''/g")"
-}
-
 data_of() {
     if [ "$hosts" = local ]; then printf '%s\n' "$data/$1/data"; else printf '%s\n' "$data/$1"; fi
 }
@@ -70,6 +65,21 @@ log_of() {
 # in_logs WORDS: how often the logs of all processes have them.
 in_logs() {
     for one in $(members); do log_of "$one"; done | grep -c -F "$1" || true
+}
+
+# save_shop FOLDER: the logs of all processes, and of a local shop also the data. A process pauses while its data is copied.
+save_shop() {
+    for _name in $(members); do
+        mkdir -p "$1/$_name"
+        log_of "$_name" >"$1/$_name/log"
+        [ "$hosts" = local ] || continue
+        _pid=''
+        [ "$(state_of "$_name")" != runs ] || _pid=$(pid_of "$_name")
+        [ -z "$_pid" ] || kill -STOP "$_pid"
+        cp -a "$(data_of "$_name")/." "$1/$_name/data"
+        [ -z "$_pid" ] || kill -CONT "$_pid"
+    done
+    cp "$config" "$1/cluster.conf"
 }
 
 signal_to() {
@@ -115,7 +125,7 @@ ended() {
 # up NAME: starts it again with what data it has. Does not wait.
 up() {
     if [ "$hosts" = local ]; then
-        start "${1%-*}" "${1##*-}"
+        (hold "$1"; start "${1%-*}" "${1##*-}")
     else
         on "$1" "systemctl reset-failed bookstored@$1 2>/dev/null; systemctl start --no-block bookstored@$1"
     fi
