@@ -3,6 +3,7 @@ what clients saw."""
 import os
 import re
 import runpy
+import shlex
 import subprocess
 import tempfile
 import unittest
@@ -76,9 +77,22 @@ class DrillsTest(unittest.TestCase):
     def test_a_damaged_log_costs_no_purchase(self):
         self.assertRegex(self.run_script(FAULT / 'damaged-log'), r'damaged-log: OK: whole again')
 
-    def test_a_gap_beyond_the_limit_fails(self):
-        said = self.run_script(FAULT / 'kill-leader', FAULT_ROUNDS='1' if TEST_ALL else '0', FAULT_GAP_MAX='1', status=1)
+    def test_a_gap_beyond_the_limit_fails_and_the_evidence_stays(self):
+        said = self.run_script(FAULT / 'kill-leader', FAULT_ROUNDS='1' if TEST_ALL else '0', FAULT_GAP_MAX='1',
+                               FAULT_KEEP=str(self.folder / 'kept'), status=1)
         self.assertRegex(said, r'BROKEN: no purchase for \d+ ms, more than 1')
+        kept, = (self.folder / 'kept').iterdir()
+        self.assertTrue(said.endswith(f' are in {kept}\n'), said)
+        self.assertIn(' 201 ', (kept / 'buy').read_text())
+        self.assertIn('listening', (kept / 'shop/order-1/log').read_text())
+        self.assertTrue((kept / 'shop/catalog-0/data/catalog/state.db').is_file())
+        self.run_script(TOP / 'scripts' / 'status')     # no process is left paused
+
+    def test_a_drill_outside_the_checkout_needs_its_finish(self):
+        drill = self.folder / 'mine'
+        drill.write_text(f'. {shlex.quote(str(FAULT / "lib" / "drill.sh"))}\nbegin nothing\n')
+        for shell in ('sh', 'bash'):
+            self.assertIn('has ended without finish', self.run_script(shell, drill, SHOP_TOP='', status=3))
 
     def test_through_ssh_and_systemctl(self):
         tools = self.folder / 'tools'
@@ -96,7 +110,8 @@ class DrillsTest(unittest.TestCase):
     def test_status_at_once_after_kill_and_restart(self):
         def after(script, *arguments):
             self.run_script(TOP / 'scripts' / script, 'catalog', '1', *arguments)
-            return re.search(r'^catalog +1 +\S+ +(\w+)', self.run_script(TOP / 'scripts' / 'status'), re.M)[1]
+            table = self.run_script(TOP / 'scripts' / 'status', status=1 if script == 'kill-replica' else 0)
+            return re.search(r'^catalog +1 +\S+ +(\w+)', table, re.M)[1]
         self.assertEqual('down', after('kill-replica', '-9'))
         self.assertEqual('up', after('restart-replica'))
         self.run_script(TOP / 'scripts' / 'kill-replica', 'catalog', '1', '-STOP')
@@ -180,14 +195,14 @@ class CustomersTest(unittest.TestCase):
 
 
 class ResultsTest(unittest.TestCase):
-    def results(self, buys, reads, orders, stock=10):
+    def results(self, buys, reads, orders, *variables, stock=10):
         with tempfile.TemporaryDirectory() as folder:
             files = []
             for number, lines in enumerate((buys, reads, orders), 1):
                 path = Path(folder) / str(number)
                 path.write_text(''.join(line + '\n' for line in lines))
                 files += [f'file={number}', str(path)]
-            done = subprocess.run(['awk', '-v', f'stock={stock}', '-f', str(FAULT / 'lib' / 'results.awk'), *files],
+            done = subprocess.run(['awk', '-v', f'stock={stock}', *variables, '-f', str(FAULT / 'lib' / 'results.awk'), *files],
                                   capture_output=True, text=True, check=True)
         return {k: int(v) for k, v in (line.split('=') for line in done.stdout.splitlines())}
 
@@ -204,6 +219,11 @@ class ResultsTest(unittest.TestCase):
     def test_double(self):
         self.assertEqual(1, self.results(['1 2 201 a 1'], [], ['1 a', '2 a'])['double'])
         self.assertEqual(1, self.results(['1 2 201 a 1', '3 4 201 b 1'], [], ['1 a'])['double'])
+
+    def test_without_keys_the_stock_shows_a_double_order(self):
+        for left, double in ((9, 0), (8, 1)):
+            said = self.results(['1 2 lost a 1', '3 4 201 a 2'], [], ['1 x', '2 y'], '-v', 'keyless=yes', '-v', f'left={left}')
+            self.assertEqual((0, double, 0), (said['lost'], said['double'], said['wrong']))
 
     def test_stale(self):
         buys = ['1 5 201 a 1']

@@ -2,7 +2,7 @@
 # The parts of a fault drill:
 #
 #     . "$(dirname "$0")/lib/drill.sh"
-#     begin 'What happens'              clients start to buy, to read and to check out
+#     begin 'What happens'              clients start to buy, to read and to check out; no-key as a second word: without keys
 #     crash catalog-1                   one of the actions in hosts.sh
 #     clients_go_on 20                  until 20 more purchases were answered, and checkouts have gone on
 #     up catalog-1
@@ -11,18 +11,23 @@
 #
 # Exit status: 0 every promise was kept; 1 one was broken, or the cluster did not become whole in time; 3 not
 # conclusive; 77 skipped, because this host lacks something that the drill needs.
+# A drill that fails keeps a folder with the logs, the clients' answers and the data, and names it.
 #
+#   FAULT_KEEP=FOLDER     makes that folder there, and keeps it also if the drill passes      ($TMPDIR, or /tmp)
 #   FAULT_ITEM=N          what the clients buy and read; use a book that is not sold       (1)
 #   FAULT_CHECKOUTS=N     customers of `bookstorectl torture --checkouts`    (2 in a local shop with a checkout, else 0)
 #   FAULT_BOUND=SECONDS   for becoming whole again                                            (60)
 #   FAULT_GAP_MAX=MS      fail when no purchase was answered for longer                       (no limit)
 #   FAULT_PAUSE=SECONDS   between two requests of a client                                    (0.02)
+#   FAULT_LOSE=N          the buyer ignores the answer to one of N purchases, and repeats it  (never)
 #   FAULT_SECRET_FILE, FAULT_ADMIN_SECRET_FILE   the secrets, if the shop has any
 #   FAULT_TABLE=FILE      adds the drill's line of the table of scripts/fault/all to it
 
-SHOP_TOP=${SHOP_TOP:-$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)}
+# A drill may lie anywhere. bash names the file that it reads, and sh keeps it open.
+# shellcheck disable=SC3028
+SHOP_TOP=${SHOP_TOP:-$({ readlink -f "${BASH_SOURCE:-/}" /proc/$$/fd/* || true; } | sed -n 's|/scripts/fault/lib/drill\.sh$||p')}
 export SHOP_TOP
-more_help="docs/design/testing.md says on which cluster a fault drill runs.
+more_help="docs/use/drills.md says on which cluster a fault drill runs, and how to write one.
 $(sed -n '/^# Exit status/,/^$/s/^# \{0,1\}//p' "$SHOP_TOP/scripts/fault/lib/drill.sh")"
 # shellcheck source=scripts/lib/cluster.sh
 . "$SHOP_TOP/scripts/lib/cluster.sh"
@@ -38,7 +43,7 @@ bound=${FAULT_BOUND:-60}
 drill=${0##*/}
 stock_needed=100000
 whole_ms=0
-broken=''
+broken='' work='' keyless='' lacks_result=''
 checkouts_pid='' checkouts_status=0 checkouts_gap=-
 
 # now_ms: since the host's start; no clock that is set.
@@ -49,6 +54,7 @@ now_ms() {
 
 say() {
     echo "$drill: $*"
+    [ -z "${work:-}" ] || echo "$(($(now_ms) / 10)) $*" >>"$work/steps"
 }
 
 skip() {
@@ -84,12 +90,19 @@ write_header() {
     (umask 077 && LC_ALL=C sed -n 's/#.*//; s/^.*://; s|[^-A-Za-z0-9._~+/=]||g; /./{ s/^/Authorization: Bearer /p; q; }' "$1" >"$work/$2")
 }
 
+# make_folder: $work, for everything that the drill writes.
+make_folder() {
+    [ -z "$work" ] || return 0
+    [ -z "${FAULT_KEEP:-}" ] || mkdir -p "$FAULT_KEEP"
+    work=$(mktemp -d "$(realpath "${FAULT_KEEP:-${TMPDIR:-/tmp}}")/bookstored-$drill.XXXXXX")
+    trap leave EXIT
+    trap 'exit 130' HUP INT TERM PIPE
+}
+
 # prepare WORDS: all of begin, without its clients.
 prepare() {
     need_hosts
-    work=$(mktemp -d "${TMPDIR:-/tmp}/bookstored-fault.XXXXXX")
-    trap leave EXIT
-    trap 'exit 130' INT TERM
+    make_folder
     [ -z "$secret" ] || write_header "$secret" cluster
     [ -z "$admin_secret" ] || write_header "$admin_secret" administrator
     say "$1"
@@ -104,13 +117,15 @@ prepare() {
 }
 
 begin() {
+    case $#${2:-} in 1) ;; 2no-key) keyless=yes ;; *) fail "allowed is begin 'WORDS', or begin 'WORDS' no-key" ;; esac
     prepare "$1"
+    lacks_result=yes
     # A shop with a checkout takes plain purchases only from its staff.
     if [ -n "$admin_secret" ]; then write_header "$admin_secret" buyer; else : >"$work/buyer"; fi
     start_checkouts
     # shellcheck disable=SC2046  # addresses, a word each
     for _client in buy read; do
-        FAULT_BUYER=$work/buyer "$SHOP_TOP/scripts/fault/lib/client" $_client "$work/$_client" "$item" $(for one in $(members frontend); do where "$one"; done) &
+        FAULT_BUYER=$work/buyer FAULT_KEYLESS=$keyless "$SHOP_TOP/scripts/fault/lib/client" $_client "$work/$_client" "$item" $(for one in $(members frontend); do where "$one"; done) &
         clients="${clients:-} $!"
     done
     clients_go_on 10
@@ -169,12 +184,27 @@ end_checkouts() {
 
 # leave: at the exit, however it comes about. A drill that has more to put back defines clean_up.
 leave() {
+    _status=$?
+    set +e
     touch "$work/buy.stop" "$work/read.stop"
     # shellcheck disable=SC2086  # clients, a word each
-    kill ${clients:-} 2>/dev/null || true
-    [ -z "$checkouts_pid" ] || kill -9 "$checkouts_pid" 2>/dev/null || true
-    type clean_up >/dev/null 2>&1 && clean_up
-    rm -rf "$work"
+    kill ${clients:-} 2>/dev/null
+    [ -z "$checkouts_pid" ] || kill -9 "$checkouts_pid" 2>/dev/null
+    if [ $_status -eq 0 ] && [ -n "$lacks_result" ]; then
+        say 'COULD NOT TELL: the drill has ended without finish'
+        _status=3
+    fi
+    case $_status in 0) _keeps=${FAULT_KEEP:-} ;; 77) _keeps='' ;; *) _keeps=yes ;; esac
+    ! type close_shop >/dev/null 2>&1 || close_shop
+    [ -z "$_keeps" ] || save_shop "$work/shop"
+    ! type clean_up >/dev/null 2>&1 || (clean_up)
+    if [ -n "$_keeps" ]; then
+        rm -f "$work/cluster" "$work/administrator" "$work/buyer" # they have the shop's tokens
+        say "the logs, the answers and the data are in $work"
+    else
+        rm -rf "$work"
+    fi
+    exit $_status
 }
 
 bought() {
@@ -280,17 +310,21 @@ end_clients() {
 }
 
 finish() {
+    lacks_result=''
     end_clients
     _audited=0
     audit=$(ctl audit --wait="$bound" ${secret:+"--secret-file=$secret"} 2>&1) || _audited=$?
+    echo "$audit" >"$work/audit"
     audit=$(echo "$audit" | tr '\n' ' ')
     orders_since >"$work/orders"
-    eval "$(awk -v stock="$stock_before" -f "$SHOP_TOP/scripts/fault/lib/results.awk" file=1 "$work/buy" file=2 "$work/read" file=3 "$work/orders")"
+    eval "$(awk -v stock="$stock_before" -v left="${keyless:+$(stock)}" -v keyless="$keyless" \
+        -f "$SHOP_TOP/scripts/fault/lib/results.awk" file=1 "$work/buy" file=2 "$work/read" file=3 "$work/orders")"
     # shellcheck disable=SC2154  # from results.awk
     {
         say "clients saw: $bought purchases answered, $unanswered never; tries repeated: $refused refused (503), $no_answer without an answer; longest gap $gap ms"
         say "             $seen reads answered, $reads_refused refused (503), $reads_no_answer without an answer; longest gap $read_gap ms"
         say "lost $lost, double $double, stale $stale, other wrong answers $wrong; audit: $audit"
+        [ "$double" -eq 0 ] || [ -z "$keyless" ] || say 'without a key, the shop takes a repeated purchase for a new one'
         [ "$stale" -eq 0 ] || say "the first stale one: $stale_shown copies shown where there were $stale_possible at most"
         [ $((lost + double + stale + wrong + unanswered)) -eq 0 ] || promise_broken "lost $lost, double $double, stale $stale, wrong $wrong, never answered $unanswered"
         [ -z "${FAULT_GAP_MAX:-}" ] || [ "$gap" -le "$FAULT_GAP_MAX" ] || promise_broken "no purchase for $gap ms, more than $FAULT_GAP_MAX"

@@ -5,6 +5,9 @@
 #
 # stale: a read that shows more copies than there can have been when it was asked: more than the stock less the purchases
 # answered before, or more than an earlier read had shown. No copies are added during a drill.
+#
+# With -v keyless=yes the shop has not got the buyer's keys. Then each copy that is gone without a purchase is a double order;
+# -v left=N is the stock at the end.
 
 file == 1 && $3 == 201 {
     if (bought && $2 - answered_last > gap) gap = $2 - answered_last
@@ -17,7 +20,7 @@ file == 1 && $3 == 201 {
     next
 }
 file == 1 {
-    if ($3 == "000") no_answer++
+    if ($3 == "000" || $3 == "lost") no_answer++
     else if ($3 == 503) refused++
     else wrong++
     if (!($4 in order_of)) open[$4]
@@ -50,8 +53,9 @@ file == 3 {
 }
 
 END {
-    for (key in order_of) if (number_of_order[order_of[key]] != key) lost++
+    for (key in order_of) if (keyless ? !(order_of[key] in number_of_order) : number_of_order[order_of[key]] != key) lost++
     for (key in open) unanswered++
+    if (keyless && left != "" && stock - left > bought + unanswered) double += stock - left - bought - unanswered
     printf "bought=%d\nrefused=%d\nno_answer=%d\ngap=%d\n", bought, refused, no_answer, gap * 10
     printf "seen=%d\nreads_refused=%d\nreads_no_answer=%d\nread_gap=%d\n", seen, reads_refused, reads_no_answer, read_gap * 10
     printf "stale_shown=%d\nstale_possible=%d\n", stale_shown, stale_possible

@@ -14,7 +14,9 @@
 #
 #   FAULT_CUSTOMERS_TABLE=FILE   adds the rows of the drill's table to it
 
-SHOP_TOP=${SHOP_TOP:-$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)}
+# A drill may lie anywhere. bash names the file that it reads, and sh keeps it open.
+# shellcheck disable=SC3028
+SHOP_TOP=${SHOP_TOP:-$({ readlink -f "${BASH_SOURCE:-/}" /proc/$$/fd/* || true; } | sed -n 's|/scripts/fault/lib/three-hosts\.sh$||p')}
 export FAULT_HOSTS=local FAULT_ITEM=1
 # shellcheck source=scripts/fault/lib/drill.sh
 . "$SHOP_TOP/scripts/fault/lib/drill.sh"
@@ -22,7 +24,8 @@ export FAULT_HOSTS=local FAULT_ITEM=1
 if [ -z "${FAULT_INSIDE:-}" ]; then
     for program in ${needs:-}; do command -v "$program" >/dev/null || skip "$program is not installed"; done
     status=0
-    "$SHOP_TOP/scripts/fault/lib/hosts-here" "$SHOP_TOP/scripts/fault/lib/${hosts_config:-three-hosts.conf}" "$0" "$@" || status=$?
+    if [ -x "$script" ]; then set -- "$script" "$@"; else set -- sh "$script" "$@"; fi
+    "$SHOP_TOP/scripts/fault/lib/hosts-here" "$SHOP_TOP/scripts/fault/lib/${hosts_config:-three-hosts.conf}" "$@" || status=$?
     [ $status -ne 77 ] || skip 'no network namespaces here: that needs root'
     exit $status
 fi
