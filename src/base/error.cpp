@@ -5,6 +5,9 @@
 #include <cstdlib>
 #include <string>
 
+#include <poll.h>
+#include <unistd.h>
+
 namespace bookstore::base {
 namespace {
 
@@ -50,8 +53,10 @@ bool outcome_is_unknown(boost::system::error_code e) noexcept {
 }
 
 void invariant_failed(const char* what, const char* file, int line) noexcept {
-    // Not through the log: logging allocates, and may itself be broken.
-    std::fprintf(stderr, "bookstored: invariant failed: %s (%s:%d)\n", what, file, line);
+    // Not through the log: logging allocates, and may itself be broken. A full pipe must not stop the abort.
+    pollfd output{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+    if (::poll(&output, 1, 1'000) != 0)
+        std::fprintf(stderr, "bookstored: invariant failed: %s (%s:%d)\n", what, file, line);
     std::abort();
 }
 

@@ -2,18 +2,23 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
+#include <cerrno>
+#include <climits>
+#include <condition_variable>
 #include <cstdlib>
 #include <memory>
+#include <mutex>
 #include <stdexcept>
+#include <thread>
 
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <boost/algorithm/hex.hpp>
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/base_sink.h>
 
 #include <bookstore/base/text.hpp>
 
@@ -54,9 +59,85 @@ bool stderr_is_journal() {
     return std::to_string(self.st_dev) + ":" + std::to_string(self.st_ino) == stream;
 }
 
+/// Whether stderr takes PIPE_BUF bytes, or refuses them, within the time. -1: waits for that.
+bool stderr_has_room(int within_ms = 0) {
+    pollfd wanted{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+    return ::poll(&wanted, 1, within_ms) > 0;
+}
+
+/// Writes line by line, so that processes which share a pipe do not mix their lines.
+void write_lines(std::string_view lines) {
+    while (!lines.empty()) {
+        const std::size_t size = std::min(lines.find('\n'), lines.size() - 1) + 1;
+        const ssize_t written = ::write(STDERR_FILENO, lines.data(), size);
+        if (written > 0)
+            lines.remove_prefix(static_cast<std::size_t>(written));
+        else if (written < 0 && (errno == EINTR || errno == EAGAIN))
+            stderr_has_room(-1);
+        else
+            return;
+    }
+}
+
+/// Writes a line at once if stderr has room, so that a crash does not lose it. Otherwise the line joins a
+/// backlog, and a thread waits for the reader.
+class StderrSink final : public spdlog::sinks::base_sink<std::mutex>,
+                         public std::enable_shared_from_this<StderrSink> {
+public:
+    explicit StderrSink(std::string_view name) : name_(name) {}
+
+private:
+    void sink_it_(const spdlog::details::log_msg& message) override {
+        if (backlog_.size() >= backlog_bytes_max) {
+            ++dropped_;
+            return;
+        }
+        const spdlog::memory_buf_t line = formatted(message);
+        if (!is_draining_ && line.size() <= PIPE_BUF && stderr_has_room())
+            return write_lines({line.data(), line.size()});
+        backlog_.append(line.data(), line.size());
+        if (is_draining_) return;
+        std::thread([self = shared_from_this()] { self->drain(); }).detach();
+        is_draining_ = true;
+    }
+
+    void flush_() override {
+        drained_.wait_for(mutex_, seconds(1), [this] { return !is_draining_; });
+    }
+
+    spdlog::memory_buf_t formatted(const spdlog::details::log_msg& message) {
+        spdlog::memory_buf_t line;
+        formatter_->format(message, line);
+        return line;
+    }
+
+    void drain() {
+        std::unique_lock lock(mutex_);
+        while (!backlog_.empty()) {
+            std::string lines = std::exchange(backlog_, {});
+            if (const std::uint64_t dropped = std::exchange(dropped_, 0); dropped > 0) {
+                const std::string text =
+                    "dropped log lines: nobody has read them in time lines=" + std::to_string(dropped);
+                const spdlog::memory_buf_t line = formatted({name_, spdlog::level::warn, text});
+                lines.append(line.data(), line.size());
+            }
+            lock.unlock();
+            write_lines(lines);
+            lock.lock();
+        }
+        is_draining_ = false;
+        drained_.notify_all();
+    }
+
+    const std::string name_;
+    std::string backlog_;
+    std::uint64_t dropped_ = 0; ///< lines after the backlog
+    bool is_draining_ = false;  ///< the thread runs
+    std::condition_variable_any drained_;
+};
+
 std::shared_ptr<spdlog::logger> make_logger(std::string_view name, Level level) {
-    auto logger = std::make_shared<spdlog::logger>(std::string(name),
-                                                   std::make_shared<spdlog::sinks::stderr_sink_mt>());
+    auto logger = std::make_shared<spdlog::logger>(std::string(name), std::make_shared<StderrSink>(name));
     auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
     if (stderr_is_journal())
         formatter->add_flag<JournalPriority>('*').set_pattern("%*%n: %v");
@@ -142,8 +223,13 @@ void write(Level level, std::string_view message, Fields fields) {
         current()->log(to_spdlog(level), spdlog::string_view_t(line.data(), line.size()));
     } catch (...) {
         // A failure to log must not end the process.
-        std::fputs("bookstored: a log line was lost\n", stderr);
+        if (stderr_has_room()) write_lines("bookstored: a log line was lost\n");
     }
+}
+
+bool flush() {
+    current()->flush();
+    return stderr_has_room();
 }
 
 } // namespace bookstore::base::log

@@ -1,3 +1,4 @@
+#include <csignal>
 #include <iostream>
 
 #include <unistd.h>
@@ -6,6 +7,9 @@
 #include <bookstore/lab/commands.hpp>
 
 int main(int argc, char** argv) {
+    sigset_t none; // a program inherits the signals that its parent has blocked
+    ::sigemptyset(&none);
+    ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
     bookstore::base::StandardOutput out;
     std::vector<std::string> environment;
     for (char** entry = environ; *entry != nullptr; ++entry)

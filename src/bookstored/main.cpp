@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <charconv>
+#include <csignal>
 #include <ctime>
 #include <exception>
 #include <iostream>
@@ -11,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include <bookstore/base/log.hpp>
 #include <bookstore/base/output.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/server/process.hpp>
@@ -81,14 +83,19 @@ int start(int argc, const char* const* argv, const char* const* variables, std::
 } // namespace
 
 int main(int argc, char** argv) {
+    sigset_t none; // a program inherits the signals that its parent has blocked
+    ::sigemptyset(&none);
+    ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
     bookstore::base::StandardOutput out;
     try {
-        return start(argc, argv, environ, out);
+        const int status = start(argc, argv, environ, out);
+        bookstore::base::log::flush();
+        return status;
     } catch (const bookstore::cluster::ConfigError& error) {
         std::cerr << "bookstored: " << error.what() << '\n';
         return bad_usage;
     } catch (const std::exception& error) {
-        std::cerr << "bookstored: " << error.what() << '\n';
+        if (bookstore::base::log::flush()) std::cerr << "bookstored: " << error.what() << '\n';
         return failed;
     }
 }

@@ -43,8 +43,15 @@ Level parse_level(std::string_view text);
 
 bool enabled(Level level);
 
-/// Any thread. Never throws; blocks only on stderr.
+/// While the reader of stderr takes nothing, lines wait up to this size. Further ones are dropped, and a
+/// later line gives their number.
+inline constexpr std::size_t backlog_bytes_max = 4u << 20;
+
+/// Any thread. Never throws, and never waits for a reader.
 void write(Level level, std::string_view message, Fields fields);
+/// Before the process ends: gives the reader a second for the lines that wait. Returns whether stderr has
+/// room for a last line.
+bool flush();
 
 inline void debug(std::string_view message, Fields fields = {}) {
     write(Level::debug, message, fields);

@@ -1,5 +1,6 @@
 #include <bookstore/base/log.hpp>
 
+#include <array>
 #include <regex>
 #include <stdexcept>
 
@@ -43,6 +44,40 @@ TEST_CASE("no control character and no invalid byte reaches the log", "[base][lo
         captured.text(),
         Catch::EndsWith(R"(\xc2\x9b topic="Ü\xc2\x9b2J" bytes="\x9b\xc2" line="\xe2\x80\xa8" plain=Łódź)"
                         "\n"));
+}
+
+TEST_CASE("lines that nobody reads wait, and beyond the limit they are counted", "[base][log]") {
+    constexpr std::size_t line_bytes = 2'000, lines = 3 * log::backlog_bytes_max / line_bytes;
+    const CapturedStderr restores;
+    std::array<int, 2> ends{};
+    REQUIRE(::pipe(ends.data()) == 0);
+    ::dup2(ends[1], STDERR_FILENO);
+    log::start("test", log::Level::info);
+    const std::string message(line_bytes, 'x');
+    for (std::size_t line = 0; line < lines; ++line)
+        log::info(message, {{"number", line}});
+
+    // Each line arrives in its place, or is counted there.
+    std::FILE* reader = ::fdopen(ends[0], "r");
+    std::array<char, 2 * line_bytes> text{};
+    std::size_t next = 0, dropped = 0, misplaced = 0;
+    while (next < lines && std::fgets(text.data(), static_cast<int>(text.size()), reader) != nullptr) {
+        const std::string line = text.data();
+        const std::size_t number = std::stoul(line.substr(line.rfind('=') + 1));
+        if (line.find("warning test: dropped log lines") != std::string::npos) {
+            dropped += number;
+            next += number;
+        } else if (number != next++) {
+            ++misplaced;
+        }
+    }
+    CHECK(log::flush());
+    CHECK(next == lines);
+    CHECK(misplaced == 0);
+    CHECK(dropped > 0);
+    CHECK(dropped <= lines - log::backlog_bytes_max / (line_bytes + 100));
+    CHECK(std::fclose(reader) == 0);
+    ::close(ends[1]);
 }
 
 TEST_CASE("braces in a message are not format placeholders", "[base][log]") {
