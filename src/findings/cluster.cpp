@@ -20,6 +20,25 @@ constexpr double restarts_min = 5; ///< an upgrade or a change to TLS needs fewe
 constexpr double start_time_max = 10;
 constexpr double failed_sales_min = 4;
 
+/// Nothing under systemd, which is also the guess if no process answers. Empty: the command is unknown.
+std::optional<std::string> own_start_command(const Facts& facts) {
+    for (const Process& process : facts.processes)
+        for (const Sample& sample : samples_of(process, "bookstored_start_info"))
+            return label(sample, "command");
+    return std::nullopt;
+}
+
+/// `verb`: start or restart.
+std::string command_to(const std::string& verb, const Facts& facts, const Process& process) {
+    const auto command = own_start_command(facts);
+    if (!command) return "systemctl " + verb + " " + unit_of(process);
+    return (command->empty() ? verb : *command) + " " + process.name;
+}
+
+std::string log_of(const Facts& facts, const Process& process) {
+    return own_start_command(facts) ? "the log of " + process.name : "journalctl -u " + unit_of(process);
+}
+
 /// The frontends that see `process` in `state`. A cut link has its own finding.
 std::string seen_by(const Facts& facts, const Process& process, std::string_view state,
                     const BadLinks& links) {
@@ -55,7 +74,7 @@ std::optional<Finding> failed_handshake(const Process& process, bool reachable) 
 
 /// An isolated host cannot tell whether the others are down, so it must not advise replacing them.
 std::string remedy_for_silence(const Facts& facts, const Process& process, const BadLinks& links) {
-    std::string start = "on its host, systemctl start " + unit_of(process);
+    std::string start = "on its host, " + command_to("start", facts, process);
     if (net::is_loopback(process.endpoint)) return start;
     for (const std::string& host : links.isolated) {
         const auto answers_elsewhere = [&](const Process& one) {
@@ -74,7 +93,7 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process, cons
     // It answers probes over a bad link, so it runs, and that link explains its time-outs.
     const bool is_distant = links.distant.contains(process.name);
     const std::string where = place_of(process),
-                      log = "on its host, journalctl -u " + unit_of(process) + " says more";
+                      log = "on its host, " + log_of(facts, process) + " says more";
     const std::string reachable = seen_by(facts, process, "up", links),
                       down = seen_by(facts, process, "down", links);
     const std::string repair_link =
@@ -100,7 +119,7 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process, cons
         return Finding{
             "files-hidden", error, where,
             "has started before the volume of its data directory was mounted, and confirms no writes",
-            "if that volume has the shop's data, systemctl restart " + unit_of(process) +
+            "if that volume has the shop's data, " + command_to("restart", facts, process) +
                 " on its host; otherwise unmount the volume first"};
     if (total(process, "bookstored_files_lost") > 0)
         return Finding{"files-lost", error, where,
@@ -143,13 +162,12 @@ void check_recent_failures(const Facts& facts, const Process& process, Check& ch
     if (restarts >= restarts_min)
         check.warning("replica-restarts", place_of(process),
                       "has restarted " + whole(restarts) + " times in 15 minutes",
-                      "on its host, journalctl -u " + unit_of(process) + " says why");
+                      "on its host, " + log_of(facts, process) + " says why");
     const double failed = total(process, "bookstored_recent_failed_sales");
     if (failed >= failed_sales_min && failed > total(process, "bookstored_recent_sales") / 10)
         check.error("sales-fail", place_of(process),
                     "has answered " + whole(failed) + " purchases and checkouts with 503 in two minutes",
-                    "mend the other findings first; on its host, journalctl -u " + unit_of(process) +
-                        " says more");
+                    "mend the other findings first; on its host, " + log_of(facts, process) + " says more");
 }
 
 /// The value that most processes have; in a tie, the first one.
@@ -167,7 +185,7 @@ void check_reloads_and_warnings(const Facts& facts, Check& check) {
             if (sample.value != 0) continue;
             check.error("reload-refused", place_of(process),
                         "has refused its last reload, and keeps its former settings and tokens",
-                        "on its host, journalctl -u " + unit_of(process) +
+                        "on its host, " + log_of(facts, process) +
                             " says why; correct that, and reload again");
         }
     for (const char* metric : {"bookstored_config_warning_info", "bookstored_ignored_address_info"})
@@ -290,8 +308,8 @@ void check_configuration(const Facts& facts, Check& check) {
     for (const Process& process : facts.processes)
         if (differences.contains(process.name))
             check.warning("config-differs", place_of(process), differences[process.name],
-                          "use the same configuration file on all hosts, then systemctl restart " +
-                              unit_of(process));
+                          "use the same configuration file on all hosts, then " +
+                              command_to("restart", facts, process));
     const bool is_new = highest(facts, "bookstored_never_had_checkout") > 0;
     for (const Process& frontend : facts.processes)
         if (roles::member_or_default<bool>(frontend.status, "closed"))
@@ -404,8 +422,8 @@ void check_stuck_work(const Facts& facts, Check& check) {
             check.error(
                 "stripe-unreachable", place_of(process),
                 "its calls to Stripe fail, and no other frontend makes them, so online payments fail there",
-                "see status.stripe.com, and check firewall and DNS of the hosts; journalctl -u " +
-                    unit_of(process) + " has the reason");
+                "see status.stripe.com, and check firewall and DNS of the hosts; " + log_of(facts, process) +
+                    " has the reason");
     for (const Process& process : facts.processes)
         for (const Sample& sample : samples_of(process, "bookstored_unsent_mails"))
             if (const bool waits = label(sample, "status") == "waiting"; sample.value > 0)
@@ -420,13 +438,12 @@ void check_alarm(const Facts& facts, Check& check) {
     for (const Process& process : facts.processes)
         if (total(process, "bookstored_alarm_failing") > 0)
             check.warning("alarm-not-sent", place_of(process), "cannot mail the findings to the owner",
-                          "check [mail] and the server; on its host, journalctl -u " + unit_of(process) +
+                          "check [mail] and the server; on its host, " + log_of(facts, process) +
                               " has the reason");
     for (const Process& process : facts.processes)
         if (total(process, "bookstored_ping_failing") > 0)
             check.warning("ping-fails", place_of(process), "cannot fetch [monitor] ping-url",
-                          "check that address; on its host, journalctl -u " + unit_of(process) +
-                              " has the reason");
+                          "check that address; on its host, " + log_of(facts, process) + " has the reason");
     check.summary = highest(facts, "bookstored_alarm_enabled") > 0
                         ? "findings go to the owner's mail address; the back office can send a test mail"
                         : "nobody gets a mail about findings; see docs/operate/monitor.md";

@@ -151,6 +151,17 @@ bool belongs_to_terminal() {
     return terminal >= 0;
 }
 
+/// Findings name systemd's commands, unless a process has this metric.
+void describe_start(base::Metrics& metrics) {
+    const char* command = std::getenv("SHOP_START_COMMAND");
+    if (command == nullptr && std::getenv("NOTIFY_SOCKET") != nullptr) return;
+    metrics
+        .gauge("bookstored_start_info",
+               "Without systemd: the command that starts a process whose name follows, if it is known.",
+               {{"command", command == nullptr ? "" : command}})
+        .Set(1);
+}
+
 constexpr std::string_view numbers_begin = ", catalog replicas: ", unsafe_begin = ", unsafe ";
 
 /// The settings that must be the same in all processes: leases, elections and fresh reads depend on them.
@@ -356,6 +367,7 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
         .Set(base::unix_seconds(scheduler_->wall_now()));
     metrics_.gauge("bookstored_rehearsal", "1 in a copy that restore --rehearsal has made.")
         .Set(outside_ ? 0 : 1);
+    describe_start(metrics_);
     transport_.tolerate(std::bind_front(&Process::tolerates, this));
     transport_.attach(server_);
     for (http::Server* server : {&server_, &public_server_}) {

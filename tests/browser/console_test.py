@@ -5,10 +5,16 @@ import unittest
 from pathlib import Path
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
+from demo_test import Demo
 from support.following import ctl
 from support.shop import Shop, free_ports, wait_until
 
 BOOKS = Path(__file__).with_name('books.csv')
+NOTE_SUMMARIES = """
+window.summaries = [];
+new MutationObserver(() => summaries.push(document.querySelector('.summary').textContent))
+    .observe(document.body, {subtree: true, childList: true, characterData: true});
+"""
 
 
 class Console(unittest.TestCase):
@@ -35,7 +41,7 @@ class Console(unittest.TestCase):
         dead.kill()
         browser.find('h1', 'The shop sells, but needs attention')
         browser.find('.summary [data-code=replica-down] strong', dead.name)
-        browser.find('.summary [data-code=replica-down]', f'systemctl start bookstored@{dead.name}')
+        browser.find('.summary [data-code=replica-down]', f'on its host, start {dead.name}')
         browser.find('.processes tr.down', dead.name)
         browser.find('.events li', f'{dead.name} went down.')
         took_over = browser.find('.events li', f'took over the catalog group from {dead.name} after').text
@@ -79,9 +85,30 @@ class Console(unittest.TestCase):
         self.shop.restart('order', 0)
         self.browser.find('h1', 'All is well')
 
+    def test_the_first_refresh_after_a_death_blames_no_network(self):
+        with Shop(catalogs=3, orders=1, frontends=1, arguments=['--health.interval-ms=5000']) as shop:
+            shop.start()
+            self.browser.driver.get(f'http://{shop.frontend().address}/ui')
+            self.browser.find('[data-code=backup-missing]')
+            self.browser.run(NOTE_SUMMARIES)
+            dead = next(shop['catalog', n] for n in (0, 1) if shop['catalog', n] is not shop.wait_leader('catalog'))
+            dead.kill()
+            self.browser.find('.summary [data-code=replica-down]', dead.name)
+            self.assertNotIn('firewall', ''.join(self.browser.run('return summaries')))
+
+    def test_the_remedies_in_the_lab_are_its_commands(self):
+        with Demo('--customers=1', layout='1+1+1') as demo:
+            demo.wait_sales(1)
+            self.browser.driver.get(f'http://127.0.0.1:{demo.port + 1}/ui')
+            self.browser.find('.processes')
+            for name, place in (('order-0', '[data-code=replica-down]'), ('frontend-0', '.summary code')):
+                demo.do(f'kill {name}')
+                self.browser.find(place, f'bookstorectl demo --port={demo.port} restart {name}')
+
     def test_a_frontend_that_is_away(self):
         self.shop.kill('frontend', 0)
         self.browser.find('h1', 'This frontend does not answer')
+        self.assertNotIn('systemctl', self.browser.find('.summary').text)
         self.shop.restart('frontend', 0)
         self.browser.find('h1', 'All is well')
 

@@ -63,7 +63,7 @@ class Doctor(unittest.TestCase):
             self.assertEqual(['backup', *8 * ['certificates'], 'configuration', 'processes'], checks, found)
             by_check = {finding[0]: finding for finding in found}
             self.assertEqual(('error', f'catalog-2 ({shop["catalog", 2].address})'), by_check['processes'][1:3])
-            self.assertIn('systemctl start bookstored@catalog-2', by_check['processes'][4])
+            self.assertIn('on its host, start catalog-2', by_check['processes'][4])
             self.assertEqual(f'catalog-1 ({other.address})', by_check['configuration'][2])
             self.assertEqual('http.idle-ms is 5000, elsewhere 620000', by_check['configuration'][3])
             self.names_exist(shop)

@@ -58,7 +58,7 @@ class LostFiles(unittest.TestCase):
             subprocess.run(['nsenter', f'--target={catalog.popen.pid}', '--user', '--mount', '--preserve-credentials',
                             'mount', '--bind', volume, catalog.data], check=True)
             wait_until(lambda: 'hidden by a volume' in catalog.readiness(), what='the true cause')
-            self.assertIn('systemctl restart bookstored@catalog-0', run(shop, '--output=json', 'doctor').stdout)
+            self.assertIn('restart catalog-0 on its host', run(shop, '--output=json', 'doctor').stdout)
 
     def test_a_replica_ends_and_rejoins_if_the_others_have_the_data(self) -> None:
         with Shop(catalogs=3, orders=3) as shop:

@@ -47,7 +47,7 @@ class Scripts(LocalShopTest):
 
     def test_a_wait_says_its_reason(self) -> None:
         self.script('run-local', self.shop.config, '--consensus.election-ms=600')
-        with self.launch('restart-replica', 'order-1', '--consensus.election-ms=700') as waiting:    # the others ignore it
+        with self.launch('restart-replica', 'order-1', '--consensus.election-ms=700') as waiting:    # they ignore it
             self.assertRegex(next(line for line in waiting.stdout if 'not listen' not in line and 'to end' not in line),
                              r'waiting for order-1: resyncing')
             self.script('kill-replica', 'order-1', '-9')

@@ -19,7 +19,7 @@
 #   FAULT_BOUND=SECONDS   for becoming whole again                                            (60)
 #   FAULT_GAP_MAX=MS      fail when no purchase was answered for longer                       (no limit)
 #   FAULT_PAUSE=SECONDS   between two requests of a client                                    (0.02)
-#   FAULT_LOSE=N          the buyer ignores the answer to one of N purchases, and repeats it  (never)
+#   FAULT_LOSE=N          the buyer ignores the answer to one of N purchases, and repeats it  (10 in the lab, else never)
 #   FAULT_SECRET_FILE, FAULT_ADMIN_SECRET_FILE   the secrets, if the shop has any
 #   FAULT_TABLE=FILE      adds the drill's line of the table of scripts/fault/all to it
 

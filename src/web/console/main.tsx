@@ -8,7 +8,7 @@ import {Events, duration} from './events';
 import {Orders} from './orders';
 import {Processes} from './processes';
 import type {Finding, Status} from '../common/api';
-import {Sample, history_s, samples, silent_since, status, watch} from './status';
+import {Sample, history_s, restart_command, samples, silent_since, status, watch} from './status';
 
 const count = (value: number) => value >= 10 ? Math.round(value).toLocaleString() : value.toFixed(value > 0 && value < 1 ? 1 : 0);
 const share = (value: number) => `${Math.round(value * 100)} %`;
@@ -26,11 +26,12 @@ function Summary({level, headline, children}: {level: 'good' | 'warn' | 'bad'; h
 }
 
 function Silence({since}: {since: number}) {
+    const command = restart_command.use();
     return (
         <Summary level="bad" headline="This frontend does not answer">
             <p>
                 <strong>No answer from {location.host} for {duration(Date.now() - since)}. What follows is as it was before.</strong>{' '}
-                Open the console of another frontend, and start this one again: <code>systemctl restart bookstored@frontend-{status.value?.frontend.id ?? 0}</code>
+                Open the console of another frontend, and start this one again{command ? <>: <code>{command}frontend-{status.value?.frontend.id}</code></> : '.'}
             </p>
         </Summary>
     );
@@ -40,8 +41,9 @@ function Findings({all}: {all: Finding[]}) {
     const findings = gravest_first(all), [gravest] = findings;
     if (!gravest) return <Summary level="good" headline="All is well"><p>Every process is up, and the shop sells.</p></Summary>;
     const harm = headlines[gravest.effect];
+    const elects = findings.some(({code}) => code.endsWith('-no-leader'));
     return (
-        <Summary level={harm && gravest.severity === 'error' ? 'bad' : 'warn'} headline={harm ?? 'The shop sells, but needs attention'}>
+        <Summary level={harm && gravest.severity === 'error' ? 'bad' : 'warn'} headline={harm ?? (elects ? 'The shop waits for a leader' : 'The shop sells, but needs attention')}>
             <ul>
                 {findings.map(({code, where, problem, remedy}) => (
                     <li key={code + where + problem} data-code={code}><strong>{where}: {problem}</strong><br />→ {remedy}</li>

@@ -17,10 +17,13 @@ export interface Sample {
 
 export const history_s = 300;
 const interval_ms = 2000;
+const reports_ms_max = 500;
 const events_max = 200;
 
 export const status = signal<Status | null>(null);
 export const silent_since = signal<number | null>(null);
+/** With a process's name after it, it starts that process again. Empty: unknown. */
+export const restart_command = signal('');
 export const samples = signal<Sample[]>([]);
 export const events = signal<Event[]>([]);
 
@@ -55,8 +58,28 @@ function has_restarted(now: Status, before: Status) {
         now.purchases.times.at(-1)!.count < before.purchases.times.at(-1)!.count;
 }
 
+/** It is needed when the frontend does not answer any more. Only a process without systemd has the metric. */
+async function learn_restart_command() {
+    const response = await fetch('metrics', {signal: AbortSignal.timeout(3000)});
+    if (!response.ok) return;
+    const [metric, quoted = '""'] = /^bookstored_start_info(?:\{command=(".*")\})? /m.exec(await response.text()) ?? [];
+    const command = JSON.parse(quoted) as string;
+    restart_command.value = metric ? command && `${command} ` : 'systemctl restart bookstored@';
+}
+
+/** For a moment, a process that has died still has its last heartbeat. That looks like a fault of the network. */
+function without_early_blame(now: Status, is_known: (where: string) => boolean): Status {
+    const findings = now.findings?.map(finding => finding.code === 'replica-unreachable' && !is_known(finding.where)
+        ? {...finding, problem: 'has just failed to answer', remedy: 'its next heartbeat shows whether it is down'} : finding);
+    return {...now, findings};
+}
+
 async function update(before: Status | null, seconds: number) {
-    const now = await request<Status>('v1/status', {timeout_ms: 3000});
+    // A status has the findings from the last reports. This request fetches new ones, but a paused process would hold it up.
+    await Promise.race([request('v1/findings').catch(() => undefined), pause(reports_ms_max)]);
+    const now = without_early_blame(await request<Status>('v1/status', {timeout_ms: 3000}),
+        place => Boolean(before?.findings?.some(({code, where}) => code === 'replica-unreachable' && where === place)));
+    if (!before) await learn_restart_command().catch(() => undefined);
     if (before && has_restarted(now, before)) {
         events.value = [];
     } else if (before) {

@@ -44,6 +44,19 @@ TEST_CASE("a healthy shop has no findings, and a summary of each check", "[findi
                 "alarm: nobody gets a mail about findings; see docs/operate/monitor.md"});
 }
 
+TEST_CASE("a shop without systemd gets its own commands", "[findings]") {
+    const auto remedy = [](const std::string& command, const std::string& failure) {
+        Facts facts = shop("bookstored_start_info{command=\"" + command + "\"} 1\n");
+        facts.processes[2].failure = failure;
+        facts.processes[2].unready = "resyncing";
+        return examine(facts).front().findings.at(0).remedy;
+    };
+    CHECK(remedy("scripts/restart-replica", "refused")
+              .starts_with("on its host, scripts/restart-replica catalog-2;"));
+    CHECK(remedy("", "refused").starts_with("on its host, start catalog-2;"));
+    CHECK(remedy("", "") == "on its host, the log of catalog-2 says more");
+}
+
 TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "[findings]") {
     Facts facts = shop();
     facts.processes[1].failure = "connection refused";
