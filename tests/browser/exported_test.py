@@ -87,6 +87,21 @@ class Exported(unittest.TestCase):
         browser.find('.sequence')       # it has ended
         self.assertEqual([], browser.errors())
 
+    def test_play_stops_at_the_end_of_the_lesson(self):
+        browser = self.browser
+
+        def shown_ms():
+            return int(browser.find('.track').get_attribute('data-ms'))
+        self.open(TOP / 'docs/lab.html', PROJECTOR)
+        self.begin('A write on every replica')
+        next_lesson_ms = shown_ms()
+        browser.click('.onward button', 'All lessons')
+        self.begin('A cached read')
+        began_ms = shown_ms()
+        browser.click('.controls .button', 'Play')
+        wait_until(lambda: shown_ms() > began_ms and browser.all('.controls .button', 'Play'), what='the stop')
+        self.assertLess(shown_ms(), next_lesson_ms)
+
     @long_test
     def test_every_step_is_accessible(self):
         for size in (PROJECTOR, TABLET, TABLET_ACROSS):

@@ -22,7 +22,7 @@ def take_step(browser):
     before = wait_until(shown, what='the lesson')
     browser.click('.onward .main')
     text, = wait_until(lambda: (now := shown()) != before and now, what=f'the step after {before}')
-    assert 'Choose the lesson again' not in text, f'{text} After: {before}'
+    assert 'The lesson cannot go on' not in text, f'{text} After: {before}'
     return text
 
 

@@ -175,6 +175,23 @@ class Lab(unittest.TestCase):
             self.assertEqual('customers to frontend-0: purchase', browser.driver.execute_async_script(STEP_BACK, 'purchase'))
             self.assertEqual([], browser.errors())
 
+    def test_sales_end_only_when_the_frontends_miss_the_order_servers(self):
+        up = {'running': True, 'paused': False, 'connected': True, 'delay_ms': 0, 'ready': True}
+        dead = {**up, 'running': False, 'ready': False}
+        roles = [('frontend', 0), ('catalog', 0), ('order', 0), ('order', 1), ('order', 2)]
+        lines = [{'shop': '', 'processes': [{'role': role, 'id': n} for role, n in roles], 'message_kinds': []}]
+        for time_ms, is_ready in ((0, True), (60_000, False)):
+            lines.append({'time_ms': time_ms, 'messages': [], 'events': [],
+                          'processes': [{**up, 'ready': is_ready}, {**up, 'leads': {'catalog': 1}}, up, dead, dead],
+                          'purchases': {'confirmed': 0, 'waiting_ms': 0, 'checked': {'bought': 0, 'sold': 0, 'lost': 0, 'extra': 0}}})
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / 'lesson'
+        file.write_text(''.join(json.dumps(line) + '\n' for line in lines))
+        with Demo(f'--replay={file}', layout='1+1+1') as demo, LabBrowser(demo) as browser:
+            browser.open()
+            browser.find('.sentence.bad', 'no majority: 1 of 3. Sales end when the frontends notice that.')
+            browser.run('document.querySelector(".track canvas").dispatchEvent(new PointerEvent("pointerdown", {clientX: 9999}))')
+            browser.find('.sentence.bad', 'no majority: 1 of 3. Nothing can be sold.')
+
     def test_the_history_is_not_shown_as_the_present(self):
         with Demo('--customers=1', layout='1+1+1', env=environment()) as demo, LabBrowser(demo) as browser:
             demo.wait_sales(1)

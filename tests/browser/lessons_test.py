@@ -60,9 +60,9 @@ class Lessons(unittest.TestCase):
         """Takes the step, and returns the text that the page shows for it."""
         self.browser.click('.onward .button', label)
         self.steps += 1
-        ended = rf'{self.steps} of \d: .*|.*Choose the lesson again'
+        ended = rf'{self.steps} of \d: .*|.*The lesson cannot go on'
         panel = wait_until(lambda: re.search(ended, self.browser.run(PANEL)), what=f'the end of "{label}"')[0]
-        self.assertNotIn('Choose the lesson again', panel)
+        self.assertNotIn('The lesson cannot go on', panel)
         self.keep_picture()
         return panel
 
@@ -222,7 +222,7 @@ class Lessons(unittest.TestCase):
 
         browser.click('.tabs button', 'Lessons')
         browser.click('.lessons button', 'A write on every replica')
-        self.assertNotIn('Choose the lesson again', browser.find('.lesson[aria-busy=false]').text)
+        self.assertNotIn('The lesson cannot go on', browser.find('.lesson[aria-busy=false]').text)
         self.assertEqual([], browser.errors())
 
 

@@ -1,17 +1,27 @@
 """The lessons that fail first, with real processes. LESSON_ROUNDS=10 repeats each."""
 import os
 import re
+import signal
 import subprocess
 import unittest
+from pathlib import Path
 
 from browser import require_browser
 from demo_test import Demo
 from lab import LabBrowser, counts, take_step
 from support import http
-from support.shop import LONG_LEASE, TEST_ALL, environment
+from support.shop import LONG_LEASE, TEST_ALL, environment, wait_until
 
 ROUNDS = int(os.environ.get('LESSON_ROUNDS', 10 if TEST_ALL else 1))
 SOUND = {'lost': 0, 'stale': 0, 'double': 0}
+# Notes each time that the page shows. Its clock runs ten times as fast, so that a slow motion ends soon.
+NOTE_TIMES = """
+const track = document.querySelector('.track'), real = performance.now.bind(performance), began = real();
+performance.now = () => began + 10 * (real() - began);
+window.times = [];
+new MutationObserver(() => times.push(Number(track.dataset.ms))).observe(track, {attributes: true});
+"""
+ENDED_TIMES = 'return document.querySelector(".sequence") && times.length > 2 && times'
 
 
 class Safeguards(unittest.TestCase):
@@ -112,6 +122,43 @@ class Safeguards(unittest.TestCase):
             self.browser.driver.get(f'{page}/healthz')      # a document without a content security policy
             self.browser.run(buy, shop)
             self.assertEqual(stock - sold, self.get('/v1/books/3').json()['stock'])
+
+    def test_4_a_fault_during_a_lesson_is_named_beside_its_damage(self):
+        browser = self.browser
+        self.begin('A double order', 'Two')
+        self.steps(2)
+        leader = self.demo.leader('catalog')
+        self.demo.do(f'kill {leader}')
+        browser.find('.lesson [role=alert]', f'This is no part of the lesson: {leader} was killed.')
+        browser.find('.sentence.bad', f'Damage: 1 double order. {leader} is dead. 2 of 3 are a majority')
+        browser.click('.onward .main', 'Repair and start again')
+        browser.find('.choices')
+        self.assertEqual(SOUND, counts(browser))
+        self.assertIn('1 of 4', self.steps(1))
+
+        follower = next(name for name in ('catalog-0', 'catalog-1') if name != self.demo.leader('catalog'))
+        os.kill(self.pid_of(follower), signal.SIGKILL)      # the lab gets no command
+        browser.find('.lesson [role=alert]', f'{follower} was ended by signal 9.')
+        self.assertEqual([], browser.errors())
+
+    def pid_of(self, name):
+        pid = self.demo.process.pid
+        children = Path(f'/proc/{pid}/task/{pid}/children').read_text().split()
+        return next(int(one) for one in children if f'--instance={name}' in Path(f'/proc/{one}/cmdline').read_text())
+
+    def test_5_slow_motion_leaves_out_the_pause_between_two_steps(self):
+        browser, pause_ms = self.browser, 2000
+        self.begin('A lost answer', 'One')
+        self.steps(1)
+        paused = self.demo.state()['time_ms']
+        wait_until(lambda: self.demo.state()['time_ms'] > paused + pause_ms, what='the end of the pause')
+        self.steps(1)
+        middle = paused + pause_ms / 2
+        browser.run(NOTE_TIMES)
+        browser.click('.onward .link', 'Slow motion')
+        times = wait_until(lambda: browser.run(ENDED_TIMES), what='the end of the slow motion')
+        self.assertEqual({True, False}, {time < middle for time in times}, 'both purchases are shown')
+        self.assertEqual([], [time for time in times if abs(time - middle) < pause_ms / 4])
 
 
 if __name__ == '__main__':

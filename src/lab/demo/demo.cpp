@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
@@ -46,6 +47,14 @@ net::Endpoint page_address(const Options& options) {
     if (!net::is_numeric(address))
         throw UsageError("--listen=" + host + ": allowed is an IP address without a port, e.g. 0.0.0.0");
     return address;
+}
+
+/// The words before a process's name, for the remedies that the shop's console shows.
+std::string restart_command(const net::Endpoint& page) {
+    const std::string program = program_invocation_name;
+    return (program.find(' ') == std::string::npos ? program : "'" + program + "'") + " demo" +
+           (page.host == "127.0.0.1" ? "" : " --listen=" + page.host) +
+           (page.port == default_port ? "" : " --port=" + std::to_string(page.port)) + " restart";
 }
 
 /// Empty without --export. Refuses now what would fail after all lessons.
@@ -120,7 +129,8 @@ public:
           input_(context.loop),
           hangup_(context.loop) {
         if (!cluster_.invalidates()) customers_.allow_damage();
-        if (std::signal(SIGHUP, SIG_IGN) == SIG_IGN) return; // under nohup
+        ::setenv("SHOP_START_COMMAND", restart_command(address_).c_str(), 1); // the processes inherit it
+        if (std::signal(SIGHUP, SIG_IGN) == SIG_IGN) return;                  // under nohup
         hangup_.add(SIGHUP);
         hangup_.async_wait([this](const error_code& failure, int) {
             if (!failure) end();
@@ -359,15 +369,20 @@ private:
     json::object execute(const std::vector<std::string>& words) {
         constexpr base::Duration observed = base::seconds(4);
         if (stopped_) throw UsageError("the demo is ending");
+        const std::size_t earlier_events = events_.size();
         std::string done;
         try {
             done = commands_.execute(words);
         } catch (const std::runtime_error& e) { // also a port that is in use, or a full disk
             throw UsageError(e.what());
         }
+        // By this number, a lesson tells its own commands from those of other people.
+        ++commands_done_;
+        for (std::size_t event = earlier_events; event < events_.size(); ++event)
+            events_[event].as_object()["command"] = commands_done_;
         customers_.take_slowest();
         report_at_ = context_.scheduler.now() + observed;
-        return {{"done", done}, {"at_us", time_us()}};
+        return {{"done", done}, {"at_us", time_us()}, {"number", commands_done_}};
     }
 
     /// Standard input is opened again, because O_NONBLOCK would also apply to the output on the same
@@ -492,6 +507,7 @@ private:
     asio::posix::stream_descriptor input_;
     asio::signal_set hangup_;
     std::optional<base::TimePoint> report_at_; ///< after a command
+    std::uint64_t commands_done_ = 0;
     bool ends_ = false, stopped_ = false;
 };
 

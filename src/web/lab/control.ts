@@ -7,28 +7,49 @@ export type Ended = Required<SingleRequest>;
 
 export const failureText = (failure: unknown) => failure instanceof Refusal ? failure.message : 'The demo program does not answer.';
 
-export const command = (words: string) => request<{at_us: number}>('command', {method: 'POST', body: {command: words}});
+export const command = (words: string) => request<{at_us: number; number: number}>('command', {method: 'POST', body: {command: words}});
+
+/** The cluster has left the course of a lesson. The message says how. */
+export class Interrupted extends Error {}
+
+const wait_ms_max = 60_000;
 
 /** All functions throw once `signal` is aborted. */
 export class Control {
+    private first_event?: number; ///< since `watch`
+    private own = new Set<number>();
+    private sending = 0;
+
     constructor(readonly recording: Recording, readonly signal: AbortSignal) {}
 
     get now(): Moment { return this.recording.latest.value!; }
 
+    /** From now on, a wait throws `Interrupted` after an interruption, or if it lasts for a minute. */
+    watch() { this.first_event = this.recording.events.length; }
+
+    /** The first command of somebody else since `watch`, or the first end of a process without a command. */
+    interruption(): string | undefined {
+        if (this.first_event === undefined || this.sending > 0) return undefined;
+        const event = this.recording.events.slice(this.first_event).find(({command: number, level, text}) =>
+            number === undefined ? level === 'error' && /^(was ended by signal|ended with status)/.test(text) : !this.own.has(number));
+        return event && `This is no part of the lesson: ${this.recording.name(event.process)} ${event.text}.`;
+    }
+
     /** The first result of `find` that is not false or undefined. */
     async until<T>(find: (moment: Moment) => T | false | undefined): Promise<T> {
-        for (;;) {
-            this.signal.throwIfAborted();
+        for (const began_ms = this.recording.last_ms; ;) {
+            this.check();
             const found = find(this.now);
             if (found !== false && found !== undefined) return found;
+            if (this.first_event !== undefined && this.recording.last_ms > began_ms + wait_ms_max)
+                throw new Interrupted('The lesson has waited for the cluster for a minute.');
             await pause(50);
         }
     }
 
     /** Returns the time of the command, when the page has the moment after it. */
     async command(words: string): Promise<number> {
-        this.signal.throwIfAborted();
-        const {at_us} = await command(words);
+        const at_us = await this.give(words);
         await this.until(moment => moment.time_ms * 1000 > at_us);
         return at_us;
     }
@@ -40,12 +61,29 @@ export class Control {
 
     /** Sends a single request, directly after the command `fault`, and waits until the recording has all of its messages. */
     async send(words: string, fault?: string): Promise<Ended> {
-        this.signal.throwIfAborted();
-        if (fault) await command(fault);
+        if (fault) await this.give(fault);
         await this.command(words);
         const ended = await this.answer();
         const stored = ({processes}: Moment) => new Set(processes.flatMap(process => process.catalog?.durable ?? [])).size === 1;
         await this.until(moment => moment.time_ms * 1000 > ended.ended_us + (stored(moment) ? 100_000 : late_us));
         return ended;
+    }
+
+    private check() {
+        this.signal.throwIfAborted();
+        const interruption = this.interruption();
+        if (interruption) throw new Interrupted(interruption);
+    }
+
+    private async give(words: string): Promise<number> {
+        this.check();
+        ++this.sending;
+        try {
+            const {at_us, number} = await command(words);
+            this.own.add(number);
+            return at_us;
+        } finally {
+            --this.sending;
+        }
     }
 }

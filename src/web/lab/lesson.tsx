@@ -1,10 +1,11 @@
 /** The panel of lessons: the list, and one lesson with its question and steps. */
 import {useEffect, useMemo, useState} from 'preact/hooks';
 import {Refusal} from '../common/request';
-import {Control} from './control';
+import {Control, Interrupted} from './control';
 import type {RecordedLesson} from './export';
 import {glossary, lack, lessons, liveCourse, type Course, type Lesson, type Outcome, type Taken} from './lessons';
 import type {Player} from './player';
+import type {Recording} from './recording';
 
 function show(player: Player, {flow, message, at_us}: Outcome) {
     if (flow) player.showFlow(flow);
@@ -12,11 +13,39 @@ function show(player: Player, {flow, message, at_us}: Outcome) {
     else player.showCluster(at_us!);
 }
 
-/** Plays the messages of a step on the stage, and then shows its outcome again. */
-function playSlowly(player: Player, {began_us, outcome}: Taken) {
-    const {flow, message, at_us} = outcome, margin_us = 10_000, quick_us = 200_000;
-    const from_us = flow?.rows[0]?.at_us ?? began_us, to_us = flow?.rows.at(-1)?.at_us ?? message?.[0] ?? at_us!;
-    player.playPart(Math.min(from_us, to_us) - margin_us, to_us + margin_us, to_us - from_us < quick_us ? 0.01 : 0.1, () => show(player, outcome));
+const endOf = ({outcome: {flow, message, at_us}}: Taken) => flow?.at_us ?? message?.[0] ?? at_us!;
+
+/** The times of a step's events, in their order. Those of a step that only waits may lie before its button was pressed. */
+function eventsOf(recording: Recording, step: Taken, before?: Taken): number[] {
+    if (step.outcome.flow) return step.outcome.flow.rows.map(row => row.at_us).sort((one, other) => one - other);
+    const to_us = endOf(step), from_us = Math.min(before ? endOf(before) : step.began_us, to_us);
+    const kinds = ['purchase', 'invalidation', 'vote', 'replication'];
+    const messages = recording.between('messages', from_us, to_us).filter(message => kinds.includes(recording.kind(message)) && message[5] >= 0);
+    const commands = recording.events.filter(({at_us, level}) => at_us >= from_us && at_us <= to_us && ['action', 'repair'].includes(level));
+    return [...messages.map(([at_us]) => at_us), ...commands.map(({at_us}) => at_us), to_us].sort((one, other) => one - other);
+}
+
+/** Plays the events of a step on the stage, without the pauses between them, and then shows its outcome again. */
+function playSlowly(player: Player, step: Taken, before?: Taken) {
+    const margin_us = 10_000, quick_us = 200_000, pause_us = 1_000_000;
+    const parts: {from_us: number; to_us: number}[] = [];
+    for (const at_us of eventsOf(player.recording, step, before)) {
+        const last = parts.at(-1);
+        if (last && at_us - last.to_us < pause_us) last.to_us = at_us;
+        else parts.push({from_us: at_us, to_us: at_us});
+    }
+    const speed = parts.reduce((sum, {from_us, to_us}) => sum + to_us - from_us, 0) < quick_us ? 0.01 : 0.1;
+    const play = () => {
+        const part = parts.shift();
+        if (part) player.playPart(part.from_us - margin_us, part.to_us + margin_us, speed, play);
+        else show(player, step.outcome);
+    };
+    play();
+}
+
+function failureOf(problem: unknown): string {
+    if (problem instanceof Interrupted) return problem.message;
+    return problem instanceof Refusal ? `The lab refused: ${problem.message}.` : 'The cluster did something else than this lesson expects.';
 }
 
 /** Names such as catalog-1 stay on one line. */
@@ -27,13 +56,13 @@ function recordedCourse({began_us, steps}: RecordedLesson): Course {
     return {begin: () => Promise.resolve(began_us), next: () => Promise.resolve(steps.slice(0, ++taken))};
 }
 
-function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesson; recorded?: RecordedLesson; leave: () => void}) {
+function Steps({player, lesson, recorded, leave, again}: {player: Player; lesson: Lesson; recorded?: RecordedLesson; leave: () => void; again: () => void}) {
     const [guess, setGuess] = useState<number>();
     const [taken, setTaken] = useState<Taken[]>([]);
     const [done, setDone] = useState(0); ///< fewer than were taken, after "Previous step"
     const [busy, setBusy] = useState(true);
     const [prepared, setPrepared] = useState(Boolean(recorded)); ///< the page shows no earlier damage
-    const [failure, setFailure] = useState('');
+    const [thrown, setThrown] = useState('');
     const [repeated, setRepeated] = useState(false); ///< the latest step has needed that
     const ending = useMemo(() => new AbortController(), []);
     const lab = useMemo(() => new Control(player.recording, ending.signal), []);
@@ -46,7 +75,7 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
         try {
             await task();
         } catch (problem) {
-            setFailure(`${problem instanceof Refusal ? `The lab refused: ${problem.message}.` : 'The cluster did something else than this lesson expects.'} Choose the lesson again.`);
+            setThrown(failureOf(problem));
         }
         setBusy(false);
     };
@@ -57,7 +86,11 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
             else await lab.until(() => player.mode.value !== 'live' || player.now_ms * 1000 >= began_us);
             setPrepared(true);
         });
-        return () => ending.abort();
+        if (recorded) player.bounds = {from_ms: recorded.began_us / 1000, to_ms: Math.max(...recorded.steps.map(endOf)) / 1000};
+        return () => {
+            ending.abort();
+            player.bounds = undefined;
+        };
     }, []);
     const goTo = (steps: number, all = taken) => {
         setDone(steps);
@@ -70,6 +103,9 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
     });
 
     const finished = done === lesson.steps.length, step = taken[done - 1], outcome = step?.outcome;
+    player.recording.latest.use(); // an interruption may come between two steps
+    const failure = thrown || (prepared && taken.length < lesson.steps.length && lab.interruption());
+    useEffect(() => { if (failure) player.live(); }, [failure]);
     return <section class="lesson" aria-busy={busy}>
         <h2>{lesson.title}</h2>
         {prepared ? <p class={`question ${done > 0 ? 'asked' : ''}`}>{lesson.question}</p> : <p class="soft">The lesson first repairs all faults.</p>}
@@ -78,20 +114,21 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
         </div>}
         <div role="status">
             {repeated && !failure && <p class="soft repeated">The cluster was disturbed, perhaps by a busy computer. So the lesson {busy ? 'repeats' : 'has repeated'} its steps.</p>}
-            {outcome && <p class="outcome"><small>{done} of {lesson.steps.length}: {lesson.steps[done - 1]}</small> {unbroken(outcome.text)}</p>}
-            {outcome?.words?.map(word => <p class="definition" key={word}><dfn>{word}</dfn>: {glossary[word]}</p>)}
+            {outcome && !failure && <p class="outcome"><small>{done} of {lesson.steps.length}: {lesson.steps[done - 1]}</small> {unbroken(outcome.text)}</p>}
+            {!failure && outcome?.words?.map(word => <p class="definition" key={word}><dfn>{word}</dfn>: {glossary[word]}</p>)}
             {finished && <p class="solution">
                 Answer{lesson.fails_first && ' for the run without the safeguard'}: {lesson.choices[lesson.right]}.
                 {guess !== undefined && (guess === lesson.right ? ' You guessed right.' : ` You guessed: ${lesson.choices[guess]}.`)}
             </p>}
         </div>
-        {failure && <p role="alert">{failure}</p>}
+        {failure && <p role="alert">{failure} The lesson cannot go on.</p>}
         <div class="onward">
+            {failure && <button type="button" class="button main" onClick={again}>Repair and start again</button>}
             {!finished && !failure && <button type="button" class="button main" aria-disabled={busy} onClick={() => { if (!busy) void next(); }}>{busy ? 'Waiting for the cluster…' : lesson.steps[done]}</button>}
             {finished && <button type="button" class="button main" onClick={leave}>All lessons</button>}
             <p>
-                {done > 1 && !busy && <button type="button" class="link" onClick={() => goTo(done - 1)}>Previous step</button>}
-                {step && !busy && <button type="button" class="link" onClick={() => playSlowly(player, step)}>Slow motion</button>}
+                {done > 1 && !busy && !failure && <button type="button" class="link" onClick={() => goTo(done - 1)}>Previous step</button>}
+                {step && !busy && !failure && <button type="button" class="link" onClick={() => playSlowly(player, step, taken[done - 2])}>Slow motion</button>}
                 {!finished && <button type="button" class="link" onClick={leave}>All lessons</button>}
             </p>
         </div>
@@ -101,13 +138,16 @@ function Steps({player, lesson, recorded, leave}: {player: Player; lesson: Lesso
 /** `recorded`: in an exported page. */
 export function Lessons({player, recorded}: {player: Player; recorded?: RecordedLesson[]}) {
     const [lesson, setLesson] = useState<Lesson>();
+    const [attempt, setAttempt] = useState(0);
     const moment = player.recording.latest.use()!;
     const leave = () => {
         setLesson(undefined);
         if (recorded) player.showCluster(player.now_ms * 1000);
         else player.live();
     };
-    if (lesson) return <Steps player={player} lesson={lesson} recorded={recorded?.find(one => one.title === lesson.title)} leave={leave} />;
+    if (lesson)
+        return <Steps key={attempt} player={player} lesson={lesson} recorded={recorded?.find(one => one.title === lesson.title)}
+            leave={leave} again={() => setAttempt(attempt + 1)} />;
     return <section class="lessons">
         <p class="soft">{recorded ? 'These lessons are recordings of a real cluster.'
             : 'A lesson stops the customers, repairs all faults, and follows one book.'} The last three leave out a safeguard first.</p>

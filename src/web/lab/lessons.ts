@@ -1,5 +1,5 @@
 /** The guided lessons. Their steps give commands to the real cluster, and their texts report what has happened. */
-import type {Control, Ended} from './control';
+import {Interrupted, type Control, type Ended} from './control';
 import {flowOf, rowsOf, type Flow, type Row} from './flow';
 import {exists, groups, withRole, type Message, type Moment, type Process} from './recording';
 import {count, isActive, isDisturbed, milliseconds, needsHealing, preciseMilliseconds, standingOf} from './situation';
@@ -95,6 +95,7 @@ async function prepare(lab: Control) {
 /**
  * The lesson in the live cluster. On a slow computer a lease may run out between two steps, or a leader change. A step then finds
  * something else than it expects, and throws. The course repairs the cluster, and takes all steps so far again, without pauses.
+ * It gives up if somebody else changes the cluster after the first repair, because it would undo their work.
  */
 export function liveCourse(lab: Control, lesson: Lesson, attempts_max = 5): Course {
     const now_us = () => lab.now.time_ms * 1000;
@@ -106,11 +107,13 @@ export function liveCourse(lab: Control, lesson: Lesson, attempts_max = 5): Cour
     const persist = async (wanted: number, repeats?: () => void) => {
         for (let attempt = 1; ; ++attempt) {
             try {
+                if (wanted === 0) lab.watch();
                 if (wanted === 0 || attempt > 1) await prepare(lab);
                 while (taken.length < wanted) await take();
                 return taken;
             } catch (failure) {
                 if (attempt === attempts_max || lab.signal.aborted) throw failure;
+                if (failure instanceof Interrupted && (wanted > 0 || !lab.interruption())) throw failure;
                 console.info(`${lesson.title}, step ${taken.length + 1}: ${String(failure)}`);
                 repeats?.();
                 steps = lesson.run(lab);

@@ -19,6 +19,7 @@ export class Player {
     row = signal<Row | undefined>(undefined);       ///< the one of `flow` that somebody has chosen
     now_ms = 0;
     bare = false; ///< the cluster is shown without messages
+    bounds?: {from_ms: number; to_ms: number}; ///< of a recorded lesson; playing and stepping stay within them
     private present = 0; ///< performance.now() minus the time of the recording
     private drawn = performance.now();
     private part?: {end_ms: number; ended: () => void};
@@ -43,6 +44,7 @@ export class Player {
         if (this.mode.value === 'playing') {
             this.now_ms += passed_ms * this.speed.value;
             if (this.part && this.now_ms >= Math.min(this.part.end_ms, last)) return this.part.ended();
+            if (!this.part && this.bounds && this.now_ms >= this.bounds.to_ms) return this.seek(this.bounds.to_ms);
             if (this.now_ms >= last) {
                 this.now_ms = last;
                 if (this.speed.value === 1 && !this.replay) this.mode.value = 'live';
@@ -54,16 +56,15 @@ export class Player {
 
     stop() { this.seek(this.now_ms); }
     play() {
-        if (this.replay && this.now_ms >= this.recording.last_ms) this.now_ms = 0;
-        this.clear();
-        this.drawn = performance.now();
-        this.mode.value = 'playing';
+        const {from_ms, to_ms} = this.bounds ?? {from_ms: 0, to_ms: this.recording.last_ms};
+        if (this.replay && (this.now_ms >= to_ms || this.now_ms < from_ms)) this.now_ms = from_ms;
+        this.move();
     }
     /** `ended` must choose what the page shows next. */
     playPart(from_us: number, to_us: number, speed: number, ended: () => void) {
         this.seek(from_us / 1000);
         this.speed.value = speed;
-        this.play();
+        this.move();
         this.part = {end_ms: to_us / 1000, ended};
     }
     live() {
@@ -109,11 +110,17 @@ export class Player {
             const messages = this.recording.moment(first + searched * direction)?.messages ?? [];
             const found = messages.filter(message => shown(message) && (message[0] - from_us) * direction > 0);
             const next = (direction < 0 ? found.reverse() : found).find(message => hasSender(this.recording.exactly(message[0]), message));
+            if (next && this.bounds && (next[0] / 1000 < this.bounds.from_ms || next[0] / 1000 > this.bounds.to_ms)) return;
             if (next) return this.showMessage(next);
         }
         this.stopAt(from_us);
     }
 
+    private move() {
+        this.clear();
+        this.drawn = performance.now();
+        this.mode.value = 'playing';
+    }
     private clear() {
         this.step.value = this.flow.value = this.row.value = this.part = undefined;
         this.bare = false;

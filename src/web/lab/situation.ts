@@ -1,5 +1,5 @@
 /** The meaning of a moment: who leads, who has a majority, and one sentence about all of it. */
-import {exists, groups, roleOf, withRole, type Detour, type Group, type Moment, type Process, type Recording} from './recording';
+import {exists, groups, withRole, type Detour, type Group, type Moment, type Process, type Recording} from './recording';
 
 const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
 const tenths = new Intl.NumberFormat('en', {minimumFractionDigits: 1, maximumFractionDigits: 1});
@@ -95,15 +95,19 @@ export interface Sentence {tone: 'good' | 'warn' | 'bad'; text: string}
 function obstacle(processes: Process[], catalog: Standing, orders: Standing): Sentence | undefined {
     const stop = (why: string): Sentence => ({tone: 'bad', text: `${why} Nothing can be sold.`});
     if (!catalog.majority) return stop(`The catalog has no majority: ${catalog.together.length} of ${catalog.voters}.`);
-    if (!orders.majority) return stop(`The order servers have no majority: ${orders.together.length} of ${orders.voters}.`);
-    const near = (process: Process) => reaches(processes, process, catalog.leader ?? catalog.together[0]!);
-    if (!orders.together.some(near)) return stop('The order servers cannot reach the catalog.');
-    if (!processes.some(process => roleOf(process) === 'frontend' && isActive(process) && near(process)))
-        return stop('No frontend reaches the catalog.');
+    const near = (process: Process) => isActive(process) && reaches(processes, process, catalog.leader ?? catalog.together[0]!);
+    const frontends = withRole(processes, 'frontend').filter(near), is_ready = frontends.some(process => process.ready);
+    // The catalog decides a sale. An order server without a majority passes purchases on while the frontends send it any.
+    const fade = (why: string): Sentence => is_ready && withRole(processes, 'order').some(near)
+        ? {tone: 'bad', text: `${why} Sales end when the frontends notice that.`} : stop(why);
+    if (!orders.majority) return fade(`The order servers have no majority: ${orders.together.length} of ${orders.voters}.`);
+    if (!orders.together.some(near)) return fade('The order servers cannot reach the catalog.');
+    if (frontends.length === 0) return stop('No frontend reaches the catalog.');
     if (!catalog.leader && catalog.believer)
         return {tone: 'warn', text: `${catalog.believer.name} believes that it leads, but no majority hears it. Purchases wait.`};
     if (!catalog.leader) return {tone: 'warn', text: 'The catalog has no leader and elects one. Purchases wait.'};
-    return orders.leader ? undefined : {tone: 'warn', text: 'The order servers have no leader and elect one.'};
+    if (!orders.leader) return {tone: 'warn', text: 'The order servers have no leader and elect one.'};
+    return is_ready ? undefined : {tone: 'warn', text: 'No frontend is ready. Purchases wait.'};
 }
 
 /** "catalog-3 joins the catalog, and votes when it has the log. A majority is 2 of 3." */
@@ -127,13 +131,8 @@ function cutLinks(processes: Process[], detours: Detour[]): string {
     return via ? `${from} reaches ${to} only through ${via}` : `The link between ${name(one)} and ${name(other)} is cut`;
 }
 
-export function sentenceOf(moment: Moment, detours: Detour[]): Sentence {
-    const {purchases: {checked, waiting_ms}, processes, resting, request} = moment;
-    if (!checked) return {tone: 'warn', text: 'The shop opens.'};
-    if (checked.lost > 0) return {tone: 'bad', text: `The shop has lost ${counted(checked.lost, 'confirmed purchase')}.`};
-    if (checked.stale) return {tone: 'bad', text: `The shop has answered ${counted(checked.stale, 'read')} with outdated data.`};
-    if (checked.double) return {tone: 'bad', text: `Customers have ${counted(checked.double, 'order')} more than they wanted.`};
-    if (checked.extra > 0) return {tone: 'bad', text: `${count(checked.extra)} copies were sold twice.`};
+function presentOf(moment: Moment, detours: Detour[], is_damaged: boolean): Sentence {
+    const {purchases: {waiting_ms}, processes, resting, request} = moment;
     const catalog = standingOf(processes, 'catalog'), orders = standingOf(processes, 'order');
     const stopped = obstacle(processes, catalog, orders);
     if (stopped) return stopped;
@@ -156,5 +155,19 @@ export function sentenceOf(moment: Moment, detours: Detour[]): Sentence {
     if (moment.no_invalidation) return {tone: 'warn', text: 'Invalidation is off, so caches keep outdated answers. Starting a lesson switches it on.'};
     if (resting && request?.kind === 'buy' && request.status === 0)
         return {tone: 'warn', text: 'A customer has no answer, and does not know whether the book is bought.'};
-    return {tone: 'good', text: `All is well: ${leader} leads the catalog, and ${resting ? 'the customers are stopped' : 'the shop sells'}.`};
+    return {tone: 'good', text: `${is_damaged ? 'Now' : 'All is well:'} ${leader} leads the catalog, and ${resting ? 'the customers are stopped' : 'the shop sells'}.`};
+}
+
+/** The damage since the counts began, and the present state. */
+export function sentenceOf(moment: Moment, detours: Detour[]): Sentence {
+    if (!moment.purchases.checked) return {tone: 'warn', text: 'The shop opens.'};
+    const {lost, stale = 0, double = 0, extra} = moment.purchases.checked;
+    const damage = [
+        lost > 0 && counted(lost, 'lost purchase'),
+        stale > 0 && counted(stale, 'stale read'),
+        double > 0 && counted(double, 'double order'),
+        extra > 0 && `${count(extra)} sold without an order`,
+    ].filter(text => text !== false);
+    const present = presentOf(moment, detours, damage.length > 0);
+    return damage.length === 0 ? present : {tone: 'bad', text: `Damage: ${listed(damage)}. ${present.text}`};
 }

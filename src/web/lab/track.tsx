@@ -64,7 +64,7 @@ export function Track({player, shown}: {player: Player; shown: (message: Message
         drawChart(canvas.current!, player);
     };
     const moves = mode !== 'stopped';
-    return <footer class="track">
+    return <footer class="track" data-ms={Math.round(player.now_ms)}>
         <div class="controls">
             <button type="button" class="button" title="Previous message (left arrow)" onClick={() => player.stepTo(-1, shown)}>‹ Step</button>
             <button type="button" class="button" title="Space" onClick={() => moves ? player.stop() : player.play()}>{moves ? 'Stop' : 'Play'}</button>
