@@ -53,6 +53,8 @@ std::string csv_cell(const Book& book, int decimals) {
     const auto& value = F::of(book);
     if constexpr (F::name == "cost")
         return csv_price(value, decimals);
+    else if constexpr (F::name == "purchase_price")
+        return value ? csv_price(*value, decimals) : "";
     else if constexpr (F::name == "id")
         return number(value) == 0 ? "" : std::to_string(number(value));
     else if constexpr (F::name == "isbn")

@@ -8,7 +8,7 @@
 namespace bookstore::shop {
 
 constexpr bool is_supply_field(std::string_view name) {
-    return name == "supplier" || name == "minimum" || name == "on_order";
+    return name == "supplier" || name == "minimum" || name == "on_order" || name == "purchase_price";
 }
 
 /// Only a catalogue gives these. In a supplier's file their names mean something else.

@@ -176,6 +176,18 @@ std::string describe_mail_failure(const Reply& reply) {
     return reply.problem.empty() ? text : reply.problem;
 }
 
+namespace {
+
+/// A receiver is often another company's service, which may show the books to customers.
+shop::Entry without_purchase_prices(shop::Entry entry) {
+    if (entry.book) entry.book->purchase_price.reset();
+    if (entry.purchase) entry.purchase->lines.clear();
+    if (entry.import) std::erase(entry.import->former.members, "purchase_price");
+    return entry;
+}
+
+} // namespace
+
 HttpCall make_webhook(const cluster::WebhookEndpoint& endpoint, const shop::Entry& entry, base::WallTime now,
                       std::uint64_t shop_id) {
     const std::string id =
@@ -183,7 +195,7 @@ HttpCall make_webhook(const cluster::WebhookEndpoint& endpoint, const shop::Entr
     const std::string timestamp = std::to_string(static_cast<std::int64_t>(now) / 1'000);
     HttpCall call{.url = endpoint.url};
     call.body = R"({"type":)" + record::to_json(entry.type) + R"(,"timestamp":)" + record::to_json(entry.at) +
-                R"(,"data":)" + record::to_json(entry) + "}";
+                R"(,"data":)" + record::to_json(without_purchase_prices(entry)) + "}";
     call.headers = {
         {"Content-Type", "application/json"},
         {"webhook-id", id},

@@ -245,6 +245,23 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
     add(issuer, "invoice", std::move(values));
 }
 
+void Printer::add_supplier_return(const Shop& settings, const roles::SupplierReturn& returned) {
+    Values values = json_of(returned).as_object();
+    std::int64_t copies = 0;
+    for (std::size_t i = 0; i < returned.lines.size(); ++i) {
+        const roles::SupplierReturnLine& line = returned.lines[i];
+        Values& shown = values["lines"].as_array()[i].as_object();
+        shown["reason"] = line.reason; // also if it is empty, or else that of the return would show
+        shown["has_price"] = line.purchase_price.has_value();
+        shown["amount"] = line.quantity * line.purchase_price.value_or(0);
+        copies += line.quantity;
+    }
+    values["count"] = copies;
+    values["shop"] = shop_values(settings);
+    if (!returned.supplier.empty()) values["customer"].emplace_object()["name"] = returned.supplier;
+    add(settings, "supplier_return", std::move(values));
+}
+
 void Printer::add(const Shop& settings, const std::string& kind, Values values) {
     if (first_.empty()) std::tie(locale_, time_zone_) = std::tie(settings.locale, settings.time_zone);
     values["paper"].emplace_object()[kind] = true;

@@ -71,6 +71,17 @@ void read_topic(http::Parameters& given, const std::string& name, Query& query, 
                      "must be text of 1 to " + std::to_string(limits::topic_bytes_max) + " bytes in UTF-8");
 }
 
+std::optional<std::string> read_name(http::Parameters& given, const std::string& name,
+                                     std::int64_t bytes_max) {
+    const auto text = given.text({.name = name, .min = 1, .max = bytes_max});
+    if (!text) return std::nullopt;
+    std::string normal = base::normalise(*text).value_or("");
+    if (const auto problem =
+            record::check(normal, "The parameter \"" + name + '"', {.min = 1, .max = bytes_max}))
+        given.refuse(*problem + ".");
+    return normal;
+}
+
 void SearchQuery::read(http::Parameters& given) {
     shape = Shape::search;
     read_topic(given, "topic", *this, true);
@@ -105,14 +116,11 @@ void BookListQuery::read(http::Parameters& given) {
     given.flag("listed", listed);
     given.flag("untracked", untracked);
     unlisted = !listed || untracked;
-    if (const auto name = given.text({.name = "author", .min = 1, .max = shop::author_rules.max})) {
-        author = base::normalise(*name).value_or("");
-        if (const auto problem = record::check(author, "The parameter \"author\"", shop::author_rules))
-            given.refuse(*problem + ".");
-    }
+    author = read_name(given, "author", shop::author_rules.max).value_or("");
+    supplier = read_name(given, "supplier", shop::supplier_rules.max).value_or("");
     given.flag("waiting", waiting);
-    if (waiting &&
-        (topic || words || sort != Sort::id || in_stock || stock_max || unlisted || !author.empty()))
+    if (waiting && (topic || words || sort != Sort::id || in_stock || stock_max || unlisted ||
+                    !(author + supplier).empty()))
         given.refuse("waiting", "can be combined only with after and limit");
 }
 

@@ -60,6 +60,7 @@ std::string Query::cache_key() const {
     if (sort != Sort::id) append_text(key, 's', std::to_string(static_cast<int>(sort)) + '/' + cursor);
     // Pages with these filters are not cached, but equal requests share a fetch by their key.
     if (stock_max) append_text(key, 'm', std::to_string(*stock_max));
+    if (!supplier.empty()) append_text(key, 'f', supplier);
     if (in_stock) key += "/in_stock";
     if (unlisted) key += "/unlisted";
     if (waiting) key += "/waiting";

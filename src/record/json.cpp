@@ -111,6 +111,10 @@ std::int64_t JsonReader::integer_of(const json::value& value, const Place& at, c
 }
 
 std::string JsonReader::text_of(const json::value& value, const Place& at, const Rules& rules) {
+    if (rules.or_number && value.is_number()) {
+        std::array<char, 32> digits{}; // the shortest form of any double fits
+        return {digits.data(), std::to_chars(digits.begin(), digits.end(), value.to_number<double>()).ptr};
+    }
     if (!value.is_string()) return fail(at, "must be a string"), std::string();
     const std::string_view given = value.get_string();
     if (source_ == Source::own) return std::string(given);

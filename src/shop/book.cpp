@@ -188,6 +188,7 @@ TakenCodes::Clash TakenCodes::take(const Book& book, std::optional<std::size_t> 
 Book without_supply(Book book) {
     book.supplier.clear();
     book.minimum = book.on_order = 0;
+    book.purchase_price.reset();
     return book;
 }
 

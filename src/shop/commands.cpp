@@ -2,9 +2,24 @@
 
 #include <set>
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/record/codec.hpp>
 
 namespace bookstore::shop {
+namespace {
+
+record::Problem problem_with_discount(const std::string& percent) {
+    const std::int64_t rate = percent.empty() ? 0 : base::parse_amount(percent, 3).value_or(-1);
+    if (rate >= 0 && rate <= 100 * TaxRate::per_percent) return std::nullopt;
+    return R"(purchase_discount must be a percentage from 0 to 100, such as "42" or "42.5")";
+}
+
+} // namespace
+
+record::Problem ImportedBook::problem() const {
+    const auto found = problem_with_discount(purchase_discount);
+    return found ? found : Book::problem();
+}
 
 record::Problem EditBook::problem() const {
     if (patch.members.empty()) return "name at least one member of the book, or delta";
@@ -12,6 +27,7 @@ record::Problem EditBook::problem() const {
         return "id, version and reserved cannot be changed";
     if (patch.has("stock") && patch.values.delta) return "give either stock, which sets the number, or delta";
     if (patch.has("delta") != patch.values.delta.has_value()) return "delta must be an integer";
+    if (patch.has("revalue") && !patch.values.purchase_price) return "revalue needs a purchase_price";
     return patch.problem();
 }
 
@@ -43,7 +59,12 @@ record::Problem StockChange::problem() const {
     if (isbn.empty() && !variant.empty()) return "variant needs an isbn";
     if (delta.has_value() == counted.has_value()) return "each change must have either delta or counted";
     if (version && !counted) return "version needs counted";
-    return problem_with_isbn(isbn);
+    if (purchase_price && !purchase_discount.empty())
+        return "give either purchase_price or purchase_discount";
+    if ((purchase_price || !purchase_discount.empty()) && delta.value_or(0) <= 0)
+        return "purchase_price and purchase_discount need a delta above 0";
+    const auto found = problem_with_discount(purchase_discount);
+    return found ? found : problem_with_isbn(isbn);
 }
 
 std::string encode(const CatalogCommand& command) {

@@ -80,6 +80,38 @@ class CounterCommands(unittest.TestCase):
         self.assertIn('add --void', self.ctl('undo 4', status=1))
         self.follow(('undo 4 --void', 'state +void\n'))
 
+    def test_the_value_of_the_stock_outlasts_the_file_that_has_it(self):
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
+        self.shop.start()
+        send(self.shop, 'PATCH', '/v1/settings', staff_payments=['cash'])
+        self.follow(
+            ('stock', r'total +11 +0\.00\s+Without a purchase price, and so in no amount: 11 copies\n$'),
+            ('set 1 purchase_price=9.00 supplier=Quay minimum=20', 'purchase price 9.00\n'),
+            ('restock 1 1 --purchase-price=19.00 --reason=R-17', 'stock +10\n'),
+            ('restock 2 2 --purchase-discount=46.5', 'stock +4\n'),
+            ('counter 1x2 --pay=cash', '^Order 1 '),
+            ('stock --supplier=Quay', r'Tides +Quay +8 +80\.00 +20[-0-9]+ +20[-0-9]+\n'),
+            ('margins --by=supplier', r'Quay +2 +33\.64 +20\.00 +13\.64\n'),
+            *[('supplier-return 1x3 --supplier=Quay --clear-minimum --key=parcel', r'3 × Tides\n.*R-17\n.*57\.00')] * 2,
+            ('reorder', 'nothing to reorder'),
+            ('set 2 purchase_price=5.00 --revalue', 'purchase price 5.00\n'),
+            ('stock --unsold-since=2020-01-01 --format=csv', r'currency\n2,Calendar,,sea,,4,20\.00,,20[-0-9]+,EUR\n$'),
+            ('journal', r'item 1 bought at 19\.00.*item 2 bought at 5\.95.*supplier.returned +item 1 -3, supplier "Quay".*revalued'),
+            ('export books --supply', r'purchase_price.*Tides.*,19\.00,'),
+            ('audit', 'clean'))
+        self.assertNotIn('purchase_price', self.ctl('export books') + self.ctl('export books --format=jsonl'))
+        self.assertIn('out of stock', self.ctl('supplier-return 2x5', status=1))
+        for wrong in ('restock 1 -1 --purchase-price=1.00', 'restock 1 1 --purchase-price=x', 'supplier-return', 'stock --format=x'):
+            self.ctl(wrong, status=2)
+
+        commands = ('--output=json stock', '--output=json margins --by=day', 'margins --format=csv')
+        reports = [self.ctl(command) for command in commands]
+        server = self.shop['order', 0]
+        server.stop()
+        (server.data / 'order' / 'ledger.db').unlink()
+        self.shop.restart('order', 0)
+        self.assertEqual(reports, [self.ctl(command) for command in commands])
+
 
 if __name__ == '__main__':
     unittest.main()

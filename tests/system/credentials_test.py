@@ -90,6 +90,12 @@ ACCESS = {
                  'PATCH /v1/books/{id}/supply': 'administrator',
                  'GET /v1/reorder': 'administrator',
                  'POST /v1/supplier-orders': 'administrator',
+                 'GET /v1/suppliers': 'administrator',
+                 'POST /v1/supplier-returns': 'administrator',
+                 'GET /v1/supplier-returns/{number}': 'administrator',
+                 'GET /v1/supplier-returns/{number}/slip': 'administrator',
+                 'GET /v1/reports/stock': 'administrator',
+                 'GET /v1/reports/margins': 'administrator',
                  'POST /v1/book-lookups': 'administrator',
                  'GET /v1/invoices': 'administrator',
                  'GET /v1/orders/{number}/suggested-refund': 'administrator',
@@ -143,7 +149,8 @@ ACCESS = {
                  'GET /web/{file}': 'public',
                  'GET /openapi.json': 'public'},
 }
-QUERIES = {'/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes': 'offset=0', '/v1/reports/sales': 'from=2026-01-01&to=2026-01-01',
+QUERIES = {'/v1/reports/margins': 'from=2026-01-01&to=2026-01-01',
+           '/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes': 'offset=0', '/v1/reports/sales': 'from=2026-01-01&to=2026-01-01',
            **dict.fromkeys(('/lookup', '/buy', '/query', '/update', '/invalidate'), 'item=1')}
 BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v1/orders': LINES, 'POST /update': {'delta': 1},
           'POST /v1/checkouts': {**LINES, 'customer': {'name': 'A', 'email': 'a@books.example'}},
@@ -155,6 +162,7 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n',
           'PATCH /v1/orders/{number}/shipment': {'tracking': 'A'}, 'POST /v1/orders/{number}/adjustments': {'write_off': True},
           'POST /v1/sales': {**LINES, 'payments': [{'method': 'cash'}]}, 'PATCH /v1/books/{id}/supply': {'minimum': 1},
+          'POST /v1/supplier-returns': LINES,
           'POST /v1/supplier-orders': LINES, 'POST /v1/orders/{number}/tax-class': {'item': 1, 'tax_class': 'books'},
           'POST /v1/book-lookups': {'isbn': '9786000000011'}, 'POST /v1/csv-files': {'rows': [{'cells': [{}]}]},
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
@@ -163,6 +171,7 @@ NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404
              'DELETE /v1/staff/{name}': [404], 'DELETE /v1/sign-ins/current': [404], 'POST /v1/sign-ins': [403], 'POST /v1/sign-ins/preview': [403],
              'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
              'POST /v1/orders/{number}/tax-class': [400],
+             'GET /v1/supplier-returns/{number}': [404], 'GET /v1/supplier-returns/{number}/slip': [404],
              'POST /v1/book-lookups': [501],
              'POST /v1/imports/{id}/undo': [404], 'GET /images/{hash}': [404], 'GET /v1/pages/{name}': [404],
              **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],

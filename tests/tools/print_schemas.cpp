@@ -64,7 +64,9 @@ object patch_schema() {
         if (F::rules.read_only) return;
         object& member = schema.at("properties").at(F::name).as_object();
         member.erase("default");
-        if (F::rules.since > 0) member["type"] = array{member.at("type"), "null"};
+        if (F::rules.since == 0) return;
+        if (!member.at("type").is_array()) member["type"] = array(1, member.at("type"));
+        member.at("type").as_array().emplace_back("null");
     });
     return schema;
 }
@@ -93,7 +95,9 @@ object schema_of(Source source, const Rules& rules = {}) {
         if (rules.or_word != nullptr) schema["type"] = array{"integer", "string"};
         return schema;
     } else {
-        return limited("string", "minLength", "maxLength", rules);
+        object schema = limited("string", "minLength", "maxLength", rules);
+        if (rules.or_number) schema["type"] = array{"string", "number"};
+        return schema;
     }
 }
 
@@ -294,6 +298,11 @@ int main() try {
     places.request<record::Patch<json::SupplyEdit>>("/v1/books/{id}/supply patch");
     places.request<shop::OrderFromSupplier>("/v1/supplier-orders post");
     places.response<shop::OrderFromSupplier>("/v1/supplier-orders post", "201");
+    places.request<shop::ReturnToSupplier>("/v1/supplier-returns post");
+    places.response<roles::SupplierReturn>("/v1/supplier-returns post", "201");
+    places.response<roles::Suppliers>("/v1/suppliers get");
+    places.response<roles::StockReport>("/v1/reports/stock get");
+    places.response<roles::MarginReport>("/v1/reports/margins get");
     places.request<shop::ImportBooks>("/v1/book-batches post");
     places.response<shop::Imported>("/v1/book-batches post");
     places.response<roles::FoundImports>("/v1/imports get");

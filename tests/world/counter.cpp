@@ -119,11 +119,11 @@ void Story::read_receipt(Customer& customer, const Sale& sale, const Json& order
                                       .rate = title.rate,
                                       .copies = quantity,
                                       .tag = reality_.with_tax(title.rate, static_cast<double>(cost))});
+            reality_.hand_over(customer.piles.back());
             copies += quantity;
             printed += quantity * cost;
         }
         inspector_.compare(name + "copies", copies, scan.copies);
-        reality_.shelve(scan.title, -copies);
     }
     inspector_.compare(name + "sum", printed, lowered);
 }
@@ -143,7 +143,7 @@ bool Story::void_sale(std::size_t who) {
     }
     post(customer, "undo");
     for (const Pile& pile : customer.piles)
-        reality_.shelve(pile.title, pile.copies);
+        reality_.shelve(pile, pile.copies);
     customer.get_back(customer.spent());
     customer.cancel();
     return check();

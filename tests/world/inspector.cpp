@@ -117,6 +117,48 @@ void Inspector::inspect_supplies() {
     }
 }
 
+void Inspector::inspect_values() {
+    const Json stock = get("/v1/reports/stock"),
+               margins = get("/v1/reports/margins?from=2026-01-31&to=" + today());
+    for (std::size_t title = 0; title < reality_.titles.size(); ++title) {
+        const auto shown = [&](const Json& report, std::string_view member) {
+            for (const Json& row : report.at("rows").as_array())
+                if (row.at("item") == title + 1) return number_in(row, member);
+            return std::int64_t{0};
+        };
+        const Title& real = reality_.titles[title];
+        const Outlay& outlay = real.outlay;
+        const std::string name = filled("value of book $, ", title + 1);
+        const std::int64_t left = shown(stock, "value"), sold = shown(margins, "purchase_value");
+        if (left < 0 || sold < 0) throw Disagreement(name + "is below 0");
+        compare(name + "copies", shown(stock, "copies"), real.shelf);
+        compare(name + "left", left, outlay.left, outlay.slack);
+        compare(name + "sold", sold, outlay.sold, outlay.slack);
+        const double gone = outlay.returned + outlay.lost;
+        if (!real.is_untracked) // without a loss or a return, not a cent is missing
+            compare(name + "sold and left", sold + left, static_cast<double>(outlay.bought) - gone,
+                    outlay.returned == 0 && outlay.lost == 0 && outlay.slack < 2 ? 0 : outlay.slack);
+        inspect_sales(title, shown(margins, "copies"), shown(margins, "sales"));
+    }
+}
+
+void Inspector::inspect_sales(std::size_t title, std::int64_t copies, std::int64_t sales) {
+    std::int64_t real_copies = 0;
+    double real_sales = 0, slack = 0;
+    for (const Customer& customer : reality_.customers)
+        for (const Pile& pile : customer.piles) {
+            if (pile.title != title || !customer.has_parcel()) continue;
+            const double net =
+                (static_cast<double>(pile.copies) * pile.tag + pile.fee) / (1 + pile.rate / 100.0);
+            real_copies += pile.copies;
+            real_sales += net;
+            // Reality does not say which book bears a write-off.
+            slack += slack_of_rate(customer) + (customer.is_forgiven ? net : 0);
+        }
+    compare(filled("margin of book $, copies", title + 1), copies, real_copies);
+    compare(filled("margin of book $, sales", title + 1), sales, real_sales, slack);
+}
+
 // Papers, ledger and reports
 
 void Inspector::inspect_accounts() {
@@ -270,6 +312,9 @@ void Inspector::close_day() {
         const std::string target = "/v1/reports/sales?by=tax&from=" + today() + "&to=" + today() + basis;
         closed_days_[target] = get(target);
     }
+    for (const std::string& target :
+         {"/v1/reports/stock?at=" + today(), "/v1/reports/margins?from=" + today() + "&to=" + today()})
+        closed_days_[target] = get(target);
 }
 
 void Inspector::inspect_history() {

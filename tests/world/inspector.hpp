@@ -31,6 +31,8 @@ public:
     void inspect_accounts();
     /// The copies on order, and those to reorder. Follows inspect_counter().
     void inspect_supplies();
+    /// The value of the stock, and the margins since the first day.
+    void inspect_values();
     /// Today's reports must never change again. Call it before the clock moves on.
     void close_day();
     /// Reads the closed days again, and checks the journal with the rules of `bookstorectl audit`.
@@ -46,6 +48,7 @@ private:
     Json get(const std::string& target) const { return accepted(shop_.staff.repeating().get(target)); }
     std::string today() const;
     void inspect_order(const Customer& customer, const Json& order);
+    void inspect_sales(std::size_t title, std::int64_t copies, std::int64_t sales);
     void inspect_papers(const Customer& customer, const Json& order);
     void read_ledger();
     std::int64_t posted(const Customer& customer, std::string_view account, int rate = 0);

@@ -16,6 +16,14 @@ constexpr std::size_t title_count = 3; ///< of the web shop; the goods of the co
 constexpr std::size_t calendar = title_count, greeting_card = title_count + 1;
 using Copies = std::array<std::int64_t, title_count>; ///< of each title
 
+/// What the copies of a title have cost, and where that money is now.
+struct Outlay {
+    std::int64_t price = 0; ///< of the last delivery
+    std::int64_t bought = 0;
+    double left = 0, sold = 0, returned = 0, lost = 0; ///< `returned`: to the supplier
+    double slack = 0;                                  ///< the cents by which the shop may have rounded these
+};
+
 struct Title {
     std::int64_t price = 0;    ///< as the shop shows it
     int rate = 7;              ///< of tax, in percent
@@ -24,6 +32,36 @@ struct Title {
     bool is_out_of_print = false;
     bool is_untracked = false;                ///< nobody counts it
     std::vector<std::int64_t> paperwork = {}; ///< orders to the supplier, and deliveries below 0
+    Outlay outlay = {};
+
+    double average() const {
+        return shelf > 0 ? outlay.left / static_cast<double>(shelf) : static_cast<double>(outlay.price);
+    }
+
+    void buy(std::int64_t copies, std::int64_t each) {
+        shelf += copies;
+        outlay.price = each;
+        outlay.bought += copies * each;
+        outlay.left += static_cast<double>(copies * each);
+    }
+
+    /// Copies leave the building, each with that value, which goes to `account`. Below 0 they come from
+    /// there.
+    void hand_out(std::int64_t copies, double each, double Outlay::* account) {
+        const double value = static_cast<double>(copies) * each;
+        outlay.*account += value;
+        if (is_untracked) return;
+        outlay.slack += 0.5;
+        shelf -= copies;
+        outlay.left -= value;
+    }
+
+    /// Below 0, the copies are found, and multiply the error of a rounded average.
+    void lose(std::int64_t copies) {
+        if (copies < 0 && shelf > 0)
+            outlay.slack *= static_cast<double>(shelf - copies) / static_cast<double>(shelf);
+        hand_out(copies, average(), &Outlay::lost);
+    }
 
     /// A surplus of one delivery counts against no later order.
     std::int64_t on_order() const {
@@ -43,6 +81,7 @@ struct Pile {
     double postage = 0;  ///< the part of the shipping that has this title's rate
     double fee = 0;      ///< the money that the shop keeps for returned copies
     double promised = 0; ///< the refunds for returned copies that were left for later
+    double cost = 0;     ///< the value with which each copy has left the shop
 };
 
 struct Customer {
@@ -152,9 +191,12 @@ struct Reality {
 
     double with_tax(int rate, double shown) const { return tax_on_top ? shown * (100 + rate) / 100 : shown; }
 
-    /// Below 0, the copies leave the building.
-    void shelve(std::size_t title, std::int64_t copies) {
-        if (!titles[title].is_untracked) titles[title].shelf += copies;
+    void hand_over(Pile& pile) {
+        pile.cost = titles[pile.title].average();
+        titles[pile.title].hand_out(pile.copies, pile.cost, &Outlay::sold);
+    }
+    void shelve(const Pile& pile, std::int64_t copies) {
+        titles[pile.title].hand_out(-copies, pile.cost, &Outlay::sold);
     }
 
     /// All money that has come and stayed, by method.

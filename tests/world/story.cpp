@@ -44,6 +44,11 @@ Story::Story(const Stage& stage)
     for (std::size_t item = 1; item <= title_count; ++item)
         accepted(shop_.staff.patch(filled("/v1/books/$", item), R"({"orderable": 1000})"));
     open_counter();
+    for (std::size_t item = 1; Title & title : reality_.titles) {
+        title.buy(std::exchange(title.shelf, 0), title.price * 3 / 5);
+        send("PATCH", filled("/v1/books/$/supply", item++),
+             filled(R"({"purchase_price": $})", title.outlay.price));
+    }
     check();
 }
 
@@ -70,17 +75,20 @@ bool Story::check() {
     inspector_.inspect_counter();
     inspector_.inspect_accounts();
     inspector_.inspect_supplies();
+    inspector_.inspect_values();
     return true;
 }
 
 // Shelves
 
 bool Story::deliver(std::size_t title, std::int64_t copies) {
+    const std::int64_t price = (reality_.titles[title].outlay.price * 7 + copies * 131) % 2000 + 1;
     const Json booked =
         send("POST", "/v1/book-batches?confirm=repeated-delivery",
-             filled(R"({"purpose": "delivery", "books": [{"id": $, "stock": $}]})", title + 1, copies));
+             filled(R"({"purpose": "delivery", "books": [{"id": $, "stock": $, "purchase_price": $}]})",
+                    title + 1, copies, price));
     last_delivery_ = number_in(booked, "import");
-    reality_.titles[title].shelf += copies;
+    reality_.titles[title].buy(copies, price);
     reality_.titles[title].paperwork.push_back(-copies);
     return check();
 }
@@ -91,10 +99,24 @@ bool Story::order_from_supplier(std::size_t title, std::int64_t copies) {
     return check();
 }
 
+bool Story::return_to_supplier(std::size_t title, std::int64_t copies) {
+    const std::string body = R"({"lines": )" + one_line(title, copies) + "}";
+    Title& book = reality_.titles[title];
+    if (copies > reality_.on_sale[title]) {
+        if (shop_.staff.post("/v1/supplier-returns", body).status() != 409)
+            throw Disagreement("copies went back to the supplier that were not free");
+        return check();
+    }
+    inspector_.compare("credit", number_in(send("POST", "/v1/supplier-returns", body), "credit"),
+                       copies * book.outlay.price);
+    book.hand_out(copies, book.average(), &Outlay::returned);
+    return check();
+}
+
 bool Story::lose(std::size_t title, std::int64_t copies, bool by_count) {
     Title& book = reality_.titles[title];
     if (copies > book.shelf - book.reserved) return false;
-    book.shelf -= copies;
+    book.lose(copies);
     send("POST", "/v1/stock-changes",
          filled(R"({"take_from_orders": true, "changes": [{"item": $, $: $}]})", title + 1,
                 by_count ? "counted" : "delta", by_count ? book.shelf : -copies));
@@ -177,8 +199,8 @@ bool Story::ship(std::size_t who) {
     if (!customer.is_open() || customer.waits()) return false;
     post(customer, "shipment");
     customer.status = "completed";
-    for (std::size_t title = 0; title < title_count; ++title)
-        reality_.titles[title].shelf -= customer.piles[title].copies;
+    for (Pile& pile : customer.piles)
+        reality_.hand_over(pile);
     return check();
 }
 
@@ -243,7 +265,7 @@ bool Story::bring_back(std::size_t who, std::size_t which, std::int64_t copies, 
 
     customer.end_promises();
     pile.copies -= copies;
-    if (!exchanges) reality_.shelve(pile.title, copies);
+    if (!exchanges) reality_.shelve(pile, copies);
     std::int64_t amount = customer.spent();
     if (is_whole_parcel) {
         for (Pile& any : customer.piles)
@@ -395,15 +417,22 @@ bool Story::refund_in_dashboard(std::size_t who) {
 
 // Mistakes
 
-bool Story::take_back(const Event& wrong, const Event& undo) {
-    const Reality before = reality_;
+bool Story::take_back(const Event& wrong, const Event& undo, bool was_counted) {
+    Reality before = reality_;
     const Inspector::Figures figures = inspector_.figures();
     if (!wrong()) return false;
     if (!undo()) return check();
+    for (std::size_t title = 0; title < title_count && was_counted; ++title) {
+        const Outlay& found = reality_.titles[title].outlay;
+        Outlay& outlay = before.titles[title].outlay;
+        outlay.lost += std::exchange(outlay.left, found.left) - found.left;
+        outlay.slack = found.slack;
+    }
     reality_ = before;
     check();
     for (const auto& [what, former] : figures)
-        if (const std::int64_t now = inspector_.figures().at(what); now != former)
+        if (const std::int64_t now = inspector_.figures().at(what);
+            now != former && !(was_counted && what.starts_with("value")))
             throw Disagreement(what + filled(": $ before the mistake, but $ after its undoing", former, now));
     return true;
 }
@@ -480,18 +509,19 @@ bool Story::ship_wrong_order(std::size_t who, const Event& meanwhile) {
     Customer& customer = reality_.customers[who];
     post(customer, "undo");
     customer.status = "open";
-    for (std::size_t title = 0; title < title_count; ++title)
-        reality_.titles[title].shelf += customer.piles[title].copies;
+    for (const Pile& pile : customer.piles)
+        reality_.shelve(pile, pile.copies);
     return check();
 }
 
 bool Story::count_after_wrong_shipment(std::size_t who) {
-    return mistake(who, [&] {
+    const auto ship_and_count = [&] {
         if (!ship(who)) return false;
         for (std::size_t title = 0; title < title_count; ++title)
             lose(title, -reality_.customers[who].piles[title].copies, true);
         return true;
-    });
+    };
+    return take_back(ship_and_count, [&] { return post(reality_.customers[who], "undo").is_object(); }, true);
 }
 
 bool Story::restock_after_wrong_loss(std::size_t who, std::size_t title, bool further) {
@@ -504,7 +534,9 @@ bool Story::restock_after_wrong_loss(std::size_t who, std::size_t title, bool fu
     };
     post(customer, "cancellation", R"({"restock": false, "refund": "later"})");
     book("delta", copies);
-    if (further) reality_.titles[title].shelf += copies;
+    reality_.titles[title].lose(copies);
+    reality_.titles[title].lose(further ? -2 * copies : -copies);
+    ++reality_.titles[title].outlay.slack;
     if (shop_.staff.post(filled("/v1/orders/$/undo", customer.order), "{}").status() == 409) {
         book("counted", reality_.titles[title].shelf);
         note_count(title);
@@ -515,6 +547,7 @@ bool Story::restock_after_wrong_loss(std::size_t who, std::size_t title, bool fu
 
 bool Story::misread_delivery(std::size_t title, std::int64_t read, std::int64_t real,
                              const Event& meanwhile) {
+    const Title before = reality_.titles[title];
     deliver(title, read);
     const std::size_t note = reality_.titles[title].paperwork.size() - 1;
     meanwhile();
@@ -526,7 +559,15 @@ bool Story::misread_delivery(std::size_t title, std::int64_t read, std::int64_t 
             R"({"purpose": "delivery", "replaces": $, "replaced_entries": 1, "books": [{"id": $, "stock": $}], )"
             R"("matches": [{"row": 0, "item": $, "booked": $}]})",
             last_delivery_, title + 1, real, title + 1, read));
-    book.shelf += real - read;
+    book.buy(real - read, book.outlay.price);
+    // No copy becomes worth less than the cheapest that could be on the shelf, and an empty shelf has no
+    // value.
+    const auto price = static_cast<double>(book.outlay.price);
+    const double least =
+        static_cast<double>(book.shelf) * (before.shelf > 0 ? std::min(before.average(), price) : price);
+    const double left = book.shelf > 0 ? std::max(book.outlay.left, least) : 0;
+    book.outlay.lost += std::exchange(book.outlay.left, left) - left;
+    book.outlay.slack += 0.5 + before.outlay.slack * static_cast<double>(book.shelf);
     book.paperwork[note] = -real;
     reality_.forget_completions();
     return check();

@@ -52,6 +52,7 @@ public:
     bool go_out_of_print(std::size_t title);
     bool pass_month();
     bool order_from_supplier(std::size_t title, std::int64_t copies);
+    bool return_to_supplier(std::size_t title, std::int64_t copies);
 
     // The counter: counter.cpp. The shop must refuse a sale without copies, and a void after a count.
     bool sell(const Sale& sale);
@@ -108,7 +109,8 @@ private:
     static std::string name_of(const Customer& customer, const Pile& pile);
     std::int64_t suggested_refund(const Customer& customer, const Pile& pile, std::int64_t copies);
     void refund(Customer& customer, const std::string& lines, std::int64_t amount);
-    bool take_back(const Event& wrong, const Event& undo);
+    /// `was_counted`: the copies keep the value with which a count has found them.
+    bool take_back(const Event& wrong, const Event& undo, bool was_counted = false);
     /// Lets the shop finish its work, and compares it with reality. Returns true.
     bool check();
 

@@ -275,6 +275,7 @@ private:
              {"void", 2, event(&Story::void_sale, who)},
              {"tax class", 4, event(&Story::correct_tax_class, who, pile)},
              {"order to the supplier", 6, reorder},
+             {"return to the supplier", 6, event(&Story::return_to_supplier, title, some)},
              {"delivery", 4, event(&Story::deliver, title, some)},
              {"damage", 8, event(&Story::lose, title, few, false)},
              {"count", 8, event(&Story::lose, title, some / 2, true)},

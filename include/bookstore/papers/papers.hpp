@@ -9,6 +9,7 @@
 #include <bookstore/outside/notifications.hpp>
 #include <bookstore/papers/renderer.hpp>
 #include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/value_protocol.hpp>
 #include <bookstore/shop/settings.hpp>
 
 namespace bookstore::papers {
@@ -43,6 +44,8 @@ public:
     /// Also for a credit note. It shows nothing that can change, except that `billing` may be erased.
     void add_invoice(const Shop& settings, const roles::ShownOrder& order, const shop::Invoice& invoice,
                      const std::optional<shop::Billing>& billing);
+    /// For the supplier. It has purchase prices.
+    void add_supplier_return(const Shop& settings, const roles::SupplierReturn& returned);
 
     /// An HTML page, or plain text with a form feed between two sheets.
     std::string document();

@@ -48,6 +48,9 @@ struct Confirmation {
 
 /// Sets the topic from the parameter `name`, if that is there.
 void read_topic(http::Parameters& given, const std::string& name, Query& query, bool required = false);
+/// An optional parameter, normalised as the texts of a book are.
+std::optional<std::string> read_name(http::Parameters& given, const std::string& name,
+                                     std::int64_t bytes_max);
 
 struct SearchQuery : Query { ///< ?topic=T
     void read(http::Parameters& given);

@@ -141,10 +141,11 @@ struct Shop {
 };
 
 /// PATCH /v1/books/{id}/supply.
-struct SupplyEdit : shop::Book {
+struct SupplyEdit : shop::BookEdit {
     static constexpr auto fields() {
-        static_assert(record::FieldOf<Book, 21>::name == "minimum");
-        return record::slice<21, 3>(Book::fields());
+        static_assert(record::FieldOf<Book, 21>::name == "minimum" &&
+                      record::FieldOf<BookEdit, 28>::name == "revalue");
+        return record::slice<21, 3>(Book::fields()) + record::slice<27, 2>(BookEdit::fields());
     }
 };
 

@@ -10,6 +10,7 @@
 #include <bookstore/protocol/order_queries.hpp>
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/protocol/supply_protocol.hpp>
+#include <bookstore/protocol/value_protocol.hpp>
 
 namespace bookstore::roles {
 
@@ -169,6 +170,11 @@ inline constexpr Method<ReadLedger, LedgerPage> read_ledger{0x2068, Callee::orde
 /// Takes a customer's id.
 inline constexpr Method<std::uint64_t, std::optional<shop::Billing>> read_billing{0x206f, Callee::orders};
 inline constexpr Method<ReadInvoices, InvoicePage> read_invoices{0x2069, Callee::orders};
+// These three answer nothing while `ledger.db` catches up; the caller asks again.
+inline constexpr Method<ReadValues, std::optional<ValuePage>> read_values{0x206a, Callee::orders};
+inline constexpr Method<shop::EntryNumber, std::optional<SupplierReturn>> read_supplier_return{
+    0x206b, Callee::orders};
+inline constexpr Method<NoRequest, std::optional<Suppliers>> read_suppliers{0x206c, Callee::orders};
 /// Takes shop::StoreImage or shop::RemoveImages.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> change_images{0x2080, Callee::order_leader};
 /// Takes a hash. Answers the file, or no bytes if there is none.

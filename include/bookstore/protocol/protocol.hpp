@@ -67,7 +67,8 @@ struct Query {
     std::string author = {};                    ///< page: only books with this author, in any spelling
     std::string sku = {};                       ///< books
     bool waiting = false;                       ///< page: the books that orders wait for, listed or not
-    bool untracked = false; ///< page: with `unlisted`, only the untracked items that the counter sells
+    bool untracked = false;    ///< page: with `unlisted`, only the untracked items that the counter sells
+    std::string supplier = {}; ///< page: only its books; for the staff
 
     static Query of(Shape shape, std::uint64_t item = 0, std::uint64_t limit = 0) {
         return {.shape = shape, .item = item, .topic = {}, .words = {}, .limit = limit};
@@ -78,7 +79,7 @@ struct Query {
     /// False when a sale or a new price of a book that the answer does not show can change it, or when only
     /// the staff may see it. tags() must then be "new" alone, which has the highest fence.
     bool is_cacheable() const {
-        return !in_stock && !unlisted && !waiting && !stock_max && sort != Sort::price;
+        return !in_stock && !unlisted && !waiting && !stock_max && supplier.empty() && sort != Sort::price;
     }
     std::string cache_key() const;
     /// The tags that are known before the answer is; they give a miss its fence. The answer also depends on
@@ -94,7 +95,8 @@ struct Query {
                     field(&Query::unlisted, added), field(&Query::stock_max, added),
                     field(&Query::author, {.since = 10}), field(&Query::sku, shop::sku_rules),
                     field(&Query::waiting, record::optional_since(11)),
-                    field(&Query::untracked, record::optional_since(13)));
+                    field(&Query::untracked, record::optional_since(13)),
+                    field(&Query::supplier, record::optional_since(14)));
     }
 };
 

@@ -11,12 +11,14 @@ namespace bookstore::roles {
 struct Supply {
     std::string supplier = {};
     std::int64_t minimum = 0, on_order = 0;
+    std::optional<std::int64_t> purchase_price = {};
 
     static constexpr auto fields() {
         constexpr record::Rules copies{.min = 0, .max = shop::amount_max};
         return record::list(record::field("supplier", &Supply::supplier, {.max = shop::supplier_rules.max}),
                             record::field("minimum", &Supply::minimum, copies),
-                            record::field("on_order", &Supply::on_order, copies));
+                            record::field("on_order", &Supply::on_order, copies),
+                            record::field("purchase_price", &Supply::purchase_price, shop::purchase_rules));
     }
 };
 

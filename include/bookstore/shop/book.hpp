@@ -48,6 +48,10 @@ inline constexpr record::Rules sku_rules{.max = 64, .since = 11, .optional = tru
 inline constexpr record::Rules orderable_rules{.min = 0, .max = amount_max, .since = 11, .optional = true};
 inline constexpr record::Rules supply_rules{.min = 0, .max = amount_max, .since = 13, .optional = true};
 inline constexpr record::Rules supplier_rules{.max = 200, .since = 13, .optional = true};
+inline constexpr record::Rules purchase_rules{.min = 0, .max = amount_max, .since = 14, .optional = true};
+/// A percentage off the list price without tax, such as "42" or "42.5".
+inline constexpr record::Rules purchase_discount_rules{
+    .max = 20, .since = 14, .optional = true, .or_number = true};
 
 /// No further book gets an ISBN that so many listed books have, or so many in all.
 inline constexpr std::size_t variants_max = 10, isbn_books_max = 100;
@@ -92,8 +96,9 @@ struct Book {
     std::int64_t minimum = 0;   ///< copies that the shop wants to have; see without_supply()
     std::int64_t on_order = 0;  ///< copies that a supplier has yet to deliver
     std::string supplier = {};
-    bool counter_only = false; ///< customers see it as they see an unlisted book
-    bool untracked = false;    ///< it has no stock, and is `counter_only`
+    bool counter_only = false;                       ///< customers see it as they see an unlisted book
+    bool untracked = false;                          ///< it has no stock, and is `counter_only`
+    std::optional<std::int64_t> purchase_price = {}; ///< of one copy, without tax
 
     static constexpr auto fields() {
         constexpr auto detail = [](std::int64_t max, bool lines = false) {
@@ -121,7 +126,8 @@ struct Book {
             field("minimum", &Book::minimum, supply_rules), field("on_order", &Book::on_order, supply_rules),
             field("supplier", &Book::supplier, supplier_rules),
             field("counter_only", &Book::counter_only, optional_since(13)),
-            field("untracked", &Book::untracked, optional_since(13)));
+            field("untracked", &Book::untracked, optional_since(13)),
+            field("purchase_price", &Book::purchase_price, purchase_rules));
     }
     auto operator<=>(const Book&) const = default;
 
@@ -133,7 +139,8 @@ struct Book {
     record::Problem problem() const;
 };
 
-/// Clears `supplier`, `minimum` and `on_order`. Only the journal and the routes for supply show them.
+/// Clears `supplier`, `minimum`, `on_order` and `purchase_price`. Only the journal and the routes for supply
+/// show them.
 Book without_supply(Book book);
 
 /// Tells the books with one ISBN apart: the variant, and for a used copy its condition and its SKU.

@@ -116,8 +116,11 @@ struct AddBook {
 /// The members of PATCH /v1/books/{id}.
 struct BookEdit : Book {
     std::optional<std::int64_t> delta = {}; ///< added to the stock
+    bool revalue = false;                   ///< the copies in the shop get `purchase_price` as their value
     static constexpr auto fields() {
-        return list(field("delta", &BookEdit::delta, delta_rules)) + Book::fields();
+        // The index of a field is stored, so later fields of Book must follow `revalue`.
+        return list(field("delta", &BookEdit::delta, delta_rules)) + Book::fields() +
+               list(field("revalue", &BookEdit::revalue, optional_since(14)));
     }
     bool operator==(const BookEdit&) const = default;
 };
@@ -146,7 +149,9 @@ struct StockChange {
     std::optional<std::int64_t> delta = {};
     std::optional<std::int64_t> counted = {}; ///< copies on the shelf
     std::string sku = {};
-    std::optional<std::uint64_t> version = {}; ///< of the book when it was counted
+    std::optional<std::uint64_t> version = {};       ///< of the book when it was counted
+    std::optional<std::int64_t> purchase_price = {}; ///< of one copy that comes
+    std::string purchase_discount = {};
     static constexpr auto fields() {
         using C = StockChange;
         return list(field("item", &C::item, {.min = 1, .optional = true}),
@@ -155,7 +160,9 @@ struct StockChange {
                     field("delta", &C::delta, delta_rules),
                     field("counted", &C::counted, {.min = 0, .max = amount_max, .optional = true}),
                     field("sku", &C::sku, sku_rules),
-                    field("version", &C::version, {.min = 1, .since = 13, .optional = true}));
+                    field("version", &C::version, {.min = 1, .since = 13, .optional = true}),
+                    field("purchase_price", &C::purchase_price, purchase_rules),
+                    field("purchase_discount", &C::purchase_discount, purchase_discount_rules));
     }
     bool operator==(const StockChange&) const = default;
     void tidy();
@@ -171,7 +178,7 @@ struct ChangeStock {
     std::vector<StockChange> changes;
     ChangeTerms terms = {};
     bool take_from_orders = false; ///< the newest open orders give up the copies that the stock lacks
-    bool delivery = false;         ///< the copies that come also lower Book::on_order
+    bool delivery = false; ///< the copies that come lower Book::on_order, and cost Book::purchase_price
     static constexpr auto fields() {
         return list(field("reason", &ChangeStock::reason, {.max = 200, .optional = true}),
                     field("changes", &ChangeStock::changes, {.min = 1, .max = changes_max}),
@@ -213,14 +220,35 @@ struct OrderFromSupplier {
     bool operator==(const OrderFromSupplier&) const = default;
 };
 
+/// Takes free copies from the stock: all lines, or none. Outcome: ReturnedToSupplier.
+struct ReturnToSupplier {
+    static constexpr std::uint64_t feature_level = 14;
+
+    std::string supplier;
+    std::vector<Line> lines;
+    std::string reason = {};
+    bool clear_minimum = false; ///< so that the books are not suggested for reordering
+    ChangeTerms terms = {};
+
+    static constexpr auto fields() {
+        using R = ReturnToSupplier;
+        return list(field("supplier", &R::supplier, {.max = supplier_rules.max, .optional = true}),
+                    field("lines", &R::lines, {.min = 1, .max = ChangeStock::changes_max}),
+                    field("reason", &R::reason, {.max = 200, .optional = true}),
+                    field("clear_minimum", &R::clear_minimum, {.optional = true}), &R::terms);
+    }
+    bool operator==(const ReturnToSupplier&) const = default;
+};
+
 /// A row of a file.
 struct ImportedBook : Book {
     ItemId new_id{}; ///< the id if the book is new and this id is free; it does not identify the book
-    std::string new_variant = {}; ///< the variant if the book is new and has none
-    bool keeps_cost = false;      ///< a known book keeps its cost
-    std::uint64_t exported = 0;   ///< the book's version when the shop exported the row
+    std::string new_variant = {};       ///< the variant if the book is new and has none
+    bool keeps_cost = false;            ///< a known book keeps its cost
+    std::uint64_t exported = 0;         ///< the book's version when the shop exported the row
+    std::string purchase_discount = {}; ///< gives the purchase price of a row that has none
     static constexpr auto fields() {
-        // The index of a field is stored, so later fields of Book follow `exported`.
+        // The index of a field is stored, so later fields of Book must follow the last one here.
         return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +
                record::slice<0, 16>(Book::fields()) +
                list(field("new_variant", &ImportedBook::new_variant,
@@ -228,9 +256,11 @@ struct ImportedBook : Book {
                     field("keeps_cost", &ImportedBook::keeps_cost, {.since = 10, .optional = true})) +
                record::slice<16, 2>(Book::fields()) +
                list(field("exported", &ImportedBook::exported, optional_since(11))) +
-               record::slice<18>(Book::fields());
+               record::slice<18>(Book::fields()) +
+               list(field("purchase_discount", &ImportedBook::purchase_discount, purchase_discount_rules));
     }
     bool operator==(const ImportedBook&) const = default;
+    record::Problem problem() const;
 };
 
 /// Removes the members of level 10 from a row, and a cost that `update` must not take.
@@ -608,7 +638,7 @@ using CatalogCommand =
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
                  SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, SwitchRules,
-                 ServeQueues, SellAtCounter, OrderFromSupplier>;
+                 ServeQueues, SellAtCounter, OrderFromSupplier, ReturnToSupplier>;
 
 // ---- Commands of the order group ----
 

@@ -70,6 +70,7 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"withdrawal.settled", 13}, Subject::order},
     {{"supplier.ordered", 13}, Subject::stock},
     {{"embargo.changed", 14}, Subject::order},
+    {{"supplier.returned", 14}, Subject::stock},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -118,6 +119,7 @@ inline constexpr std::string_view customer_changed = word(words, "customer.chang
 inline constexpr std::string_view withdrawal_settled = word(words, "withdrawal.settled");
 inline constexpr std::string_view supplier_ordered = word(words, "supplier.ordered");
 inline constexpr std::string_view embargo_changed = word(words, "embargo.changed");
+inline constexpr std::string_view supplier_returned = word(words, "supplier.returned");
 } // namespace entry_type
 
 struct StockDelta {
@@ -236,6 +238,35 @@ struct SupplyChange {
     bool operator==(const SupplyChange&) const = default;
 };
 
+/// Copies that came at one price, which becomes the book's Book::purchase_price.
+struct PurchasedCopies {
+    ItemId item{};
+    std::int64_t quantity = 0; ///< in the correction of a delivery: the difference
+    std::int64_t price = 0;
+    static constexpr auto fields() {
+        using P = PurchasedCopies;
+        return list(field("item", &P::item, item_rules), field("quantity", &P::quantity),
+                    field("price", &P::price, amount_rules));
+    }
+    bool operator==(const PurchasedCopies&) const = default;
+};
+
+/// The terms on which copies come from a supplier, or go back. EntryDetails::stock has the copies.
+struct Purchasing {
+    std::vector<PurchasedCopies> lines = {};
+    bool revalues = false;       ///< all copies of the book get its purchase price as their value
+    std::string supplier = {};   ///< of supplier.returned
+    bool clears_minimum = false; ///< the same: its books get the Book::minimum 0
+    static constexpr auto fields() {
+        using P = Purchasing;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("lines", &P::lines, optional), field("revalues", &P::revalues, optional),
+                    field("supplier", &P::supplier, optional),
+                    field("clears_minimum", &P::clears_minimum, optional));
+    }
+    bool operator==(const Purchasing&) const = default;
+};
+
 /// Values of EntryDetails::reason that the shop gives from level 13 on.
 namespace entry_reason {
 inline constexpr std::string_view owed = "owed";   ///< of order.returned: see Return::later
@@ -293,6 +324,7 @@ struct EntryDetails {
     Boxed<Undone> undone;
     Boxed<FormerCounts> former_counts;
     Boxed<SupplyChange> supply;
+    Boxed<Purchasing> purchase;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -328,7 +360,8 @@ struct EntryDetails {
             field("shortfall", &E::shortfall, optional_since(12)), field("step", &E::step, hidden_since(12)),
             field("undone", &E::undone, optional_since(12)),
             field("former_counts", &E::former_counts, hidden_since(12)),
-            field("supply", &E::supply, optional_since(13)));
+            field("supply", &E::supply, optional_since(13)),
+            field("purchase", &E::purchase, optional_since(14)));
     }
     bool operator==(const EntryDetails&) const = default;
     std::span<const QueueDelta> queue_deltas() const {
@@ -336,6 +369,9 @@ struct EntryDetails {
     }
     std::span<const StockDelta> shortfall_deltas() const {
         return shortfall ? std::span(shortfall->lines) : std::span<const StockDelta>();
+    }
+    std::span<const PurchasedCopies> purchased() const {
+        return purchase ? std::span(purchase->lines) : std::span<const PurchasedCopies>();
     }
     /// `stock`, as if a stock could fall below 0.
     std::vector<StockDelta> net_stock() const;

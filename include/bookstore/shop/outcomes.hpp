@@ -234,9 +234,16 @@ struct StockChanged {
 /// Nothing changed: the stock of these books would fall below zero.
 struct StockShort {
     std::vector<Shortage> items;
-    static constexpr auto fields() { return list(field("short", &StockShort::items)); }
+    bool of_return = false; ///< to a supplier
+    static constexpr auto fields() {
+        return list(field("short", &StockShort::items), field(&StockShort::of_return, hidden_since(14)));
+    }
     bool operator==(const StockShort&) const = default;
     Refusal refusal() const {
+        if (of_return)
+            return {
+                409, "out-of-stock",
+                "Only copies that are neither reserved nor in open orders can go back; nothing was changed."};
         return {
             409, "out-of-stock",
             "A stock would fall below zero; nothing was changed. With take_from_orders (--take-from-orders), "
@@ -493,12 +500,20 @@ struct NeedsConfirmation {
     Refusal refusal() const;
 };
 
+struct ReturnedToSupplier {
+    static constexpr std::uint64_t feature_level = 14;
+
+    EntryNumber number{}; ///< of its entry
+    static constexpr auto fields() { return list(field("number", &ReturnedToSupplier::number)); }
+    bool operator==(const ReturnedToSupplier&) const = default;
+};
+
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
                  Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied, ImportRecord, UnknownImport,
-                 PageChanged, PageRefused, CountOutdated, NeedsConfirmation>;
+                 PageChanged, PageRefused, CountOutdated, NeedsConfirmation, ReturnedToSupplier>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

@@ -216,6 +216,10 @@ void StateAudit::check_supply(const shop::Entry& entry) {
         if (!entry.book && change.delta != 0 && untracked_.contains(change.item))
             faults_.add(entry_label(entry) + " moves copies of the untracked item " +
                         std::to_string(number(change.item)));
+    const auto leaves = [](const shop::StockDelta& one) { return one.delta < 0; };
+    if (entry.type == shop::entry_type::supplier_returned &&
+        (entry.shortfall || !std::ranges::all_of(entry.stock, leaves)))
+        faults_.add(entry_label(entry) + " returns other than free copies to a supplier");
     // A count limits what the correction or the undoing of a delivery note does to the stock.
     if (!entry.supply || entry.supply->delivery != shop::EntryNumber{}) return;
     const std::vector<shop::StockDelta> came = entry.net_stock();

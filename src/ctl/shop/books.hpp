@@ -19,7 +19,7 @@
 namespace bookstore::ctl {
 
 extern const Command set_command, unlist_command, count_command, export_command, images_command,
-    reorder_command;
+    reorder_command, stock_command, margins_command, supplier_return_command;
 
 /// Returns the URL of the image. Throws CommandFailed.
 boost::asio::awaitable<std::string> upload_image(ShopClient& shop, std::string bytes);
@@ -87,5 +87,8 @@ private:
     bool visible_ = false;
     base::TimePoint shown_;
 };
+
+/// "12.50" as a book's price. Throws UsageError, which begins with `name`.
+std::int64_t parse_book_price(const std::string& name, const std::string& text, int decimals);
 
 } // namespace bookstore::ctl

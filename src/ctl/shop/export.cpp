@@ -144,6 +144,7 @@ awaitable<void> add_supply(ShopClient& shop, std::vector<Book>& books) {
         book->supplier = one.supplier;
         book->minimum = one.minimum;
         book->on_order = one.on_order;
+        book->purchase_price = one.purchase_price;
     }
 }
 
@@ -184,7 +185,7 @@ awaitable<int> export_subject(Context& context) {
 constexpr CommandOption export_options[] = {
     {"format", "csv|jsonl|hledger",
      "For a spreadsheet, a JSON object on each line, or\nhledger. Default: csv, and for the ledger hledger."},
-    {"supply", "", "Books also have minimum, on_order and supplier."},
+    {"supply", "", "Books also have minimum, on_order, supplier and\npurchase_price."},
     {"from", "DAY", "The first day, such as 2026-12-01."},
     {"to", "DAY", "The last day."},
     test_option,

@@ -68,7 +68,12 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
     for (const auto& [item, delta] : supply.lines)
         parts.push_back("item " + decimal(item) + " on order " + (delta < 0 ? "" : "+") +
                         std::to_string(delta));
-    if (!supply.supplier.empty()) parts.push_back("supplier \"" + supply.supplier + "\"");
+    const shop::Purchasing purchase = entry.purchase.value_or(shop::Purchasing());
+    for (const shop::PurchasedCopies& line : purchase.lines)
+        parts.push_back("item " + decimal(line.item) + " bought at " + amount(line.price, decimals));
+    if (purchase.revalues) parts.emplace_back("revalued");
+    if (const std::string name = supply.supplier + purchase.supplier; !name.empty())
+        parts.push_back("supplier \"" + name + "\"");
     for (const auto& [item, delta] : entry.shortfall_deltas())
         parts.push_back("item " + decimal(item) + " shortfall " + (delta < 0 ? "" : "+") +
                         std::to_string(delta));

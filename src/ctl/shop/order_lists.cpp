@@ -1,7 +1,6 @@
 // The commands that list: orders, sales and payments.
 
 #include <boost/algorithm/string/case_conv.hpp>
-#include <boost/algorithm/string/erase.hpp>
 #include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/limits.hpp>
@@ -162,28 +161,21 @@ std::string show_sales(const Sales& sales, const Style& style) {
 awaitable<int> report_sales(Context& context) {
     const Options& options = context.options;
     const std::string by = one_of(options, "by", {"day", "book", "tax", "country", "method"}).value_or("day");
-    if (const auto format = options.setting("format"); format && (format != "csv" || context.json()))
-        throw UsageError("--format=" + *format + ": allowed is csv, and not with --output=json");
+    const bool csv = asks_for_csv(context);
     const roles::json::Shop settings = co_await fetch_settings(context.shop);
-    const std::string to = options.setting("to").value_or(shop_day(context.scheduler.wall_now(), settings));
-    const std::string from = options.setting("from").value_or(to.substr(0, to.rfind('-')) + "-01");
-    std::string target = "/v1/reports/sales?from=" + http::percent_encode(from) +
-                         "&to=" + http::percent_encode(to) + "&by=" + by;
+    std::string target = "/v1/reports/sales?" + report_days(context, settings) + "&by=" + by;
     if (const auto currency = options.setting("currency"))
         target += "&currency=" + http::percent_encode(*currency);
     if (const auto basis = one_of(options, "basis", {"money", "supply"})) target += "&basis=" + *basis;
-    if (options.has("format")) target += "&format=csv";
+    if (csv) target += "&format=csv";
     if (options.has("test")) target += "&test=true";
     const http::Response response = co_await fetch(context.shop, std::move(target));
     if (context.json()) {
         context.out << response.body << "\n";
-    } else if (!options.has("format")) {
+    } else if (!csv) {
         context.out << show_sales(parse<Sales>(response), context.style);
-    } else if (context.interactive) {
-        const std::string plain = boost::erase_first_copy(response.body, "\xef\xbb\xbf");
-        context.out << printable_lines(boost::erase_all_copy(plain, "\r"));
     } else {
-        context.out << response.body;
+        print_csv(context, response.body);
     }
     co_return 0;
 }

@@ -38,6 +38,14 @@ inline constexpr CommandOption paper_format_option{"format", "text|html",
 
 inline constexpr CommandOption test_option{"test", "", "Also counts the orders of Stripe's test mode."};
 
+// For reports.
+
+/// Whether --format=csv is given. Throws UsageError.
+bool asks_for_csv(const Context& context);
+/// "from=DAY&to=DAY", by --from and --to; by default this month.
+std::string report_days(const Context& context, const roles::json::Shop& settings);
+void print_csv(Context& context, const std::string& csv);
+
 /// "open, unpaid, disputed"
 std::string order_state_text(const roles::ShownOrder& order);
 

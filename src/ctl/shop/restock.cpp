@@ -48,17 +48,23 @@ awaitable<int> change_stock_of_book(Context& context, StockMember member) {
     const std::int64_t copies = parse_integer(is_delta ? "delta" : "copies", options.arguments[1],
                                               is_delta ? -shop::amount_max : 0, shop::amount_max);
     const ItemId item = co_await find_item(context.shop, options.arguments[0]);
-    const int decimals = co_await shown_decimals(context);
+    const auto price = options.setting("purchase-price"), discount = options.setting("purchase-discount");
+    auto asking = price ? fetch_decimals(context.shop) : shown_decimals(context);
+    const int decimals = co_await std::move(asking);
     http::Response response;
     shop::StockChanged changed;
     const bool is_delivery = is_delta && copies > 0;
+    if ((price || discount) && !is_delivery)
+        throw UsageError("--purchase-price and --purchase-discount: allowed only for copies that come");
     if (is_delta && !is_delivery && !options.has("reason") && !options.has("take-from-orders")) {
         response = co_await change_book(context, item, "delta", copies);
     } else {
         ChangeStock change = change_with_reason(options, member);
         if (copies < 0 && !options.has("reason") && change.take_from_orders) change.reason = "shortfall";
         change.delivery = is_delivery;
-        change.changes.push_back({.item = item});
+        change.changes.push_back({.item = item, .purchase_discount = discount.value_or("")});
+        if (price)
+            change.changes.back().purchase_price = parse_book_price("--purchase-price", *price, decimals);
         change.changes.back().*member = copies;
         std::string advice = "; it may have been done: see `bookstorectl journal --item=" + decimal(item) +
                              "` before trying again";
@@ -81,6 +87,9 @@ awaitable<int> change_stock(Context& context, StockMember member) {
     if (file && !options.arguments.empty())
         throw UsageError("'" + options.arguments.front() + "': allowed is either a book or --file");
     const auto purpose = member == &StockChange::delta ? shop::Purpose::delivery : shop::Purpose::count;
+    if (file && (options.has("purchase-price") || options.has("purchase-discount")))
+        throw UsageError(
+            "--purchase-price and --purchase-discount: not with --file, which has them as columns");
     if (file) co_return co_await import_file(context, *file, purpose);
     if (options.arguments.size() < 2)
         throw UsageError(options.command + ": an argument is missing; usage: bookstorectl " +
@@ -91,7 +100,7 @@ awaitable<int> change_stock(Context& context, StockMember member) {
     co_return co_await change_stock_of_book(context, member);
 }
 
-/// `count` lacks the last two.
+/// `count` lacks the last four.
 constexpr CommandOption stock_options[] = {
     {"file", "FILE", "Books and quantities, as CSV, xlsx or JSON; - is the\nstandard input."},
     {"take-from-orders", "",
@@ -102,7 +111,7 @@ constexpr CommandOption stock_options[] = {
      "The answer for a line: take, skip or its copies, e.g.\n2=4,7=skip,all=take. all: the other "
      "questions.\nNotes=take answers for the column Notes."},
     {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new,9=skip."},
-    {"reason", "TEXT", "For the journal, e.g. the number of the delivery note."},
+    {"reason", "TEXT", "For the journal, e.g. the number of the invoice."},
     {"key", "K", "With --file: the same key again changes nothing more."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\nisbn=EAN,stock=Menge."},
     {"defaults", "FIELD=TEXT,...", "Values that rows lack, e.g. stock=1,topic=books."},
@@ -110,6 +119,8 @@ constexpr CommandOption stock_options[] = {
     {"replaces", "ID",
      "The file corrects this delivery: only the differences\nare booked. `import --list` has the ids."},
     confirm_option,
+    {"purchase-price", "AMOUNT", "Of one copy, without tax, e.g. 7.25. Default: the\nbook's last one."},
+    {"purchase-discount", "PERCENT", "The same, as a discount off the list price without tax."},
 };
 
 } // namespace
@@ -142,7 +153,7 @@ const Command count_command{
         "\n"
         "The file is that of `restock --file`: rows about one book add up, and one refused row stops it.\n"
         "Books that it does not name keep their stock. Needs the admin credential when the shop has one.\n",
-    .options = std::span(stock_options).first(std::size(stock_options) - 2),
+    .options = std::span(stock_options).first(std::size(stock_options) - 4),
     .arguments_max = 2,
     .run = [](Context& context) { return change_stock(context, &StockChange::counted); },
 };

@@ -42,13 +42,16 @@ boost::json::array split_names(const std::string& text) {
 
 /// The JSON of the field `F`. The shop checks texts. Throws UsageError.
 template <typename F>
-boost::json::value field_value(const std::string& text) {
+boost::json::value field_value(const std::string& text, int decimals) {
     using Type = F::Type;
     const std::string name(F::name);
     if constexpr (std::is_same_v<Type, bool>) {
         if (text != "yes" && text != "no" && text != "true" && text != "false")
             throw UsageError(name + " '" + text + "': allowed is yes or no");
         return text == "yes" || text == "true";
+    } else if constexpr (F::name == "purchase_price") {
+        if (text.empty()) return nullptr;
+        return parse_book_price(name, text, decimals);
     } else if constexpr (record::Number<Type>) {
         return parse_integer(name, text, F::rules.min, F::rules.max);
     } else {
@@ -69,15 +72,11 @@ void add_assignment(boost::json::object& patch, const std::string& argument, int
     std::optional<boost::json::value> value;
     record::for_each_field<Book>([&]<typename F>(F) {
         if constexpr (is_settable<F>)
-            if (F::name == name) value = field_value<F>(text);
+            if (F::name == name) value = field_value<F>(text, decimals);
     });
     if (name == "price") {
-        const auto cost = base::parse_amount(text, decimals);
-        if (!cost || *cost < 0 || *cost > shop::amount_max)
-            throw UsageError("price '" + text + "': allowed is an amount such as " + amount(950, decimals) +
-                             ", without currency and thousands separator");
+        value = parse_book_price(name, text, decimals);
         name = "cost";
-        value = *cost;
     }
     if (!value)
         throw UsageError("'" + name + "' is no field that can be set; allowed are " + settable_names());
@@ -103,7 +102,10 @@ awaitable<int> patch_book(Context& context, std::string patch, int decimals, boo
             co_await fetch(context.shop, "/v1/books/" + decimal(item) + "/supply");
         const auto supply = parse<roles::Supply>(response);
         context.out << "supplier \"" << printable(supply.supplier) << "\", minimum " << supply.minimum << ", "
-                    << supply.on_order << " on order\n";
+                    << supply.on_order << " on order"
+                    << (supply.purchase_price ? ", purchase price " + amount(*supply.purchase_price, decimals)
+                                              : "")
+                    << "\n";
     } catch (const CommandFailed& e) {
         context.warn(std::string("the book is changed, but its supply cannot be shown: ") + e.what());
     }
@@ -124,6 +126,7 @@ awaitable<int> set_members(Context& context) {
     boost::json::object patch;
     for (const std::string& argument : std::span(context.options.arguments).subspan(1))
         add_assignment(patch, argument, decimals);
+    if (context.options.has("revalue")) patch["revalue"] = true;
     if (const auto* name = patch.if_contains("tax_class"); name && name->is_string())
         co_await warn_of_tax_class(context, std::string(name->get_string()));
     const bool shows_supply = !context.json() && std::ranges::any_of(patch, [](const auto& member) {
@@ -137,7 +140,20 @@ awaitable<int> unlist_book(Context& context) {
     co_return co_await patch_book(context, R"({"listed":false})", decimals);
 }
 
+constexpr CommandOption set_options[] = {
+    {"revalue", "",
+     "The copies in the shop get the purchase_price as their\nvalue, as they do with a first one."},
+};
+
 } // namespace
+
+std::int64_t parse_book_price(const std::string& name, const std::string& text, int decimals) {
+    const auto price = base::parse_amount(text, decimals);
+    if (!price || *price < 0 || *price > shop::amount_max)
+        throw UsageError(name + " '" + text + "': allowed is an amount such as " + amount(950, decimals) +
+                         ", without currency and thousands separator");
+    return *price;
+}
 
 const Command set_command{
     .name = "set",
@@ -150,6 +166,7 @@ const Command set_command{
         "published (1988 or 1988-04-01), description, cover (a URL), tax_class, listed (yes or no),\n"
         "orderable (copies beyond the stock) and arrives (2027-04-15, or days such as 2-4). arrives=never\n"
         "takes the book out of all waiting orders, which cannot be undone.\n"
+        "purchase_price (7.25) is what the next delivery costs for one copy, without tax.\n"
         "supplier, minimum and on_order are for `reorder`. With counter_only=yes only the staff finds and\n"
         "sells the item, and with untracked=yes it also has no stock.\n"
         "An empty value removes a detail. All fields change together, or none:\n"
@@ -157,6 +174,7 @@ const Command set_command{
         "    bookstorectl set 7 title='The Hobbit' authors='J. R. R. Tolkien' price=12.50 cover=\n"
         "\n"
         "Needs the admin credential when the shop has one.\n",
+    .options = set_options,
     .arguments_min = 2,
     .arguments_max = 1 + record::field_count<Book>,
     .run = &set_members,

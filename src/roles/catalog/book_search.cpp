@@ -9,6 +9,7 @@
 #include <boost/algorithm/string.hpp>
 
 #include <bookstore/base/text.hpp>
+#include <bookstore/record/json.hpp>
 
 #include "roles/catalog/relevance.hpp"
 
@@ -50,11 +51,17 @@ bool has_author(const StoredBook& book, const std::string& name) {
                                [&](const auto& entry) { return names_author(entry, key); });
 }
 
+/// The details are JSON, whose bytes for a name never vary.
+bool has_supplier(const StoredBook& book, const std::string& name) {
+    return book.details.find(R"("supplier":)" + record::to_json(name)) != std::string::npos;
+}
+
 bool passes_filters(const Query& query, const StoredBook& book) {
     return (book.unlisted == query.unlisted || query.waiting) &&
            (!query.untracked || (book.untracked && book.at_counter)) &&
            (!query.topic || book.topic == *query.topic) && (!query.in_stock || book.on_sale() > 0) &&
            (!query.stock_max || book.on_sale() <= *query.stock_max) &&
+           (query.supplier.empty() || has_supplier(book, query.supplier)) &&
            (query.author.empty() || has_author(book, query.author));
 }
 
@@ -88,7 +95,7 @@ struct Candidate {
 class PageFiller {
 public:
     /// Units of work, in proportion to their time.
-    static constexpr std::size_t walk_work = 1, index_work = 10, text_work = 20;
+    static constexpr std::size_t walk_work = 1, supplier_work = 3, index_work = 10, text_work = 20;
 
     /// `words` is null for a list without a search.
     PageFiller(const Query& query, const TextQuery* words, std::size_t books_max, std::size_t bytes_max)
@@ -98,7 +105,8 @@ public:
     bool offer(const Candidate& candidate, std::size_t work) {
         if (work_ >= books_examined_max) return end_at(last_examined_);
         last_examined_ = candidate;
-        work_ += work + (query_.author.empty() ? 0 : text_work);
+        work_ +=
+            work + (query_.author.empty() ? 0 : text_work) + (query_.supplier.empty() ? 0 : supplier_work);
         const StoredBook& book = *candidate.book;
         if (!passes_filters(query_, book)) return true;
         if (words_ != nullptr && !candidate.certain) {

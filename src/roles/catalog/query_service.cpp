@@ -299,7 +299,7 @@ ReorderPage find_supplies(const FindSupplies& wanted, const shop::CatalogState& 
             return page;
         }
         const shop::Book book = stored->book();
-        page.books.push_back({{book.supplier, book.minimum, book.on_order},
+        page.books.push_back({{book.supplier, book.minimum, book.on_order, book.purchase_price},
                               book.id,
                               book.title,
                               book.isbn,

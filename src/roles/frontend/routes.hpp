@@ -3,6 +3,8 @@
 /// \file
 /// The groups of a frontend's routes, their context, and the rules on who may do what.
 
+#include <bookstore/papers/papers.hpp>
+
 #include "roles/frontend/books/read_handler.hpp"
 #include "roles/frontend/orders/cashier.hpp"
 #include "roles/frontend/settings/settings_cache.hpp"
@@ -27,7 +29,7 @@ struct RouteContext {
 using AddRoutes = void(Routes& routes, const RouteContext& context);
 AddRoutes book_routes, image_routes, reservation_routes, checkout_routes, order_change_routes,
     order_list_routes, customer_routes, paper_routes, mail_routes, settings_routes, staff_routes, page_routes,
-    sale_routes, supply_routes, lookup_routes;
+    sale_routes, supply_routes, value_routes, lookup_routes;
 /// POST /v1/orders with a body that names a reservation.
 http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context);
 
@@ -50,6 +52,10 @@ shop::ChangeTerms keyed_terms(const NodeContext& context, const http::Request& r
 
 /// Removes `key` from the answer that gives a person a new order or checkout. See complete_order().
 void hide_key(http::Response& response);
+
+/// HTML, unless the request accepts plain text first.
+papers::Format paper_format(const http::Request& request);
+http::Response paper_response(const http::Request& request, papers::Printer& printer);
 
 inline http::Response accepted() {
     return {202, "", {}, ""};

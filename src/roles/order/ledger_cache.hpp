@@ -22,6 +22,10 @@ public:
     Call<SalesPage> sales(ReadSales wanted, base::TimePoint deadline);
     Call<LedgerPage> ledger(ReadLedger wanted, base::TimePoint deadline);
     Call<InvoicePage> invoices(ReadInvoices wanted, base::TimePoint deadline);
+    // These three answer nothing while the store is still catching up.
+    Call<std::optional<ValuePage>> values(ReadValues wanted, base::TimePoint deadline);
+    Call<std::optional<SupplierReturn>> supplier_return(shop::EntryNumber entry, base::TimePoint deadline);
+    Call<std::optional<Suppliers>> suppliers(NoRequest, base::TimePoint deadline);
     /// As LedgerStore::orders(), with all that this replica has applied.
     Call<std::vector<shop::OrderNumber>> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
                                                 bool falling, base::TimePoint deadline);
@@ -33,6 +37,9 @@ private:
     Call<void> run(Job job);
     /// Runs `job` once the store has all that is applied now; timed_out if that takes half of the time left.
     Call<void> ask(Job job, base::TimePoint deadline);
+    template <typename Answer>
+    Call<std::optional<Answer>> read_tables(std::function<Answer(LedgerTables&)> read,
+                                            base::TimePoint deadline);
     void start_round();
     /// One round: reaches the position that the replica has at its start.
     Call<void> catch_up();

@@ -4,13 +4,12 @@
 
 #include <boost/icl/interval_set.hpp>
 
-#include <bookstore/base/hash.hpp>
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/shop/order_state.hpp>
 
 #include "roles/order/journal_reader.hpp"
-#include "storage/sqlite.hpp"
+#include "roles/order/stock_value.hpp"
 
 namespace bookstore::roles::order {
 namespace {
@@ -18,9 +17,6 @@ namespace {
 using SalesParts = std::vector<SalesPart>;
 using OrderSet = boost::icl::interval_set<std::uint64_t>;
 using storage::sqlite::Statement;
-
-/// Raise it when the tables, the postings, the figures or the flags change: replicas then build a new file.
-constexpr std::uint64_t ledger_format = 7;
 
 constexpr const char* ledger_schema = R"(
     PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
@@ -58,27 +54,6 @@ SalesKinds supplies_of(const shop::OrderView& before, const shop::Entry& entry,
 std::int64_t further_id(std::int64_t entry, std::int64_t row) {
     constexpr std::int64_t rows_max = 5;
     return LedgerTransaction::before_all - rows_max * entry + row;
-}
-
-/// Includes the format, so a value of another release counts as damaged.
-std::string ledger_checksum(std::string_view bytes) {
-    base::ByteWriter out;
-    out.u64(base::hash64(bytes) + (ledger_format << 32 | shop::feature_level));
-    return out.take();
-}
-
-std::string sealed(const auto& value) {
-    const std::string bytes = record::encode(value);
-    return ledger_checksum(bytes) + bytes;
-}
-
-template <typename T>
-T unsealed(std::string_view stored) {
-    const std::string_view bytes = stored.substr(std::min(stored.size(), sizeof(std::uint64_t)));
-    T value{};
-    if (!stored.starts_with(ledger_checksum(bytes)) || !record::Decoder().decode(bytes, value))
-        throw std::runtime_error("a value is damaged, or from another release");
-    return value;
 }
 
 /// `row` has the columns of all SalesKinds.
@@ -146,23 +121,11 @@ std::vector<shop::OrderNumber> orders_without(const std::vector<shop::OrderRange
     return found;
 }
 
-class LedgerStore::File {
+class LedgerStore::File : public LedgerTables {
 public:
-    explicit File(const std::string& path) : database(path) { database.execute("open", ledger_schema); }
-
-    /// The statement for the literal `text`, with `values` bound. Texts must outlive its run.
-    Statement& sql(std::string_view text, const auto&... values) {
-        Statement& statement = statements_.try_emplace(text, database, "use the ledger", text).first->second;
-        [[maybe_unused]] int at = 0;
-        (bind(statement, at++, values), ...);
-        return statement;
-    }
-
-    template <typename T>
-    std::optional<T> find(std::string_view text, const auto&... values) {
-        std::optional<T> found;
-        sql(text, values...).each([&](const Statement& row) { found = unsealed<T>(row.text(0)); });
-        return found;
+    explicit File(const std::string& path) : LedgerTables(path) {
+        database.execute("open", ledger_schema);
+        database.execute("open", value_schema);
     }
 
     void post_order(std::int64_t id, const shop::Entry& entry, const shop::Order& row);
@@ -174,15 +137,7 @@ public:
                                   std::uint64_t& rows);
     void commit(storage::sqlite::Transaction& transaction);
 
-    storage::sqlite::Database database;
-
 private:
-    static void bind(Statement& statement, int at, const std::string& bytes) {
-        statement.bind_blob(at, bytes);
-    }
-    static void bind(Statement& statement, int at, const auto& value) {
-        statement.bind(at, static_cast<std::int64_t>(value));
-    }
     void post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
               const shop::OrderView& after, bool first = true);
     void post_refunds(SalesKinds& sales, std::size_t kind, const shop::OrderView& before,
@@ -192,7 +147,6 @@ private:
     void post_dated(const shop::Entry& entry, shop::OrderView before, shop::OrderView after);
     void clear_day(const shop::Entry& undoing, std::int64_t payment, base::WallTime supplied_at);
 
-    std::map<std::string_view, Statement> statements_;
     std::array<std::multimap<base::WallTime, SalesPart>, 4> unsummed_; ///< as SalesKinds
 };
 
@@ -205,6 +159,7 @@ void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, co
     shop::advance(after, entry);
     shop::note_repetition(before, entry, after);
     post(id, before, entry, after);
+    value_order(*this, entry, before, after);
     if (places && !entry.checkout && !entry.taxed) return; // its row says it all
     if (entry.invoice) post_invoice(entry, *entry.invoice, after);
     if (entry.booked_at() != entry.at) post_dated(entry, before, after);
@@ -422,6 +377,10 @@ LedgerStore::File& LedgerStore::file() {
     return *file_;
 }
 
+LedgerTables& LedgerStore::tables() {
+    return file();
+}
+
 void LedgerStore::close() {
     file_.reset();
 }
@@ -444,10 +403,11 @@ void LedgerStore::add(const std::vector<base::Row>& entries, const std::vector<s
     OrderSet placed = set_of_orders(std::exchange(reached.orders, {}));
     const auto post = [&](std::int64_t id, const shop::Entry& entry, const shop::Order& row) {
         if (entry.type == shop::entry_type::order_placed) {
-            if (boost::icl::contains(placed, number(row.number))) return;
+            if (boost::icl::contains(placed, number(row.number))) return false;
             placed.add(number(row.number));
         }
         file().post_order(id, entry, row);
+        return true;
     };
     for (const base::Row& row : entries) {
         const auto [entry, hash] = shop::OrderState::entry_of(row);
@@ -457,9 +417,9 @@ void LedgerStore::add(const std::vector<base::Row>& entries, const std::vector<s
         reached.cursor = {entry.number, hash};
         if (entry.subject() == shop::Subject::payment) file().post_stray(entry);
         // An order that a recovery has lost does not count, nor do its entries.
-        for (const shop::Order& order :
-             std::ranges::equal_range(orders, entry.order, {}, &shop::Order::number))
-            post(static_cast<std::int64_t>(entry.number), entry, order);
+        const auto named = std::ranges::equal_range(orders, entry.order, {}, &shop::Order::number);
+        if (named.empty() || !post(static_cast<std::int64_t>(entry.number), entry, named.front()))
+            value_stock(file(), entry);
     }
     for (const shop::Order& order : std::span(orders).first(entries.empty() ? orders.size() : 0)) {
         shop::Entry entry{{}, {}, order.at, std::string(shop::entry_type::order_placed), order.number};

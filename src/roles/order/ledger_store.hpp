@@ -9,6 +9,8 @@
 
 namespace bookstore::roles::order {
 
+class LedgerTables;
+
 /// The orders that may pass a filter of ListOrders.
 enum class OrderIndex : std::uint8_t { flagged, needs_payment, needs_packing, unpaid, cancelled };
 
@@ -44,6 +46,8 @@ public:
     LedgerPage ledger(const ReadLedger& wanted);
     /// Without their recipients.
     InvoicePage invoices(const ReadInvoices& wanted);
+    /// For the functions of stock_value.hpp.
+    LedgerTables& tables();
 
     void close();
     /// Deletes the file; the store is empty then. Does not throw.

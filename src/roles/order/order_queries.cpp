@@ -43,6 +43,10 @@ public:
         serve(transport, method::read_sales, std::bind_front(&LedgerCache::sales, &ledger_));
         serve(transport, method::read_ledger, std::bind_front(&LedgerCache::ledger, &ledger_));
         serve(transport, method::read_invoices, std::bind_front(&LedgerCache::invoices, &ledger_));
+        serve(transport, method::read_values, std::bind_front(&LedgerCache::values, &ledger_));
+        serve(transport, method::read_supplier_return,
+              std::bind_front(&LedgerCache::supplier_return, &ledger_));
+        serve(transport, method::read_suppliers, std::bind_front(&LedgerCache::suppliers, &ledger_));
         ledger_.start();
     }
     void stop() override { ledger_.stop(); }

@@ -66,6 +66,10 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
     if (record::check(edit.book)) return UpdateRefused{book->book()};
     if (const auto taken = isbn_conflict(catalog, edit.book)) return *taken;
     if (patch.has("stock") && catalog.rules_level() >= 11) entry.count = Count{{item}};
+    if (patch.values.revalue)
+        entry.purchase = Purchasing{.revalues = true};
+    else if (const auto price = patch.values.purchase_price; price && patch.values.delta > 0)
+        entry.purchase = Purchasing{{{item, patch.values.delta.value_or(0), *price}}};
     publish_edit(catalog, *book, std::move(edit), patch.values.delta || patch.has("stock"), std::move(entry));
     return updated(*book);
 }
@@ -91,6 +95,23 @@ std::variant<const StoredBook*, CatalogOutcome> book_of(const Catalog& catalog, 
         usual && (catalog.rules_level() >= 11 || editions.size() == 1))
         return catalog.inventory.find(*usual);
     return UnknownIsbn{change.isbn, !editions.empty()};
+}
+
+/// Enters the copies of `change` into Entry::purchase if they have a price.
+void note_price(const Catalog& catalog, Entry& entry, const StoredBook& book, const StockChange& change,
+                bool is_delivery) {
+    const std::int64_t copies = change.delta.value_or(0);
+    std::optional<std::int64_t> price = change.purchase_price;
+    if (!change.purchase_discount.empty())
+        price = price_after_discount(catalog, book.book(), change.purchase_discount);
+    if (!price && is_delivery && copies > 0) {
+        price = book.book().purchase_price;
+        for (const PurchasedCopies& earlier : entry.purchased())
+            if (earlier.item == book.id) price = earlier.price;
+    }
+    if (price)
+        (entry.purchase ? *entry.purchase : entry.purchase.emplace())
+            .lines.push_back({book.id, copies, *price});
 }
 
 } // namespace
@@ -139,6 +160,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
             outdated.items.push_back(book->id);
         const auto [stock, is_first] = stocks.try_emplace(book->id, book->stock);
         if (is_first) books.push_back(book);
+        note_price(catalog, entry, *book, one, command.delivery);
         if (one.counted && catalog.rules_level() >= 11)
             (entry.count ? *entry.count : entry.count.emplace()).items.push_back(book->id);
         stock->second =
@@ -165,6 +187,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
 
 CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry) {
     if (entry.subject() == Subject::settings) return outcome_of_settings(entry);
+    if (entry.type == entry_type::supplier_returned) return ReturnedToSupplier{entry.number};
     if (entry.import) return Imported{{}, true, entry.import->id};
     StockChanged changed;
     for (const ItemId item : entry.items()) {

@@ -291,6 +291,12 @@ void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number
 // ---- supply_rules.cpp ----
 
 CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry entry);
+CatalogOutcome change(Catalog& catalog, const ReturnToSupplier& command, Entry entry);
+
+/// The list price of `book` without tax, less a valid `percent`, rounded half up.
+std::int64_t price_after_discount(const Catalog& catalog, const Book& book, const std::string& percent);
+/// Gives the books of an entry with Entry::purchase their new purchase price or minimum.
+void enact_purchase(Catalog& catalog, const Entry& entry);
 
 /// Enters delivered copies into Entry::supply if the book was ever on order. `note`: see
 /// SupplyChange::delivery.

@@ -21,13 +21,18 @@ using ImportRow = record::Patch<ImportedBook>;
 /// The decision about one row.
 struct RowDecision {
     ImportResult result;
-    Edited edit = {};    ///< of a book that is added or updated
-    bool counts = false; ///< it sets the stock of a known book, perhaps to the same number
+    Edited edit = {};                ///< of a book that is added or updated
+    bool counts = false;             ///< it sets the stock of a known book, perhaps to the same number
+    bool has_purchase_price = false; ///< the row gives one
 
     bool writes() const {
         return counts || result.result == import_result::added || result.result == import_result::updated;
     }
 };
+
+bool gives_purchase_price(const ImportRow& row) {
+    return row.values.purchase_price || !row.values.purchase_discount.empty();
+}
 
 RowDecision refuse_row(std::string reason, std::string problem, ItemId item = {}) {
     return {{std::string(import_result::refused), item, {}, std::move(problem), std::move(reason)}};
@@ -99,7 +104,8 @@ public:
     ImportPlanner(const Catalog& catalog, const ImportBooks& import)
         : catalog_(catalog), import_(import), purpose_(purpose_of(import)), only_(import.only) {
         if (lists_quantities(purpose_)) only_ = {"stock"};
-        if (purpose_ == Purpose::prices && only_.empty()) only_ = {"cost"};
+        if (purpose_ == Purpose::delivery) only_.emplace_back("purchase_price");
+        if (purpose_ == Purpose::prices && only_.empty()) only_ = {"cost", "purchase_price"};
     }
 
     std::vector<RowDecision> plan() {
@@ -143,14 +149,30 @@ private:
     /// In a correction, its stock is the difference, which may be negative.
     ImportRow row_at(std::size_t index) const {
         ImportRow row = import_.books[index];
+        if (purpose_ == Purpose::delivery && (row.values.stock == 0 || !gives_purchase_price(row))) {
+            std::erase(row.members, "purchase_price");
+            row.values.purchase_price.reset();
+            row.values.purchase_discount.clear();
+        }
         row.values.stock -= choice_for(index).booked;
         return row;
+    }
+
+    /// Turns the row's discount into a purchase price. `known` is null for a new book.
+    void apply_discount(ImportRow& row, const StoredBook* known) const {
+        ImportedBook& given = row.values;
+        if (given.purchase_price || given.purchase_discount.empty()) return;
+        Book listed = known == nullptr ? with_defaults(import_, row) : known->book();
+        if (row.has("cost") && !given.keeps_cost) listed.cost = given.cost;
+        given.purchase_price = price_after_discount(catalog_, listed, given.purchase_discount);
+        if (!row.has("purchase_price")) row.members.emplace_back("purchase_price");
     }
 
     RowDecision decide(const ImportRow& row, const RowMatch& match, bool chosen) {
         if (lists_quantities(purpose_) && !row.has("stock"))
             return refuse_row("invalid", "the quantity is missing");
-        if (purpose_ == Purpose::delivery && row.values.stock == 0) // it did not come
+        if (purpose_ == Purpose::delivery && row.values.stock == 0 &&
+            !gives_purchase_price(row)) // it did not come
             return {{std::string(import_result::same),
                      match.books.size() == 1 && !match.doubtful ? match.books.front()->id : ItemId{}}};
         if (match.books.empty() && !adds_books())
@@ -295,7 +317,8 @@ private:
     }
 
     /// `withdrawn`, if not null, becomes the new book, and keeps the details that the row lacks.
-    RowDecision decide_new(const ImportRow& row, const StoredBook* withdrawn) {
+    RowDecision decide_new(ImportRow row, const StoredBook* withdrawn) {
+        apply_discount(row, nullptr);
         for (const auto& [member, name] :
              {std::pair("title", "title"), {"topic", "topic"}, {"cost", "price"}})
             if (!row.has(member) && !import_.defaults.has(member))
@@ -401,6 +424,7 @@ private:
                               book.id);
         std::vector<std::string> surprises;
         if (protects) surprises = protect(row, book.book());
+        apply_discount(row, &book);
         if (row.values.keeps_cost) std::erase(row.members, "cost");
         std::erase_if(row.members, [&](const std::string& name) {
             return !takes(name) && (counts_copies(name) || !only_.empty());
@@ -428,6 +452,7 @@ private:
         if (decision.result.result == import_result::refused) return decision;
         decision.counts =
             protects && !adds && row.has("stock") && (is_count || decision.edit.changes("stock"));
+        decision.has_purchase_price = row.has("purchase_price");
         if (!surprises.empty()) decision.result.former = former_values(book, false);
         decision.result.surprises = std::move(surprises);
         return decision;
@@ -529,6 +554,11 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
             if (std::erase(members, "description") > 0) mark.description_version = old->description_key;
             mark.former = patch_of(old->book(), std::move(members));
         }
+        // A correction without a price keeps that of its delivery.
+        if (const Book& book = decision.edit.book;
+            old != nullptr && book.purchase_price && parse_purpose(mark.purpose) == Purpose::delivery &&
+            (decision.has_purchase_price || mark.replaces == EntryNumber{}))
+            entry.purchase = Purchasing{{{book.id, book.stock - old->stock, *book.purchase_price}}};
     }
     if (old == nullptr) return publish_addition(catalog, std::move(decision.edit.book), std::move(entry));
     const bool moves = decision.counts || decision.edit.changes("stock");

@@ -135,6 +135,7 @@ void enact(Catalog& catalog, Entry& entry) {
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, sold_key(catalog, entry));
+    if (entry.purchase) enact_purchase(catalog, entry);
     note_handover(catalog, entry);
     note_queues(catalog, entry, 1);
     enact_settings(catalog, entry);

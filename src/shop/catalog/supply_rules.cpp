@@ -1,4 +1,7 @@
-// Orders to suppliers, and the copies that are on order (docs/design/books.md).
+// Orders and returns to suppliers, purchase prices, and the copies that are on order (docs/design/books.md).
+
+#include <bookstore/base/money.hpp>
+
 #include "shop/catalog/catalog.hpp"
 
 namespace bookstore::shop {
@@ -28,6 +31,51 @@ CatalogOutcome change(Catalog& catalog, const OrderFromSupplier& command, Entry 
     entry.of_several = true;
     publish(catalog, entry);
     return outcome_of(catalog, entry);
+}
+
+CatalogOutcome change(Catalog& catalog, const ReturnToSupplier& command, Entry entry) {
+    if (record::check(command)) return InvalidCommand{};
+    if (!catalog.shop.journal) return NotReady{};
+    for (const Line& line : command.lines) {
+        const StoredBook* book = catalog.inventory.find(line.item);
+        if (book == nullptr) return UnknownItem{line.item};
+        if (book->untracked) return Refused{Refused::Reason::untracked};
+        const auto same = std::ranges::find(entry.stock, line.item, &StockDelta::item);
+        (same != entry.stock.end() ? *same : entry.stock.emplace_back(StockDelta{line.item})).delta -=
+            line.quantity;
+    }
+    StockShort missing{.items = {}, .of_return = true};
+    for (const auto& [item, delta] : entry.stock)
+        if (const std::int64_t free = catalog.inventory.find(item)->on_sale(); free < -delta)
+            missing.items.push_back({item, free});
+    if (!missing.items.empty()) return missing;
+    entry.type = entry_type::supplier_returned;
+    entry.reason = command.reason;
+    entry.purchase = Purchasing{.supplier = command.supplier, .clears_minimum = command.clear_minimum};
+    publish(catalog, entry);
+    return outcome_of(catalog, entry);
+}
+
+std::int64_t price_after_discount(const Catalog& catalog, const Book& book, const std::string& percent) {
+    constexpr std::int64_t whole = 100 * TaxRate::per_percent;
+    const Tariff tariff = plain_tariff(catalog).value_or(Tariff());
+    const bool includes_tax = !tariff.on_top && !tariff.rates.empty();
+    const std::int64_t gross = whole + (includes_tax ? rate_of(book.tax_class, tariff.rates).rate : 0);
+    return (2 * book.cost * (whole - base::parse_amount(percent, 3).value_or(0)) + gross) / (2 * gross);
+}
+
+void enact_purchase(Catalog& catalog, const Entry& entry) {
+    const auto set = [&](ItemId item, auto Book::* member, std::int64_t value) {
+        const StoredBook* stored = catalog.inventory.find(item);
+        if (stored == nullptr) return; // lost in a recovery
+        Book book = stored->book();
+        if (std::exchange(book.*member, value) != value) catalog.inventory.put(book, false);
+    };
+    for (const PurchasedCopies& line : entry.purchased())
+        set(line.item, &Book::purchase_price, line.price);
+    if (entry.purchase && entry.purchase->clears_minimum)
+        for (const StockDelta& change : entry.stock)
+            set(change.item, &Book::minimum, 0);
 }
 
 void note_delivery(const Catalog& catalog, Entry& entry, StockDelta copies, EntryNumber note) {

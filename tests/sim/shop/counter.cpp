@@ -52,6 +52,7 @@ public:
             const SentChange book = co_await read("/v1/books/" + to_string(item));
             shows(book, 200, members(R"({"/stock":$})", till_.stock[item]));
         }
+        co_await check_value();
     }
 
 private:
@@ -76,6 +77,7 @@ private:
         if (percent < 60) return sell();
         if (percent < 67) return serve_web_order();
         if (percent < 70) return give_deposit_back();
+        if (percent < 75 && !context_.scenario.upgrade) return return_copies();
         return percent < 85 ? reorder() : receive_copies();
     }
 
@@ -364,10 +366,53 @@ private:
             body["delivery"] = true;
             on_order_ = std::max<std::int64_t>(on_order_ - copies, 0);
         }
+        if (!context_.scenario.upgrade && one_in(context_.random, 2)) {
+            body["changes"].at(0).as_object()["purchase_price"] = purchase_price(item_);
+            has_price_ = true;
+        }
         till_.stock[item_] += copies;
         const SentChange booked = co_await change("/v1/stock-changes", std::move(body));
         shows(booked, 200, members(R"({"/books/0/stock":$})", till_.stock[item_]));
         co_await find_elsewhere(book_path() + "/supply", members(R"({"/on_order":$})", on_order_));
+    }
+
+    /// It never changes, so the value of any copies is known.
+    static std::int64_t purchase_price(std::uint64_t item) { return 37 * static_cast<std::int64_t>(item); }
+
+    awaitable<void> return_copies() {
+        const std::int64_t copies = random_number(1, 4);
+        const SentChange sent = co_await change(
+            "/v1/supplier-returns",
+            members(R"({"supplier":"Depot","lines":[{"item":$,"quantity":$}]})", item_, copies));
+        if (copies > till_.stock[item_]) {
+            shows(sent, 409, members(R"({"/short/0/item":$})", item_));
+            co_return;
+        }
+        till_.stock[item_] -= copies;
+        const json::object slip = members(R"({"/lines/0/quantity":$,"/credit":$})", copies,
+                                          has_price_ ? copies * purchase_price(item_) : 0);
+        if (!shows(sent, 201, slip)) co_return;
+        co_await find_elsewhere("/v1/supplier-returns/" + json::serialize(sent.answer.at("number")), slip);
+        co_await find_elsewhere(book_path(), members(R"({"/stock":$})", till_.stock[item_]));
+    }
+
+    /// An order that has lapsed is not in the clerks' notes.
+    awaitable<void> check_value() {
+        if (context_.scenario.upgrade || context_.seen.may_forget() || context_.seen.clocks_jump) co_return;
+        const SentChange report = co_await read("/v1/reports/stock");
+        if (!shows(report, 200)) co_return;
+        std::map<std::uint64_t, std::int64_t> copies;
+        for (const json::value& row : report.answer.at("rows").as_array()) {
+            const auto item = row.at("item").to_number<std::uint64_t>();
+            copies[item] = row.at("copies").as_int64();
+            if (const json::value* value = row.as_object().if_contains("value"))
+                expect(*value == copies[item] * purchase_price(item),
+                       "a wrong value: " + json::serialize(row));
+        }
+        for (const auto& [item, stock] : till_.stock)
+            expect(copies[item] == stock, "the report of the stock has " + to_string(copies[item]) +
+                                              " copies of item " + to_string(item) + ", not " +
+                                              to_string(stock));
     }
 
     // ---- Requests ----
@@ -463,6 +508,7 @@ private:
     Observations::Till& till_;
     std::map<std::uint64_t, std::int64_t> list_costs_;
     std::int64_t on_order_ = 0; ///< of its own book
+    bool has_price_ = false;    ///< the same
 };
 
 /// GCC 12 warns if the frame of a public coroutine has a Clerk. Without `stopped`, the clerk closes the till.

@@ -62,9 +62,9 @@ std::vector<std::string> unchecked_routes(const Stats& stats) {
     return unchecked;
 }
 
-constexpr std::array counter_steps{"sale at the counter", "repeated sale", "cancelled as void",
-                                   "returned as owed",    "kept surplus",  "withdrawal.settled",
-                                   "supplier.ordered"};
+constexpr std::array counter_steps{"sale at the counter", "repeated sale",    "cancelled as void",
+                                   "returned as owed",    "kept surplus",     "withdrawal.settled",
+                                   "supplier.ordered",    "supplier.returned"};
 
 /// Simulates shops with a counter until their rare cases have occurred.
 Stats shops_with_counter() {
@@ -73,8 +73,11 @@ Stats shops_with_counter() {
         const auto lacks_route = [&](const char* route) {
             return total.routes[std::string("frontend ") + route] == 0;
         };
-        const std::array routes{"POST /v1/sales", "POST /v1/orders/{number}/tax-class",
-                                "POST /v1/orders/{number}/withdrawal/settlement", "POST /v1/supplier-orders",
+        const std::array routes{"POST /v1/sales",
+                                "POST /v1/orders/{number}/tax-class",
+                                "POST /v1/orders/{number}/withdrawal/settlement",
+                                "POST /v1/supplier-orders",
+                                "POST /v1/supplier-returns",
                                 "PATCH /v1/books/{id}/supply"};
         return total.upgraded == 0 || std::ranges::any_of(routes, lacks_route) ||
                std::ranges::any_of(counter_steps,

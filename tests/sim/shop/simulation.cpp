@@ -82,7 +82,8 @@ void Stats::count_steps(const Entries& entries) {
     for (const auto& [id, entry] : entries) {
         if (entry.type == order_allocated || entry.type == order_deallocated ||
             entry.type == order_reopened || entry.type == withdrawal_settled ||
-            entry.type == supplier_ordered || entry.type == embargo_changed)
+            entry.type == supplier_ordered || entry.type == supplier_returned ||
+            entry.type == embargo_changed)
             ++steps[entry.type];
         if (is_counter_sale(entry)) ++steps["sale at the counter"];
         if (entry.type == order_returned && !entry.reason.empty()) ++steps["returned as " + entry.reason];

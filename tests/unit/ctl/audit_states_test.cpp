@@ -377,6 +377,11 @@ TEST_CASE("a change of level 13 that does not fit its order or its book is named
         entry.supply = shop::SupplyChange{{{novel, on_order}}};
         return entry;
     };
+    const auto sent_back = [](std::int64_t stock) {
+        shop::Entry entry = change_entry(step::supplier_returned, stock);
+        entry.order = {};
+        return entry;
+    };
     const shop::Entry settled = booked(change_entry(step::withdrawal_settled));
     Cases cases{{{owed}, ""},
                 {{back({novel, 1, 2}, "", 60)}, ""},
@@ -395,6 +400,8 @@ TEST_CASE("a change of level 13 that does not fit its order or its book is named
                 {{settled}, "no open withdrawal"},
                 {{supplied(step::supplier_ordered, 0, 5), supplied(step::stock_changed, 2, -2)}, ""},
                 {{supplied(step::supplier_ordered, 5, 5)}, "the copies on order of item 3"},
+                {{sent_back(-2)}, ""},
+                {{sent_back(2)}, "other than free copies"},
                 {{supplied(step::stock_changed, 2, -3)}, "the copies on order of item 3"}};
     for (auto& one : cases)
         one.first = counter_sale(one.first);

@@ -97,7 +97,8 @@ TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
         "'lend': not a command; allowed are search, lookup, buy, order, orders, counter, sell, paid, ready, "
         "ship, cancel, return, adjust, undo, settle, slip, receipt, invoice, "
         "customer, erase, sales, payments, mails, import, export, set, price, "
-        "unlist, restock, count, reorder, images, journal, setup, settings, staff, init, host, "
+        "unlist, restock, count, reorder, supplier-return, stock, margins, images, journal, setup, settings, "
+        "staff, init, host, "
         "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
         "torture, check-history, stripe-stand-in, help");
     CHECK(complaint({"lookup"}) == "lookup: an argument is missing; usage: bookstorectl lookup ITEM");

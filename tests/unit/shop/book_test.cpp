@@ -71,6 +71,8 @@ TEST_CASE("every field of a book is stored, also one that is appended to the lis
     record::for_each_field<Book>([&]<typename F>(F) {
         if constexpr (record::Number<typename F::Type>)
             F::of(book) = static_cast<F::Type>(F::of(book) == typename F::Type() ? F::index + 1 : 0);
+        else if constexpr (record::is_optional<typename F::Type>)
+            F::of(book) = F::index;
         else
             F::of(book) = typename F::Type{std::to_string(F::index)};
         REQUIRE_FALSE(F::is_default(book));

@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 37 && std::variant_size_v<CatalogOutcome> == 35 &&
+static_assert(std::variant_size_v<CatalogCommand> == 38 && std::variant_size_v<CatalogOutcome> == 36 &&
                   std::variant_size_v<OrderCommand> == 12 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
@@ -41,6 +41,8 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(SellAtCounter{{{ItemId{300}, 2, 900, Discount{"10"}}}, Discount{"", 5}, {{"cash", 7}}, 8, 9},
         "2401ac020401880e01023130000100010a010463617368010e0110011200000000000000");
     pin(OrderFromSupplier{"s", {{ItemId{300}, 2}}}, "25017301ac020400");
+    pin(ReturnToSupplier{"s", {{ItemId{300}, 2}}, "r", true}, "26017301ac020401720100");
+    check_pinned(CatalogOutcome{ReturnedToSupplier{EntryNumber{300}}}, decode_catalog_outcome, "24ac02");
     check_pinned(CatalogOutcome{CountOutdated{{ItemId{300}}}}, decode_catalog_outcome, "2201ac02");
     check_pinned(CatalogOutcome{NeedsConfirmation{{"q"}, "d"}}, decode_catalog_outcome, "230101710164");
     pin(Update{ItemId{300}, -2, std::nullopt}, "03ac02010300");
@@ -58,6 +60,26 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(ContinueOrders{OrderNumber{100'000}}, "09a08d06");
     pin(KeyAge{OrderNumber{200}, 3, 86'400}, "0ac8010380a305");
     pin(HashKeys{}, "0b");
+}
+
+TEST_CASE("purchase prices keep their bytes, and need level 14", "[shop][pinned]") {
+    const auto pin = [](const CatalogCommand& command, std::string_view hex) {
+        check_pinned(command, decode_catalog_command, hex);
+        CHECK(level_of_catalog_command(encode(command)) == 14);
+    };
+    pin(ChangeStock{"", {{.item = ItemId{1}, .delta = 2, .purchase_price = 0, .purchase_discount = "4"}}},
+        "X1");
+    EditBook edit{ItemId{1}, {{}, {"purchase_price", "revalue"}}};
+    edit.patch.values.purchase_price = 5;
+    edit.patch.values.revalue = true;
+    pin(edit, "X2");
+    record::Patch<ImportedBook> row;
+    row.values.purchase_price = 5;
+    row.values.purchase_discount = "4";
+    pin(ImportBooks{{row}}, "X3");
+    Entry entry;
+    entry.purchase = Purchasing{{{ItemId{1}, 2, 5}}, true, "s", true};
+    CHECK(test::hex_of(record::encode(entry)) == "X4");
 }
 
 TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {

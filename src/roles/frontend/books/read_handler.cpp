@@ -66,7 +66,7 @@ ReadHandler::ReadHandler(const NodeContext& context, LeasedCache& cache, LeaseRe
     : context_(context), cache_(cache), lease_(lease), selector_(selector), metrics_(metrics) {}
 
 Handling ReadHandler::answer(const http::Request& request, Query query) {
-    if ((query.unlisted || query.waiting) && !is_staff(context_.config, request))
+    if ((query.unlisted || query.waiting || !query.supplier.empty()) && !is_staff(context_.config, request))
         co_return staff_only(http::bearer(request.headers).has_value());
     CO_TRY(found, co_await find(query, request.deadline, request.target));
     auto response =

@@ -77,10 +77,10 @@ Handling show_supply(const RouteContext& context, http::Request& request, BookQu
 Handling edit_supply(const RouteContext& context, http::Request& request, BookQuery path,
                      record::Patch<json::SupplyEdit> patch) {
     if (patch.members.empty())
-        co_return http::problem(400, "name at least one of supplier, minimum and on_order");
-    shop::EditBook edit{shop::ItemId{path.item}, {}};
-    static_cast<shop::Book&>(edit.patch.values) = static_cast<const shop::Book&>(patch.values);
-    edit.patch.members = patch.members;
+        co_return http::problem(400, "name at least one of supplier, minimum, on_order and purchase_price");
+    shop::EditBook edit{shop::ItemId{path.item},
+                        {static_cast<const shop::BookEdit&>(patch.values), patch.members}};
+    if (const auto problem = edit.problem()) co_return http::problem(400, *problem);
     shop::CatalogCommand command = std::move(edit);
     Reply changed = co_await propose_change(context.changes, request, std::move(command));
     if (changed.status != 200) co_return changed;

@@ -41,19 +41,6 @@ struct OrdersToPack {
     }
 };
 
-papers::Format paper_format(const http::Request& request) {
-    return request.header("Accept").value_or("").starts_with("text/plain") ? papers::Format::text
-                                                                           : papers::Format::html;
-}
-
-http::Response paper_response(const http::Request& request, papers::Printer& printer) {
-    http::Response response = http::text_response(printer.document());
-    if (paper_format(request) == papers::Format::html) response.content_type = "text/html; charset=utf-8";
-    return std::move(response)
-        .with("Cache-Control", "no-store")
-        .with("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'");
-}
-
 /// The order with its customer, if the client may read it.
 Checking<ShownOrder> order_to_print(const RouteContext& context, const http::Request& request,
                                     shop::OrderNumber wanted) {
@@ -139,6 +126,19 @@ Handling print_slips(const RouteContext& context, http::Request& request, Orders
 }
 
 } // namespace
+
+papers::Format paper_format(const http::Request& request) {
+    return request.header("Accept").value_or("").starts_with("text/plain") ? papers::Format::text
+                                                                           : papers::Format::html;
+}
+
+http::Response paper_response(const http::Request& request, papers::Printer& printer) {
+    http::Response response = http::text_response(printer.document());
+    if (paper_format(request) == papers::Format::html) response.content_type = "text/html; charset=utf-8";
+    return std::move(response)
+        .with("Cache-Control", "no-store")
+        .with("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'");
+}
 
 void paper_routes(Routes& routes, const RouteContext& context) {
     const auto route = routes.of(context);

@@ -109,13 +109,24 @@ std::string_view first_report_columns(const std::string& by) {
 
 } // namespace
 
-void ReportRequest::read(http::Parameters& given) {
+void ReportDays::read(http::Parameters& given) {
     const auto [from, to] = read_days(given, true);
     first = from.value_or(first);
     last = to.value_or(last);
     if (std::cmp_greater_equal((last - first).count(), SalesScope::days_max))
         given.refuse("A report has at most " + std::to_string(SalesScope::days_max) +
                      " days; ask for several reports.");
+}
+
+std::vector<base::WallTime> ReportDays::day_starts(const std::string& time_zone) const {
+    std::vector<base::WallTime> starts;
+    for (auto day = first; day <= last + std::chrono::days(1); day += std::chrono::days(1))
+        starts.push_back(base::start_of_day(day, time_zone));
+    return starts;
+}
+
+void ReportRequest::read(http::Parameters& given) {
+    ReportDays::read(given);
     given.choice("by", by, {"day", "book", "tax", "country", "method"});
     given.choice("basis", basis, {"money", "supply"});
     if (basis == "supply" && by == "method")
@@ -131,10 +142,7 @@ void ReportRequest::read(http::Parameters& given) {
 }
 
 SalesScope ReportRequest::scope(const std::string& time_zone) const {
-    std::vector<base::WallTime> starts;
-    for (auto day = first; day <= last + std::chrono::days(1); day += std::chrono::days(1))
-        starts.push_back(base::start_of_day(day, time_zone));
-    return {std::move(starts), by == "book"};
+    return {day_starts(time_zone), by == "book"};
 }
 
 SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts,

@@ -10,8 +10,16 @@ namespace bookstore::roles::frontend {
 
 // A time zone is a name of the IANA database.
 
-struct ReportRequest {
+/// The parameters "from" and "to".
+struct ReportDays {
     std::chrono::sys_days first, last;
+
+    void read(http::Parameters& given);
+    /// With the start of the day after `last`.
+    std::vector<base::WallTime> day_starts(const std::string& time_zone) const;
+};
+
+struct ReportRequest : ReportDays {
     std::string by = "day";      ///< or book, tax, country or method
     std::string basis = "money"; ///< or supply
     bool as_csv = false;
