@@ -6,12 +6,14 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cmath>
 #include <deque>
 #include <system_error>
 
 #include <boost/icl/interval_set.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 
+#include "import/book_csv.hpp"
 #include "import/cells.hpp"
 #include "import/values/book_values.hpp"
 
@@ -33,6 +35,8 @@ CatalogFileOptions checked(CatalogFileOptions options) {
         options.defaults.contains("isbn") || options.defaults.contains("sku"))
         throw std::invalid_argument(
             "each book has an id, a title, an ISBN and a SKU of its own; there is no default for them");
+    if (options.defaults.contains("purchase_discount") || options.defaults.contains("purchase_total"))
+        throw std::invalid_argument("only a column can give purchase_discount and purchase_total");
     for (const auto& [line, answer] : options.rows) {
         const bool is_line = line.empty() || files::is_digit(line.front());
         if ((is_line && (!files::all_digits(line) || line[0] == '0')) ||
@@ -73,6 +77,27 @@ std::string id_key(const BookRow& row) {
 /// Sellers of used books list each copy in a row of its own.
 bool is_used_copy(const BookRow& row) {
     return !row.book.condition.empty() && row.book.stock <= 1 && id_key(row).empty();
+}
+
+/// Gives `first` the mean purchase price or discount of both rows' copies. If the rows have not the same
+/// kind, the one with more copies decides: a free copy must not make the others free.
+void join_purchases(BookRow& first, const BookRow& row) {
+    const auto mean = [&](std::int64_t one, std::int64_t other) -> std::int64_t {
+        const auto copies = static_cast<double>(std::max<std::int64_t>(first.book.stock + row.book.stock, 1));
+        return one +
+               std::llround(static_cast<double>(other - one) * static_cast<double>(row.book.stock) / copies);
+    };
+    if (first.book.purchase_price && row.book.purchase_price) {
+        first.book.purchase_price = mean(*first.book.purchase_price, *row.book.purchase_price);
+    } else if (first.purchase_discount > 0 && row.purchase_discount > 0) {
+        first.purchase_discount = mean(first.purchase_discount, row.purchase_discount);
+    } else if (row.book.stock > first.book.stock) {
+        first.book.purchase_price = row.book.purchase_price;
+        first.purchase_discount = row.purchase_discount;
+        std::erase(first.members, "purchase_price");
+        if (std::ranges::count(row.members, "purchase_price") > 0)
+            first.members.emplace_back("purchase_price");
+    }
 }
 
 /// An estimate, which adding copies does not change.
@@ -146,7 +171,8 @@ bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
     if (found == by_key_.end()) return false;
     BookRow& first = *found->second;
     Book like_first = row.book;
-    std::tie(like_first.id, like_first.stock) = std::tie(first.book.id, first.book.stock);
+    std::tie(like_first.id, like_first.stock, like_first.purchase_price) =
+        std::tie(first.book.id, first.book.stock, first.book.purchase_price);
     if (!adds_up() &&
         !(options_.purpose == Purpose::catalogue && is_used_copy(row) && like_first == first.book))
         return false;
@@ -160,6 +186,7 @@ bool Repeats::add_to_earlier(const BookRow& row, const std::string& key) {
         first.book.stock + row.book.stock > amount_max)
         return false;
     if (lists_quantities(options_.purpose) || first.book.listed == row.book.listed) {
+        join_purchases(first, row);
         first.book.stock += row.book.stock;
     } else if (row.book.listed) { // only the copies that are for sale count
         first.book.stock = row.book.stock;
@@ -283,6 +310,10 @@ record::Patch<ImportedBook> to_patch(const BookRow& row) {
     }
     patch.values.keeps_cost = row.keeps_cost;
     if (row.keeps_cost) patch.members.emplace_back("keeps_cost");
+    if (row.purchase_discount > 0) {
+        patch.values.purchase_discount = csv_price(row.purchase_discount, 3);
+        patch.members.emplace_back("purchase_discount");
+    }
     patch.values.exported = row.exported;
     if (row.exported != 0) patch.members.emplace_back("exported");
     return patch;

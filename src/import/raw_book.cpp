@@ -35,9 +35,15 @@ std::string normalised_cell(Field field, std::string_view text) {
 } // namespace
 
 Field field_named(std::string_view name) {
-    Field found = name == "price" ? "price" : "";
+    Field found;
+    for (const Field field : {"price", "purchase_discount", "purchase_total"})
+        if (name == field) found = field;
     for_each_column([&]<typename F>(F) { found = F::name == name ? F::name : found; });
     return found;
+}
+
+bool is_purchase_field(Field field) {
+    return field.starts_with("purchase_") || field == "net_price";
 }
 
 void RawBook::put(Field field, const Cell& cell) {

@@ -16,8 +16,10 @@ constexpr void for_each_column(auto visit) {
     });
 }
 
-/// The field with this name, or "price". Empty if there is none.
+/// The field with this name, "price", "purchase_discount" or "purchase_total". Empty if there is none.
 Field field_named(std::string_view name);
+/// Whether the field or role gives what the shop pays. "purchase_total" is for all copies of the line.
+bool is_purchase_field(Field field);
 
 struct Remark {
     static constexpr std::size_t bytes_max = 200;
@@ -41,6 +43,7 @@ struct RawBook {
     std::string form;        ///< BookRow::form
     bool keeps_cost = false; ///< BookRow::keeps_cost
     bool from_spreadsheet = false;
+    bool is_foreign = false;     ///< a heading names another currency than the shop's
     bool is_own = false;         ///< from the shop's export
     bool lists_supplied = false; ///< the name of the stock's column says that these copies came
     bool left_out = false;       ///< BookRow::left_out

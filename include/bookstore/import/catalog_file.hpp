@@ -32,7 +32,7 @@ struct FileColumn {
     }
 };
 
-/// These columns could give the price or the stock.
+/// These columns could give the price, the stock, or what the shop pays.
 struct ColumnDoubt {
     std::string field;
     std::vector<std::string> columns; ///< names, the likeliest first
@@ -117,7 +117,7 @@ struct CatalogFileOptions {
     /// ICU's name for the file's encoding. Empty: that of its byte order mark or XML declaration, else UTF-8.
     std::string encoding;
     /// Maps a field to the file's name for it. The field's own name is then ignored. An empty name
-    /// takes no column for the field.
+    /// takes no column for the field. "purchase_discount" and "purchase_total" count as fields.
     std::map<std::string, std::string> columns;
     /// Maps a field to the value of empty cells, written as in a cell. Not for id, title, isbn and sku.
     std::map<std::string, std::string> defaults;
@@ -175,6 +175,8 @@ struct BookRow {
     /// The product form of ONIX, such as "Paperback": the variant of a new book. It takes no part in
     /// matching.
     std::string form{};
+    std::int64_t purchase_discount =
+        0;                   ///< in thousandths of a percent; 0 beside a purchase price, or if unknown
     bool keeps_cost = false; ///< the price can start a new book, but must not replace one that the shop has
     std::uint64_t exported = 0; ///< the column "version" of the shop's own export
     bool left_out = false;      ///< by CatalogFileOptions::rows, or as uncounted. The row has no values.
@@ -207,7 +209,8 @@ public:
     const std::vector<RowRemark>& remarks() const;
     /// In the file's order; none for ONIX. Those of JSON are complete after the last row.
     const std::vector<FileColumn>& columns() const;
-    /// The doubts that the names of the columns have decided. Other doubts refuse the file.
+    /// The doubts that the names of the columns have decided, and those about purchase prices, which stay
+    /// open. Other doubts refuse the file.
     const std::vector<ColumnDoubt>& doubts() const;
     /// Whether the stock includes the copies in open orders: its column is not named "Stock" or "Available".
     bool counts_shelf() const;

@@ -34,6 +34,8 @@ boost::json::value value_in(const Book& book, const std::string& member) {
 std::string show_value(const Book& book, const std::string& member, int decimals) {
     constexpr std::size_t bytes_max = 80;
     if (member == "cost") return amount(book.cost, decimals);
+    if (member == "purchase_price")
+        return book.purchase_price ? amount(*book.purchase_price, decimals) : "none";
     if (member == "listed") return book.listed ? "yes" : "no";
     const boost::json::value value = value_in(book, member);
     if (value.is_number()) return boost::json::serialize(value);
@@ -168,6 +170,8 @@ std::string show_choices(const shop::CatalogFileError& error, shop::Purpose purp
     } else if (error.code != "ambiguous-columns" && error.code != "cost-unit") {
         return "";
     }
+    if (error.code != "cost-unit") // these stop no file
+        std::erase_if(doubts, [](const auto& doubt) { return doubt.field.starts_with("purchase_"); });
     std::string text;
     for (const auto& [field, names] : doubts)
         for (const std::string& name : names | std::views::take(choices_max)) {
@@ -296,9 +300,13 @@ void ImportReport::count_correction(const shop::BookRow& row, const shop::Import
     Book& book = booked.emplace_back(row.book);
     book.id = result.item;
     book.stock = result.stock.value_or(book.stock);
-    if (corrections)
-        *corrections += printable(show_value(is_new ? book : result.former.values, "title", decimals)) +
-                        ": " + std::to_string(row.book.stock) + " came, not " + std::to_string(before) + "\n";
+    if (!corrections) return;
+    const std::string copies_now = std::to_string(row.book.stock);
+    *corrections += printable(show_value(is_new ? book : result.former.values, "title", decimals)) + ": " +
+                    copies_now +
+                    (row.book.stock == before ? " came at another purchase price"
+                                              : " came, not " + std::to_string(before)) +
+                    "\n";
 }
 
 bool ImportReport::stops() const {

@@ -6,7 +6,10 @@
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/split.hpp>
 
+#include <bookstore/protocol/supply_protocol.hpp>
+
 #include "ctl/shop/book_file.hpp"
+#include "import/later_fields.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -124,7 +127,8 @@ awaitable<void> Importer::preview_differences() {
     for (const auto& booked : replaced_.copies)
         totals.try_emplace(booked.first);
     for (auto& [item, row] : totals) {
-        if (row.book.stock == replaced_.copies[item]) continue;
+        const bool has_price = row.book.purchase_price || row.purchase_discount > 0;
+        if (row.book.stock == replaced_.copies[item] && !has_price) continue;
         if (row.members.empty()) row.members.emplace_back("stock");
         corrected_.push_back({row, record::to_json(shop::to_patch(row)), item, replaced_.copies[item]});
     }
@@ -455,6 +459,13 @@ awaitable<void> Importer::count(const Waiting& one, shop::ImportResult result) {
         const http::Response old = co_await fetch(context_.shop, "/v1/books/" + decimal(result.item));
         report_.differences.push_back({row.line, parse<Book>(old), row.book, result.changed, taken});
         report_.differences.back().in_file.stock = result.stock.value_or(row.book.stock);
+        if (std::ranges::none_of(result.changed, shop::is_supply_field)) co_return;
+        const http::Response known =
+            co_await fetch(context_.shop, "/v1/books/" + decimal(result.item) + "/supply");
+        const auto supply = parse<roles::Supply>(known);
+        Book& book = report_.differences.back().in_shop;
+        std::tie(book.supplier, book.minimum, book.on_order, book.purchase_price) =
+            std::tie(supply.supplier, supply.minimum, supply.on_order, supply.purchase_price);
     }
 }
 

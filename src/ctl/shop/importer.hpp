@@ -44,7 +44,8 @@ public:
     bool corrects() const { return replaced_.id != shop::EntryNumber{}; }
 
     /// After the preview of a corrected note, which has found its books: plans one row for each book whose
-    /// copies differ from the booked ones, and previews those. It needs a new report.
+    /// copies differ from the booked ones or have a purchase price, and previews those. It needs a new
+    /// report.
     boost::asio::awaitable<void> preview_differences();
 
     /// After the preview: reads the imports that may have had the same key, or the same copies.

@@ -137,6 +137,8 @@ const Command restock_command{
         "The file has a line of column names, and rows that name a book and a quantity. Rows about one book\n"
         "add up. One refused row stops the whole file. `import --undo` takes a file back. If the outcome\n"
         "cannot be established, the command prints its key: repeating the command with it is always safe.\n"
+        "A column of purchase prices or discounts values the copies; --columns=purchase_price=Net names "
+        "one.\n"
         "A file that equals a booked delivery needs --confirm=repeated-delivery, or a new --key.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = stock_options,

@@ -112,6 +112,14 @@ void note_columns(const Columns& columns, Notes& notes) {
     }
     for (const Rival& rival : columns.rivals)
         if (rival.asks != Rival::Asks::numbers) note_rival(rival, columns, notes);
+    for (const Column& column : columns.possible_purchases) {
+        add_doubt(column.field, column, notes);
+        notes.add("purchase-column",
+                  "The column " + shown(column.name) +
+                      " may say what the shop pays, and is not taken; --columns=" +
+                      std::string(column.field) + "=NAME takes it.",
+                  column.name);
+    }
 }
 
 void ask_about_guesses(const Columns& columns, const Sample& rows, bool is_workbook,
@@ -125,11 +133,13 @@ void ask_about_guesses(const Columns& columns, const Sample& rows, bool is_workb
             if (rival.field == "price" && has_mostly(rows, rival.other, has_cents))
                 add_doubt("price", columns.all[rival.other], notes);
         add_doubt("cost", *cost, notes);
+        add_doubt("purchase_price", *cost, notes);
         throw CatalogFileError(
             "the column " + shown(cost->name) +
                 " may have purchase prices, amounts or the smallest unit of the currency; name it "
                 "Price if it has the selling prices. In an import, --columns=price=NAME takes it as amounts, "
-                "and --columns=cost=NAME as the smallest unit",
+                "--columns=cost=NAME as the smallest unit, and --columns=purchase_price=NAME as what the "
+                "shop pays",
             "cost-unit");
     }
     if (options.purpose != Purpose::catalogue || !columns.system.empty() ||

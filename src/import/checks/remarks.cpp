@@ -310,6 +310,7 @@ std::string_view price_doubt(std::string_view text, const CatalogFileOptions& op
 }
 
 bool is_detail(Field field, const CatalogFileOptions& options) {
+    if (is_purchase_field(field)) return true;
     if (field == "topic") return options.partial || options.defaults.contains("topic");
     return is_among(field, "description authors coauthors publisher published cover sku shelf binding "
                            "orderable arrives supplier minimum on_order untracked") ||
@@ -338,6 +339,8 @@ void apply_purpose(RawBook& book, const CatalogFileOptions& options, Notes& note
     if (lists_quantities(options.purpose) && options.defaults.contains("stock") &&
         !(book.lists_supplied && options.purpose == Purpose::delivery))
         book.put("stock", {options.defaults.at("stock")});
+    if (book.has("purchase_total") && book.has("stock")) // an answer may change the stock
+        book.put("line_copies", book.cells.at("stock"));
     for (const Field field : {"title", "description"})
         if (const std::string_view text = book.text(field);
             options.purpose == Purpose::delivery && has_any_part(text, "- ( [ *"))

@@ -141,7 +141,10 @@ void weigh(Column& column, bool is_invoice, const CatalogFileOptions& options) {
         if (group_of(field_named(given.first)) == group_of(option_field(column.field))) set_field(column, "");
     for (const auto& [given, theirs] : options.columns) {
         if (theirs.empty() || folded(theirs) != folded(column.name)) continue;
-        set_field(column, field_named(given), 0, named_weight);
+        if (!is_purchase_field(given))
+            set_field(column, field_named(given), 0, named_weight);
+        else if (column.field != "total") // which still shows a credit
+            set_field(column, "");
         column.is_retail = true;
     }
     if (column.field != "price") return;
@@ -262,6 +265,7 @@ Columns::Columns(const std::vector<Cell>& names, const CatalogFileOptions& optio
     if (system.empty() && lists_quantities(options.purpose)) take_only_quantity(rows, options);
     std::erase_if(remarks, [&](const Column& column) { return all[column.index].field == "stock"; });
     take_best(*this, rows, options);
+    take_purchase_prices(rows, options);
     keeps_cost = header.is_invoice && std::ranges::any_of(taken, [](const Column& column) {
                      return group_of(column.field) == "price" && !column.is_retail;
                  });

@@ -1,7 +1,8 @@
 #pragma once
 /// \file
 /// Finds the meaning of a table's columns. names.cpp looks their names up in names.txt, columns.cpp chooses
-/// the columns for the file's purpose, and rivals.cpp checks that choice against the values.
+/// the columns for the file's purpose, and rivals.cpp checks that choice against the values. purchase.cpp
+/// adds what the shop pays.
 #include <set>
 
 #include "import/raw_book.hpp"
@@ -42,6 +43,8 @@ struct Column {
     explicit Column(std::string_view text);
     /// Sets the field, the kind, the rank and the weight that the name has in an export of `system`.
     void look_up(std::string_view system);
+    /// Sets the field and the rank that the name has among purchase prices; else no field.
+    void look_up_purchase(bool is_delivery);
     /// "Authors", whose commas may separate names.
     bool is_plural() const { return is_among(key, word_list("plural-authors")) || remark == "s"; }
 };
@@ -65,9 +68,10 @@ struct Columns {
     std::vector<std::size_t> ignored; ///< indexes
     std::string duplicate;            ///< a name that leaves open which of two columns to take
     std::vector<Rival> rivals;
-    std::vector<Column> remarks; ///< by Remark::role; none in a catalogue
-    bool keeps_cost = false;     ///< the price is an invoice's
-    bool has_cents_only = false; ///< the prices are whole numbers that are too high for books
+    std::vector<Column> remarks;            ///< by Remark::role; none in a catalogue
+    std::vector<Column> possible_purchases; ///< may say what the shop pays, while no column is taken for it
+    bool keeps_cost = false;                ///< the price is an invoice's
+    bool has_cents_only = false;            ///< the prices are whole numbers that are too high for books
     bool is_delivery = false;
     bool confirms = false; ///< the user has named the only column of quantities, which answers remarks
 
@@ -87,6 +91,8 @@ struct Columns {
     bool identify_books() const { return have_isbn() || find("id") || find("sku") || find("title"); }
     bool have_isbn() const { return find("isbn") != nullptr || find("barcode") != nullptr; }
 
+    void take_purchase_prices(const Sample& rows, const CatalogFileOptions& options);
+
     // In rivals.cpp.
     void take_only_quantity(const Sample& rows, const CatalogFileOptions& options);
     void add_rivals(const Column& other, const Sample& rows, const CatalogFileOptions& options);
@@ -104,6 +110,8 @@ inline constexpr std::int64_t lowest_day_number = 40'000;
 
 /// Empty also for a dash, which people write for "none".
 std::string_view text_at(const TextRecord& row, std::size_t index);
+/// 12.5 for "12,50 €" and for "12.5%".
+std::optional<double> number_at(const TextRecord& row, std::size_t index);
 /// Whether more than half of the column's values fit.
 bool has_mostly(const Sample& rows, std::size_t index, const std::function<bool(std::string_view)>& fits);
 bool has_counts(const Sample& rows, std::size_t index);

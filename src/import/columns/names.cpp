@@ -176,9 +176,16 @@ void Column::look_up(std::string_view system) {
         field = "price";
         rank = remark_penalty + 10 * (sense.meanings.size() + (sense.has("money") ? 2 : 0)) + remark.size();
         weight = (sense.has("selling") ? 1 : 0) + (sense.has("gross") ? 1 : 0);
-    } else if (!is_catalogue_field(folded(name))) {
+    } else if (!is_catalogue_field(folded(name)) && !is_purchase_field(folded(name))) {
         field = field_named(folded(name)); // id and cost have no other names
     }
+}
+
+void Column::look_up_purchase(bool is_delivery) {
+    auto found = name_table().names.find("purchase " + key);
+    if (found == name_table().names.end() && is_delivery) found = name_table().names.find("delivery " + key);
+    field = "";
+    if (found != name_table().names.end()) std::tie(field, rank) = found->second;
 }
 
 std::string_view system_of(const std::vector<Column>& columns) {
@@ -201,12 +208,14 @@ std::string_view system_of(const std::vector<Column>& columns) {
 Field option_field(Field field) {
     if (field == "location") return "stock";
     if (field == "status" || field == "archived") return "listed";
+    if (field == "net_price") return "purchase_price";
     if (field == "volume") return "variant";
     if (field == "coauthors") return "authors";
     return field == "barcode" ? "isbn" : field_named(field);
 }
 
 Field group_of(Field field) {
+    if (is_purchase_field(field)) return "purchase_price";
     return field == "cost" ? "price" : field == "barcode" ? "isbn" : field;
 }
 

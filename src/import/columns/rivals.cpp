@@ -7,19 +7,6 @@
 namespace bookstore::shop::files {
 namespace {
 
-/// 12.5 for "12,50 €" and for "12.5%".
-std::optional<double> number_at(const TextRecord& row, std::size_t index) {
-    if (text_at(row, index).empty()) return std::nullopt;
-    const Cell& cell = row.cells[index];
-    const auto [digits, mark] = split_quantity(cell.display.ends_with('%')       ? cell.display
-                                               : cell.kind == Cell::Kind::number ? rounded_to(cell.text, 4)
-                                                                                 : cell.text);
-    const auto value = parse_grouped(digits, 4, 0);
-    if (!value || !(mark.empty() || mark == "%" || is_currency_mark(mark) || parse_count(cell.text, 0)))
-        return std::nullopt;
-    return static_cast<double>(*value) / 10'000;
-}
-
 /// Whether a value could be the `field` in place of the taken one.
 bool could_be(Field field, const Column& taken, std::size_t index, const TextRecord& row, Purpose purpose) {
     const std::string_view text = text_at(row, index);
@@ -159,6 +146,18 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
 }
 
 } // namespace
+
+std::optional<double> number_at(const TextRecord& row, std::size_t index) {
+    if (text_at(row, index).empty()) return std::nullopt;
+    const Cell& cell = row.cells[index];
+    const auto [digits, mark] = split_quantity(cell.display.ends_with('%')       ? cell.display
+                                               : cell.kind == Cell::Kind::number ? rounded_to(cell.text, 4)
+                                                                                 : cell.text);
+    const auto value = parse_grouped(digits, 4, 0);
+    if (!value || !(mark.empty() || mark == "%" || is_currency_mark(mark) || parse_count(cell.text, 0)))
+        return std::nullopt;
+    return static_cast<double>(*value) / 10'000;
+}
 
 bool has_mostly(const Sample& rows, std::size_t index, const std::function<bool(std::string_view)>& fits) {
     int balance = 0;

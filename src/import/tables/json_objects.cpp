@@ -213,6 +213,15 @@ private:
         for (const Column& column : columns.taken)
             take_member(column, row.cells[column.index], book);
         if (book.currency.empty()) book.currency = book.text("currency");
+        // The shop's own JSON has this member in the smallest unit, and only `cost` or `price` tells.
+        if (const Column* paid = columns.find("purchase_price");
+            paid != nullptr && paid->name == "purchase_price" && options_.decimals > 0 && !book.has("cost") &&
+            !book.has("price") && all_digits(book.text("purchase_price"))) {
+            notes_.count("purchase-unit", book.line,
+                         "purchase_price may be in the smallest unit, and is left out; write it like 12.00",
+                         book.text("purchase_price"));
+            book.cells.erase("purchase_price");
+        }
     }
 
     void take_member(const Column& column, Cell cell, RawBook& book) {
@@ -233,9 +242,11 @@ private:
         } else if (field == "authors") {
             add_authors(book, cell.text, column.is_plural(), notes_);
         } else { // a cost of 15.00 is written like a price, and one of 15.0 is not
-            if (field == "cost" && !cell.display.empty() && !has_any_part(cell.display, "e E"))
+            if (is_among(field, "cost purchase_price") && !cell.display.empty() &&
+                !has_any_part(cell.display, "e E"))
                 cell.text = cell.display;
             if (field == "price") book.currency = column.currency;
+            if (is_purchase_field(field)) cell.currency = column.currency;
             book.put(field, cell);
         }
     }

@@ -75,9 +75,8 @@ bool Table::has_only_formulas(const TextRecord& row) const {
         const auto [number, mark] = split_quantity(text);
         if (!begins_with_digit(number) || !(mark.empty() || mark == "%" || is_currency_mark(mark)))
             return false;
-        if (number.find_first_not_of(columns_.field_at(i).empty() ? "0123456789.," : "0.,") !=
-            std::string::npos)
-            return false;
+        const bool may_be_sum = columns_.field_at(i).empty() || is_purchase_field(columns_.field_at(i));
+        if (number.find_first_not_of(may_be_sum ? "0123456789.," : "0.,") != std::string::npos) return false;
     }
     return true;
 }

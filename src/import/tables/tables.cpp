@@ -209,6 +209,7 @@ private:
 
     void take_title(const std::string& text, std::uint64_t line) {
         if (notes_doubt(text, line)) title_ = excerpt(text);
+        is_foreign_ |= price_doubt(text, options_) == "heading-currency";
     }
 
     /// Below a doubtful heading, a harmless one may begin only a part of its rows.
@@ -244,6 +245,7 @@ private:
         auto book = mapper_.book_of(row, ahead_.empty() ? nullptr : &ahead_.front());
         if (!book) return book;
         book->from_spreadsheet = true;
+        book->is_foreign = is_foreign_;
         book->if_known = if_known;
         std::ranges::move(other.problems, std::back_inserter(book->problems));
         for (const std::string& text : if_known ? texts_in(row.cells) : std::vector<std::string>())
@@ -363,7 +365,7 @@ private:
     /// A merged cell holds for each of its rows, but its copies exist only once.
     void fill_merged_cells(TextRecord& row) const {
         for (const auto& [index, cell] : row.merged) {
-            if (option_field(columns_.field_at(index)) == "stock") continue;
+            if (is_among(option_field(columns_.field_at(index)), "stock purchase_total")) continue;
             row.cells.resize(std::max(row.cells.size(), index + 1));
             row.cells[index] = cell;
         }
@@ -388,7 +390,7 @@ private:
     std::uint64_t last_book_ = 0;                     ///< its line
     std::int64_t last_copies_ = 0;                    ///< of that book
     EmptyRows empty_rows_;
-    bool are_parcels_ = false;
+    bool are_parcels_ = false, is_foreign_ = false;
     bool copies_have_cents_ = false; ///< "3.00"
     std::string title_, heading_;    ///< those that are a question
 };

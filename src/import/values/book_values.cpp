@@ -45,6 +45,22 @@ bool looks_garbled(std::string_view text) {
     return has_any_part(text, "\xc3\x83\xc2 \xef\xbf\xbd");
 }
 
+/// In thousandths of a percent. 0 if it is unknown: suppliers write REG, NET, 0 or nothing for that.
+std::int64_t discount_of(const RawBook& raw, BookRow& row) {
+    constexpr std::int64_t percent = 1'000;
+    const std::string_view text = unwrapped(raw.text("purchase_discount"));
+    if (text.find_first_of("123456789") == std::string_view::npos) return 0;
+    const auto [digits, mark] = split_quantity(text.substr(text.starts_with('-') ? 1 : 0));
+    const bool is_number = is_among(mark, " %") &&
+                           digits.find_first_not_of("0123456789.,") == std::string::npos &&
+                           split(digits, ".,").size() <= 2;
+    const std::int64_t rate =
+        is_number ? base::parse_amount(rounded_to(replaced(digits, ",", "."), 3), 3).value_or(0) : 0;
+    if (rate > (mark.empty() ? percent : 0) && rate <= 100 * percent) return rate; // 0.4 may be 40%
+    refuse_text(row, "purchase_discount", text, ": allowed is a percentage such as 42.5");
+    return 0;
+}
+
 template <typename T>
 record::Problem problem_with_detail(T Book::* member, const T& value) {
     Book book;
@@ -152,6 +168,9 @@ std::optional<typename F::Type> BookValues::value_of(const RawBook& raw, BookRow
                        : std::optional(raw.authors);
     } else if constexpr (F::name == "sku") {
         return sku_of(raw, row);
+    } else if constexpr (F::name == "purchase_price") {
+        const auto paid = purchase_price_of(raw, row);
+        return paid ? std::make_optional(paid) : std::nullopt;
     } else if constexpr (std::is_same_v<typename F::Type, std::string>) {
         return text_of(raw, F::name, static_cast<std::size_t>(F::rules.max));
     } else if constexpr (std::is_same_v<typename F::Type, bool>) {
@@ -160,8 +179,8 @@ std::optional<typename F::Type> BookValues::value_of(const RawBook& raw, BookRow
                    ? truth
                    : refuse_text(row, F::name, raw.text(F::name), ": allowed are true and false");
     } else {
-        const auto value =
-            F::name == "cost" && raw.has("price") ? price_of(raw, row) : whole_number_of(raw, F::name, row);
+        const auto value = F::name == "cost" && raw.has("price") ? price_of(raw, "price", row)
+                                                                 : whole_number_of(raw, F::name, row);
         if (F::name == "id" && value.value_or(1) < 1)
             return refuse_value("invalid", row, "id", "id must be a positive number", raw.text("id"));
         return value ? std::optional(static_cast<F::Type>(*value)) : std::nullopt;
@@ -226,11 +245,11 @@ char BookValues::decimal_sign() const {
     return has_decimal_points_ == has_decimal_commas_ ? '\0' : has_decimal_points_ ? '.' : ',';
 }
 
-std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& row) {
-    const Cell& cell = raw.cells.at("price");
+std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, Field field, BookRow& row) {
+    const Cell& cell = raw.cells.at(field);
     const auto [digits, mark] = split_quantity(without_hidden_decimals(cell, options_.decimals));
     const auto refuse = [&](const std::string& reason, std::string_view code = "invalid") {
-        return refuse_text(row, "price", cell.text, reason, code);
+        return refuse_text(row, field, cell.text, reason, code);
     };
     if (!mark.empty() && !is_currency_mark(mark))
         return refuse(": allowed is " + allowed_price(options_.decimals));
@@ -248,7 +267,7 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& ro
         !value && parts.size() == 2 && !parts[0].empty() && !parts[1].empty() &&
         digits.find_first_not_of("0123456789.,") == std::string::npos &&
         (sign != 0 || decimal_sign_of(digits) != 0)) {
-        if (!options_.rounds_prices)
+        if (!options_.rounds_prices && field == "price")
             return refuse(": allowed is " + allowed_price(options_.decimals) + "; --round-prices rounds it",
                           "decimals");
         value = base::parse_amount(
@@ -267,6 +286,29 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& ro
         has_decimal_commas_ = has_decimal_commas_ || decimal_sign_of(digits) == ',';
     }
     return value;
+}
+
+/// The price of one copy comes first, then the line's cost, the discount, and a net price: some suppliers
+/// take the discount off that.
+std::optional<std::int64_t> BookValues::purchase_price_of(const RawBook& raw, BookRow& row) {
+    const bool is_delivery = options_.purpose == Purpose::delivery;
+    if (is_delivery && row.book.stock == 0) return std::nullopt;
+    const auto has = [&](Field field) { return !is_among(raw.text(field), " -"); };
+    const Field field = has("purchase_price")   ? "purchase_price"
+                        : has("purchase_total") ? "purchase_total"
+                                                : "net_price";
+    if (field == "net_price") row.purchase_discount = discount_of(raw, row);
+    if (!has(field) || row.purchase_discount > 0) return std::nullopt;
+    if (raw.is_foreign) return refuse_text(row, field, raw.text(field), " may be in another currency");
+    const bool is_like_cost = raw.has("cost") && field == "purchase_price" && all_digits(raw.text(field));
+    auto paid = is_like_cost ? whole_number_of(raw, field, row) : price_of(raw, field, row);
+    if (paid && field == "purchase_total") {
+        const std::int64_t copies = parse_count(raw.text("line_copies"), decimal_sign()).value_or(0);
+        if (copies <= 0) return std::nullopt;
+        paid = *paid / copies + (*paid % copies >= copies - *paid % copies ? 1 : 0);
+    }
+    // The catalogues of other systems have 0 where nobody has entered a cost.
+    return paid == 0 && !is_delivery && !raw.is_own && !is_like_cost ? std::nullopt : paid;
 }
 
 std::optional<std::int64_t> BookValues::whole_number_of(const RawBook& raw, Field field, BookRow& row) const {

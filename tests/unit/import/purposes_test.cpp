@@ -178,10 +178,9 @@ TEST_CASE("copies differ by SKU, condition and volume", "[import]") {
 TEST_CASE("only the shop's export has versions", "[import]") {
     Book book{ItemId{7}, "Emma", "t", 5, 1, 31};
     book.sku = "9780141439587";
-    CHECK_THAT(
-        book_csv_header(),
-        Catch::EndsWith(
-            ",sku,condition,orderable,arrives,minimum,on_order,supplier,counter_only,untracked,version\r\n"));
+    CHECK_THAT(book_csv_header(),
+               Catch::EndsWith(",sku,condition,orderable,arrives,minimum,on_order,supplier,counter_only,"
+                               "untracked,purchase_price,version\r\n"));
     for (const std::string& file :
          Texts{book_csv_header() + book_csv_line(book, 2), "id,price,version\n7,5,31",
                R"({"id":7,"title":"Emma","cost":5,"version":31,"sku":"9780141439587"})"}) {

@@ -47,7 +47,7 @@ inline Contents contents(const std::string& file, const CatalogFileOptions& opti
         shown.orderable = 0;
         const std::string line = book_csv_line(shown, options.decimals);
         all.lines.push_back(
-            line.substr(0, line.size() - std::string_view(",,,0,,0,0,,false,false,\r\n").size()));
+            line.substr(0, line.size() - std::string_view(",,,0,,0,0,,false,false,,\r\n").size()));
         all.books.push_back(std::move(row->book));
     }
     all.ignored = rows.ignored_columns();

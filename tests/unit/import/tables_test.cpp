@@ -313,7 +313,7 @@ TEST_CASE("the caller chooses between columns whose names do not decide", "[impo
     CatalogFile rows(bytes(file), options);
     const Book book = rows.next().value().book;
     CHECK((field == "price" ? book.cost / 100 : book.stock) == 7);
-    CHECK(rows.doubts().empty());
+    CHECK(std::ranges::count(rows.doubts(), field, &ColumnDoubt::field) == 0);
     CHECK(rows.columns().back().field == field);
 }
 

@@ -1,0 +1,158 @@
+// What the shop pays comes in with catalogues and deliveries.
+#include <catch2/catch.hpp>
+
+#include "reading.hpp"
+
+namespace bookstore::shop::purchase_test {
+namespace {
+
+using enum Purpose;
+using Catch::Contains;
+using Pairs = std::map<std::string, std::string>;
+
+/// # and @ become ISBNs, and | a line end.
+CatalogFile opened(Purpose purpose, std::string_view file, const Pairs& columns = {},
+                   const Pairs& rows = {}) {
+    CatalogFileOptions options = shop_in("EUR");
+    options.purpose = purpose;
+    options.merges_repeats = true;
+    options.columns = columns;
+    options.rows = rows;
+    const std::map<char, std::string> codes{{'#', "9780141439587"}, {'@', "9780141439518"}, {'|', "\n"}};
+    std::string text;
+    for (const char c : file)
+        text += codes.contains(c) ? codes.at(c) : std::string(1, c);
+    return {bytes(text), options};
+}
+
+/// What the shop gets for each row: a purchase price, a discount with "%", "-" for neither, or "?" for a
+/// refused row. Then "FIELD=COLUMN" for each column that is asked about.
+std::string paid(Purpose purpose, std::string_view file, const Pairs& columns = {}, const Pairs& rows = {}) {
+    CatalogFile read = opened(purpose, file, columns, rows);
+    std::string all;
+    while (const auto row = read.next()) {
+        const auto patch = to_patch(*row);
+        all += all.empty() ? "" : " ";
+        all += !row->problems.empty()           ? "?"
+               : patch.has("purchase_price")    ? std::to_string(patch.values.purchase_price.value())
+               : patch.has("purchase_discount") ? patch.values.purchase_discount + "%"
+                                                : "-";
+    }
+    for (const auto& [field, names] : read.doubts())
+        if (field.starts_with("purchase_")) all.append(" ").append(field).append("=").append(names.at(0));
+    return all;
+}
+
+TEST_CASE("catalogues and deliveries give purchase prices", "[import]") {
+    const std::string name = GENERATE("Purchase Price", "purchase_price", "Cost per item", "Unit cost (EUR)",
+                                      "Einkaufspreis", "Prix d’achat HT", "Cost price (excl. VAT)");
+    INFO(name);
+    CHECK(paid(catalogue, "Title;Price;" + name + "|Emma;9,00;5,40|Kim;8,00;|Odes;7,00;4,125") ==
+          "540 - 413");
+    CHECK(paid(delivery, "ISBN,Qty," + name + "|#,3,5.40|@,2,6") == "540 600");
+    CHECK(paid(count, "ISBN,Counted," + name + "|#,3,5.40") == "-");
+    CHECK(paid(prices, "ISBN,RRP," + name + "|#,9.00,5.40") == "-");
+    CHECK(paid(delivery, "ISBN,Qty," + name + "|#,3,5.40", {{"purchase_price", ""}}) == "-");
+}
+
+TEST_CASE("the exports of other systems give purchase prices, and 0 is none", "[import]") {
+    CHECK(paid(catalogue, "Handle,Title,Option1 Value,Variant Price,Cost per item|"
+                          "e,Emma,Paper,9.00,5.40|e,,Cloth,20.00,0.00|e,,Large,12.00,") == "540 - -");
+    CHECK(paid(catalogue, "Token,Item Name,Price,Default Unit Cost|A,Emma,9.00,5.40") == "540");
+    CHECK(paid(catalogue, "handleId,fieldType,name,price,cost|e,Product,Emma,9.00,5.40") == "540");
+    CHECK(
+        paid(catalogue, "Title,Price,Purchase price|" + times(25, "Kim,8,|") + "Emma,9,5").ends_with("500"));
+}
+
+TEST_CASE("the shop's own export reads back with its purchase prices", "[import]") {
+    Book book{ItemId{8}, "Emma", "t", 900, 1};
+    book.purchase_price = GENERATE(std::optional<std::int64_t>(), 0, 540, 1'300'000);
+    const int decimals = GENERATE(0, 2, 3);
+    CHECK(contents(book_csv_header() + book_csv_line(book, decimals), shop_in("", decimals)).books.at(0) ==
+          book);
+    CHECK_THAT(book_csv_header(false), !Contains("purchase_price"));
+}
+
+TEST_CASE("a purchase price in JSON has the unit of the selling price", "[import]") {
+    CHECK(paid(catalogue, R"({"id":1,"title":"Emma","topic":"t","cost":900,"purchase_price":540})") == "540");
+    CHECK(paid(catalogue, R"({"id":1,"title":"Emma","topic":"t","cost":900,"purchase_price":0})") == "0");
+    CHECK(paid(catalogue, R"({"title":"Emma","price":9,"purchase_price":5})") == "500");
+    CHECK(paid(delivery, R"({"id":1,"qty":2,"purchase_price":5.00})") == "500");
+    CHECK(paid(delivery, R"({"id":1,"qty":2,"purchase_price":540})") == "-");
+    CHECK(paid(delivery, R"({"id":1,"qty":2,"purchase_discount":42.5})") == "42.500%");
+}
+
+TEST_CASE("a name that may be either price is asked about, and stops no file", "[import]") {
+    for (const std::string name :
+         {"Cost", "Unit Price", "Net", "Nettopreis", "Purchase price (incl. duty)"}) {
+        const std::string file = "ISBN,Qty," + name + "|#,3,5.40";
+        CHECK(paid(delivery, file) == "- purchase_price=" + name);
+        CHECK(paid(delivery, file, {{"purchase_price", name}}) == "540");
+        CHECK(paid(delivery, file, {{"purchase_price", ""}}) == "-");
+    }
+    for (const std::string name : {"Cost", "Net price", "Wholesale price"}) {
+        const std::string file = "Title,Price," + name + "|Emma,9.00,5";
+        CHECK(paid(catalogue, file) == "- purchase_price=" + name);
+        CHECK(paid(catalogue, file, {{"purchase_price", name}}) == "500");
+    }
+    CHECK(paid(delivery, "ISBN,Qty,RRP|#,3,9.00") == "-");
+    CHECK(error_of("Title,Cost\nEmma,5", shop_in("EUR")).doubts.back().field == "purchase_price");
+}
+
+TEST_CASE("an extended cost is that of the line", "[import]") {
+    const std::string file = "ISBN,Qty,Extended Cost|#,3,10.00|@,2,0.05|,,10.05";
+    CHECK(paid(delivery, file) == "333 3");
+    CHECK(paid(delivery, file, {}, {{"2", "1"}}) == "333 3");
+    CHECK(paid(delivery, "ISBN,Qty,Unit cost,Ext. cost|#,3,5.00,16.05") == "500");
+    CHECK(paid(catalogue, "Title,Price,Stock,Total cost|Emma,9,4,20.00|Kim,9,0,0") == "500 -");
+    CHECK(paid(delivery, "ISBN,Ordered,Supplied,Ext cost|#,4,2,20.00") == "- purchase_total=Ext cost");
+    const std::string invoice = "ISBN,Qty,Line total|#,4,20.00|@,1,-5.00";
+    CHECK(paid(delivery, invoice) == "- ? purchase_total=Line total");
+    CHECK(paid(delivery, invoice, {{"purchase_total", "Line total"}}) == "500 ?");
+}
+
+TEST_CASE("a delivery gives its discounts", "[import]") {
+    const auto discount = [](const std::string& cell) {
+        return paid(delivery, "ISBN;Qty;RRP;Discount %|#;3;9,00;40|@;2;8,00;" + cell).substr(8);
+    };
+    for (const char* cell : {"42.5", "42,50", "42,5 %", "-42.5%"})
+        CHECK(discount(cell) == "42.500%");
+    for (const char* cell : {"REG", "NET", "0", "0,00%", "", "-", "140", "40+5", "4.2.5"})
+        CHECK(discount(cell) == "-");
+    CHECK(paid(delivery, "ISBN,Qty,Rabatt|#,3,35|@,2,40.00") == "35.000% 40.000%");
+    CHECK(paid(delivery, "ISBN,Qty,Net price,Disc|#,3,9.00,40|@,2,5.00,REG") == "40.000% 500");
+    CHECK(paid(delivery, "ISBN,Qty,Discount,Unit cost|#,3,40,5.00|@,2,40,") == "500 40.000%");
+    CHECK(paid(catalogue, "Title,Price,Discount|Emma,9.00,40") == "-");
+}
+
+TEST_CASE("a discount that may be an amount, a fraction or for cash is asked about", "[import]") {
+    for (const char* rows : {"|#,3,24.00|@,2,7.19", "|#,3,0.4|@,2,0.35", "|#,3,2%|@,2,2%"})
+        CHECK(paid(delivery, std::string("ISBN,Qty,Discount") + rows) == "- - purchase_discount=Discount");
+    CHECK(paid(delivery, "ISBN,Qty,Discount (€)|#,3,24.00") == "- purchase_discount=Discount (€)");
+    CHECK(paid(delivery, "ISBN,Qty,Terms|#,3,5|@,2,0.4", {{"purchase_discount", "Terms"}}) == "5.000% -");
+}
+
+TEST_CASE("a flawed or foreign purchase price costs no row", "[import]") {
+    for (const char* file :
+         {"ISBN,Qty,Unit cost|#,3,TBC", "ISBN,Qty,Unit cost|#,3,£5.40", "ISBN,Qty,Unit cost|#,3,1.300",
+          "ISBN,Qty,Unit cost (USD)|#,3,5.40", "ISBN,Qty,Unit cost,Currency|#,3,5.40,GBP",
+          "ISBN,Qty,RRP £,Trade price|#,3,9.00,5.40", "All prices in GBP|ISBN,Qty,Unit cost|#,3,5.40"}) {
+        INFO(file);
+        CHECK(paid(delivery, file) == "-");
+    }
+    CHECK_THAT(contents("Title,Price,Unit cost\nEmma,9,-5", shop_in("EUR")).notes,
+               Contains("purchase_price is not allowed and is left out"));
+}
+
+TEST_CASE("rows about one book have their mean purchase price", "[import]") {
+    CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,10,11.00|#,1,0.00") == "1000");
+    CHECK(paid(delivery, "ISBN,Qty,Discount|#,9,40|#,1,100") == "46.000%");
+    CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,0,9.00|#,2,5.00") == "500");
+    CHECK(paid(delivery, "ISBN,Qty,Discount,Net price|#,1,,0.00|#,10,40,5.40") == "40.000%");
+    CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,3,0.00|@,2,0.00") == "- -");
+    CHECK(paid(catalogue, "Title,Condition,Price,Qty,Purchase price|Emma,Good,4,1,1|Emma,Good,4,1,2") ==
+          "150");
+}
+
+} // namespace
+} // namespace bookstore::shop::purchase_test
