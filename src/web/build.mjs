@@ -12,9 +12,10 @@ import {fileURLToPath} from 'node:url';
 
 const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab']};
 const languages = '../papers/languages';
-/** These groups of the back office's texts load with office/rare_pages.ts, so no other page may use them. */
+/** These groups of the back office's texts, and of its group `orders`, load with office/rare_pages.ts. No other page may use them. */
 const rareTexts = ['asks', 'cell_problems', 'choices', 'columns', 'counts', 'delivery_counts', 'encodings', 'file_errors', 'file_notes', 'hints',
     'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'row_reasons', 'settings', 'surprises', 'which', 'window'];
+const rareOrderTexts = ['done', 'forms', 'history', 'situations'];
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));
 const option = process.argv.find(argument => argument.startsWith('--out='));
@@ -39,17 +40,22 @@ function completed(english, translated = {}) {
         [key, typeof text === 'string' || key.includes('(') ? translated[key] ?? text : completed(text, translated[key])]));
 }
 
+function officeParts({orders, ...texts}) {
+    const some = (group, names, isRare) => Object.fromEntries(Object.entries(group).filter(([key]) => names.includes(key) === isRare));
+    const part = isRare => ({...some(texts, rareTexts, isRare), orders: some(orders, rareOrderTexts, isRare)});
+    return {office: part(false), rare: part(true)};
+}
+
 /** Writes a script for each page and language, so that a browser loads only one. The shop has English in its own script. */
 async function writeTranslations(folder, pages) {
     const scripts = {}, english = JSON.parse(await readFile(path.join(languages, 'en.json'), 'utf8'));
     for (const file of (await readdir(languages)).filter(name => name.endsWith('.json')).sort()) {
         const sections = JSON.parse(await readFile(path.join(languages, file), 'utf8'));
         for (const page of pages.filter(name => name in sections && (file !== 'en.json' || name === 'office'))) {
-            const partOf = ([key]) => page === 'office' && rareTexts.includes(key) ? 'rare' : page;
-            const texts = Object.entries(completed(english[page], sections[page]));
-            for (const part of new Set(texts.map(partOf))) {
+            const all = completed(english[page], sections[page]);
+            for (const [part, texts] of Object.entries(page === 'office' ? officeParts(all) : {[page]: all})) {
                 const name = `${part}-${path.basename(file, '.json')}`;
-                const script = `export default ${JSON.stringify(Object.fromEntries(texts.filter(text => partOf(text) === part)))};\n`;
+                const script = `export default ${JSON.stringify(texts)};\n`;
                 scripts[name] = `${name}-${createHash('sha256').update(script).digest('hex').slice(0, 8).toUpperCase()}.js`;
                 await writeFile(path.join(folder, scripts[name]), script);
             }

@@ -88,7 +88,7 @@ export function Pills({order, shop}: {order: Order; shop: Shop}) {
             {order.payment === 'paid' && !is_written_off(order) && balance <= 0 && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
             {refunded > 0 && <span class="pill">{refunded < paid ? pills.partly_refunded : pills.refunded}</span>}
             {refunded === 0 && status === 'completed' && order.lines.some(line => line.returned) && <span class="pill">{pills.returned}</span>}
-            {order.customer?.note && <span class="pill">{t.orders.forms.parts.note}</span>}
+            {order.customer?.note && <span class="pill">{pills.note}</span>}
         </span>
     );
 }

@@ -13,5 +13,9 @@ async function texts_of(part: 'office' | 'rare') {
 
 export const t = await texts_of('office') as Texts<Section, 'problems' | 'hints' | 'entries' | 'order_entries' | 'states' | 'reasons' | 'flags' | 'disputes'>;
 
-/** Adds the groups that build.mjs lists in `rareTexts`. */
-export const load_rare_texts = async () => Object.assign(t, await texts_of('rare'));
+/** Adds the groups that build.mjs lists as rare. */
+export async function load_rare_texts() {
+    const {orders, ...others} = await texts_of('rare') as typeof t;
+    Object.assign(t, others);
+    Object.assign(t.orders, orders);
+}
