@@ -14,7 +14,7 @@ const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab
 const languages = '../papers/languages';
 /** These groups of the back office's texts, and of its group `orders`, load with office/rare_pages.ts. No other page may use them. */
 const rareTexts = ['asks', 'cell_problems', 'choices', 'columns', 'counts', 'delivery_counts', 'encodings', 'file_errors', 'file_notes', 'hints',
-    'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'row_reasons', 'settings', 'surprises', 'which', 'window'];
+    'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'returns', 'row_reasons', 'settings', 'surprises', 'which', 'window', 'worth'];
 const rareOrderTexts = ['done', 'forms', 'history', 'situations'];
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));

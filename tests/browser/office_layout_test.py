@@ -18,6 +18,7 @@ PAGES = {'': '.tiles', 'orders': '.order-list li', 'order=2': '.history li', 'bo
          'book=7': '.movements td'}
 FURTHER_PAGES = {'book=2': '.movements td', 'book=3': '.movements td', 'takings': '.best-sellers',
                  'invoices': '.empty', 'payments': '.checkouts', 'upload=delivery': '.drop', 'covers': '.drop',
+                 'value': '.figures td', 'margins': '.sums', 'unsold': '.unsold td', 'returns': '.empty',
                  **{f'settings={name}': 'fieldset .card' for name in
                     ('details', 'window', 'pages', 'delivery', 'tax', 'payments', 'limits', 'moving', 'staff')}}
 

@@ -80,10 +80,13 @@ class Scanner(counter_test.AtTheCounter):
         self.scan_into_list('counter', discount='10%', received='20', receipt='12', title='Pen')
 
     def test_goods_in(self):
-        self.scan_into_list('delivery', note='4711')
+        self.scan_into_list('delivery', note='4711', discount='42', **{f'purchase-{self.items["Map"]}': '6.50'})
 
     def test_stocktake(self):
         self.scan_into_list('count', note='Window')
+
+    def test_a_return_to_a_supplier(self):
+        self.scan_into_list('returns', supplier='Wharf', note='7')
 
     def test_a_telephone_order(self):
         self.scan_into_list('order=new', name='A Reader', phone='0228')

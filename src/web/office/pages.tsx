@@ -63,7 +63,12 @@ function show_new_book({query}: Visit) {
     return rare(({NewBookPage}) => <NewBookPage isbn={query.get('isbn')} from={from} />);
 }
 
-const show_books = ({query}: Visit) => <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')} />;
+const show_books = ({query}: Visit) => <BooksPage query={query} />;
+
+function show_returns({query, is_owner}: Visit) {
+    const number = Number(query.get('returns'));
+    return rare(({ReturnsPage, ReturnSlip}) => number ? <ReturnSlip key={number} number={number} /> : <ReturnsPage is_owner={is_owner} />);
+}
 
 /** In the order of the menu. */
 export const pages: Page[] = [
@@ -83,6 +88,8 @@ export const pages: Page[] = [
     {parameter: 'delivery', menu: {label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
         show: () => <StockPage key="delivery" list={scan_lists.delivery} />},
     {parameter: 'reorder', menu: {label: t.reorder.title, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'}, show: () => rare(({ReorderPage}) => <ReorderPage />)},
+    {parameter: 'returns', menu: {label: t.returns_menu, icon: 'M9 5L4 10l5 5M4 10h11a5 5 0 0 1 0 10h-3'}, show: show_returns},
+    {parameter: 'unsold', under: 'returns', for_owners: true, show: ({query, shop}) => shop && rare(({UnsoldPage}) => <UnsoldPage query={query} />)},
     {parameter: 'count', menu: {label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
         show: () => <StockPage key="count" list={scan_lists.count} />},
     {parameter: 'upload', menu: {label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
@@ -91,6 +98,9 @@ export const pages: Page[] = [
     {parameter: 'takings', menu: {label: t.takings.title, icon: 'M4 4v16h16M9 16v-4M13 16V7M17 16v-6'}, for_owners: true,
         show: ({query, shop}) => shop && rare(({TakingsPage}) => <TakingsPage from={query.get('from')} to={query.get('to')} />)},
     {parameter: 'invoices', under: 'takings', for_owners: true, show: ({query, shop}) => shop && rare(({InvoicesPage}) => <InvoicesPage query={query} />)},
+    {parameter: 'margins', under: 'value', for_owners: true, show: ({query, shop}) => shop && rare(({MarginsPage}) => <MarginsPage query={query} />)},
+    {parameter: 'value', menu: {label: t.value_menu, icon: 'M4 4h8l8 8-8 8-8-8zM8.5 8.5h.1'}, for_owners: true,
+        show: ({query, shop}) => shop && rare(({StockValuePage}) => <StockValuePage query={query} />)},
     {parameter: 'settings', menu: {label: t.settings_links.title, icon: 'M4 7h9M17 7h3M13 5v4h4V5zM4 17h3M11 17h9M7 15v4h4v-4z'}, for_owners: true,
         show: ({query}) => rare(({SettingsPage}) => <SettingsPage chosen={query.get('settings')!} />)},
 ];

@@ -1,14 +1,18 @@
 /** The pages that a first visit does not load. They share one script, because each further one compresses less well.
- *  The pages for a scanner are not among them: a scan must not be lost while a script loads. */
+ *  The daily pages for a scanner are not among them, because a scan is refused while a script loads. */
 export {BookPage, NewBookPage} from './books/book';
 export {CoversPage} from './books/images';
 export {InvoicesPage} from './money/invoices';
+export {MarginsPage} from './money/margins';
 export {NewOrderPage} from './counter/new_order';
 export {OrderPage} from './orders/order';
 export {PackingPage, PackingPapers} from './orders/packing_page';
 export {PaperPage, SlipsPage} from './orders/papers';
 export {PaymentsPage} from './money/payments';
 export {ReorderPage} from './stock/reorder';
+export {ReturnSlip, ReturnsPage} from './stock/returns';
 export {SettingsPage} from './settings/settings';
+export {StockValuePage} from './stock/stock_value';
 export {TakingsPage} from './money/takings';
+export {UnsoldPage} from './stock/unsold';
 export {UploadPage} from './uploads/uploading';

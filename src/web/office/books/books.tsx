@@ -1,11 +1,12 @@
-/** Lists of books: all, and those that a search finds. */
+/** Lists of books: all, and those that a search and the filters find. */
 import {ComponentChildren} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import type {Book} from '../../common/api';
 import {read_list, useList} from '../../common/list';
 import {Notice} from '../../common/parts';
-import {go, link} from '../../common/route';
+import {link} from '../../common/route';
 import {price} from '../../common/settings';
+import {Filter, SupplierFilter, TopicFilter, filter_in, set_filter} from '../shared/filters';
 import {count_text, parse_isbn} from '../shared/numbers';
 import {BookName, Explained, HiddenCovers, More, PageHead} from '../shared/parts';
 import {staff_request} from '../shared/session';
@@ -57,14 +58,16 @@ function BookTable({filter, empty}: {filter: Record<string, string>; empty: Comp
     );
 }
 
-const list_link = (words: string, unlisted: boolean) => words || unlisted ? link({...words && {q: words}, ...unlisted && {unlisted: ''}}) : '?books';
+const stock_filters: Record<string, Record<string, string>> = {
+    some: {in_stock: 'true'}, low: {in_stock: 'true', stock_max: String(usual_stock_limit)}, none: {stock_max: '0'},
+};
 
-function Search({words, unlisted}: {words: string; unlisted: boolean}) {
+function Search({words}: {words: string}) {
     const [typed, setTyped] = useState(words);
     useEffect(() => setTyped(now => now.trim() === words ? now : words), [words]);
     useEffect(() => {
         if (typed.trim() === words) return;
-        const timer = setTimeout(() => go(list_link(typed.trim(), unlisted), {replace: true}), search_pause_ms);
+        const timer = setTimeout(() => set_filter({q: typed.trim()}, {books: ''}), search_pause_ms);
         return () => clearTimeout(timer);
     }, [typed]);
     // Enter selects the text, so that the next scan replaces it.
@@ -76,11 +79,13 @@ function Search({words, unlisted}: {words: string; unlisted: boolean}) {
     );
 }
 
-export function BooksPage({words, unlisted}: {words: string; unlisted: boolean}) {
-    const isbn = parse_isbn(words);
-    const order: Record<string, string> = words ? {q: words, sort: 'relevance'} : {sort: 'title'};
+export function BooksPage({query}: {query: URLSearchParams}) {
+    const words = query.get('q') ?? '', unlisted = query.has('unlisted'), isbn = parse_isbn(words), {all, stocks, sorts} = t.filters;
+    const filter = {...filter_in(query, 'topic', 'supplier'), ...stock_filters[query.get('stock') ?? '']}, usual_sort = words ? 'relevance' : 'title';
+    const asked = {sort: usual_sort, ...filter_in(query, 'q', 'sort'), ...filter, ...unlisted && {listed: 'false'}};
+    const tab = (more: Record<string, string>) => link({books: '', ...filter_in(query, 'q', 'stock', 'topic', 'supplier', 'sort'), ...more});
     const empty = isbn ? <><p>{t.unknown_isbn}</p><a class="button" href={link({new: '', isbn})}>{t.add_this}</a></>
-        : <p>{words ? t.nothing_found : unlisted ? t.none_unlisted : t.no_books}</p>;
+        : <p>{Object.keys(filter).length > 0 ? t.filters.nothing : words ? t.nothing_found : unlisted ? t.none_unlisted : t.no_books}</p>;
     return (
         <>
             <PageHead title={t.books}>
@@ -89,13 +94,19 @@ export function BooksPage({words, unlisted}: {words: string; unlisted: boolean})
             </PageHead>
             <section class="card">
                 <div class="tools">
-                    <Search words={words} unlisted={unlisted} />
+                    <Search words={words} />
                     <div class="tabs">
-                        <a href={list_link(words, false)} aria-current={!unlisted}>{t.listed}</a>
-                        <a href={list_link(words, true)} aria-current={unlisted}>{t.not_online}</a>
+                        <a href={tab({})} aria-current={!unlisted}>{t.listed}</a>
+                        <a href={tab({unlisted: ''})} aria-current={unlisted}>{t.not_online}</a>
+                    </div>
+                    <div class="filters">
+                        <Filter name="stock" label={t.fields.stock} options={[['', all], ...Object.entries(stocks)]} />
+                        <TopicFilter />
+                        <SupplierFilter />
+                        <Filter name="sort" label={t.filters.sort} options={[['', words ? t.filters.relevance : sorts.title], ...Object.entries(sorts).filter(([name]) => name !== usual_sort)]} />
                     </div>
                 </div>
-                <BookTable filter={isbn ? {isbn} : {...order, ...unlisted && {listed: 'false'}}} empty={empty} />
+                <BookTable filter={isbn ? {isbn} : asked} empty={empty} />
             </section>
         </>
     );

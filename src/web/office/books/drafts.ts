@@ -16,6 +16,7 @@ type Action = 'save' | 'list' | 'stock' | 'give_up';
 export interface Draft {
     typed: Texts;  ///< only the fields that were touched
     base?: Book;   ///< the book that the typed texts correct
+    revalue?: boolean; ///< the copies in stock take the typed purchase price, too
     copies?: string;
     reason?: string;
     key?: Key;
@@ -39,6 +40,7 @@ const versions_max = 5;
 const drafts = personal<Record<string, Draft>>('office-drafts', {}, (value): value is Record<string, Draft> => value instanceof Object);
 const reports = signal<Record<string, Report>>({});
 
+const untouched = {typed: {}, base: undefined, revalue: undefined};
 const draft_of = (id: DraftId) => drafts.value[id] ?? {typed: {}};
 export const useDraft = (id: DraftId) => ({draft: drafts.use()[id] ?? {typed: {}}, report: reports.use()[id] ?? {}});
 
@@ -56,12 +58,12 @@ export function set_report(id: DraftId, report: Report) {
 export function type_into(id: DraftId, book: Book | undefined, name: FieldName, text: string) {
     const {typed, base = book} = draft_of(id);
     const next = {typed: {...typed, [name]: text}, base};
-    change_draft(id, edited_fields(next).length > 0 ? next : {typed: {}, base: undefined});
+    change_draft(id, edited_fields(next).length > 0 ? next : untouched);
     if (reports.value[id]?.done) set_report(id, {});
 }
 
 export function discard(id: DraftId) {
-    change_draft(id, {typed: {}, base: undefined});
+    change_draft(id, untouched);
     set_report(id, {});
 }
 
@@ -84,6 +86,7 @@ export async function save(id: DraftId) {
         else if (value !== null || id !== 'new') body[name] = value;
     }
     if (Object.keys(invalid).length > 0) return set_report(id, {action: 'save', invalid});
+    if (draft.revalue && typeof body['purchase_price'] === 'number') body['revalue'] = true;
     const text = (name: FieldName) => draft.typed[name] ?? text_of(draft.base, name);
     if (body['cost'] === 0 && !text('untracked') && !await allows_free([text('title')])) return;
     if (id === 'new') send(id, 'save', {method: 'POST', path: 'v1/books', body});
@@ -122,7 +125,7 @@ export function resume_drafts() {
     for (const [id, {sent, key}] of Object.entries(drafts.value)) if (sent && !followed.has(key!.key)) void finish(id === 'new' ? id : Number(id), true);
 }
 
-/** The book with its supplier, minimum and copies on order, which have its version. A change between the two requests makes a save compare the fields. */
+/** The book with its supplier, purchase price, minimum and copies on order, which have its version. A change between the two requests makes a save compare the fields. */
 export async function read_book(id: number, options?: Options): Promise<Book> {
     return {...await staff_request<Book>(`v1/books/${id}`, options), ...await staff_request<object>(`v1/books/${id}/supply`, options)};
 }
@@ -139,7 +142,7 @@ async function finish(id: DraftId, sent_before: boolean, versions = 1): Promise<
     const ended = {sent: undefined, key: outcome.problem && outcome.open_key};
     if (!outcome.problem) {
         remember_put_aside(outcome.answer, key);
-        change_draft(id, {...ended, ...action === 'save' && {typed: {}, base: undefined}, ...action === 'stock' && {copies: '', reason: ''}});
+        change_draft(id, {...ended, ...action === 'save' && untouched, ...action === 'stock' && {copies: '', reason: ''}});
         return set_report(id, {action, book, done: true});
     }
     if (outcome.problem.status !== 412 || !book) {

@@ -5,6 +5,7 @@ import type {Book, JournalEntry} from '../../common/api';
 import {Notice} from '../../common/parts';
 import {Options} from '../../common/request';
 import {link} from '../../common/route';
+import {price} from '../../common/settings';
 import {label_of} from '../shared/fields';
 import {count_text} from '../shared/numbers';
 import {Explained, More} from '../shared/parts';
@@ -37,7 +38,8 @@ async function read_on(item: number, {movements, next}: History, options: Option
     }
 }
 
-function reason_of(item: number, {type, reason, order, changed = [], import: mark, queue, shortfall, checkout}: JournalEntry) {
+function reason_of(item: number, {number, type, reason, order, changed = [], import: mark, queue, shortfall, checkout, purchase}: JournalEntry) {
+    if (type === 'supplier.returned') return <a href={link({returns: number})}>{[t.returns.slip(number), purchase?.supplier].filter(Boolean).join(' · ')}</a>;
     if (mark) return [mark.undoes ? t.imports.undo_entry : reason || t.imports.entry, changed.map(label_of).join(', ')].filter(Boolean).join(' · ');
     if (order && checkout?.sale?.counter) return <a href={link({order})}>{t.counter.movement(order)}</a>;
     const of_order = type === 'order.placed' && queue?.lines?.some(line => line.item === item) ? t.waiting.placed : t.order_entries[type];
@@ -46,6 +48,11 @@ function reason_of(item: number, {type, reason, order, changed = [], import: mar
     if (reason && !type.startsWith('reservation.')) return reason;
     if (type === 'book.changed' && changed.length > 0) return t.changed(changed.map(label_of).join(', '));
     return t.entries[type] ?? type;
+}
+
+function purchase_of(item: number, {purchase, book}: JournalEntry) {
+    const paid = purchase?.revalues ? book?.purchase_price : purchase?.lines?.find(line => line.item === item)?.price;
+    return paid !== undefined && ` · ${purchase!.revalues ? t.worth.revalued(price(paid)) : `${t.fields.purchase_price} ${price(paid)}`}`;
 }
 
 export function Movements({book}: {book: Book}) {
@@ -64,7 +71,7 @@ export function Movements({book}: {book: Book}) {
                 <tbody>
                     {movements.slice(-shown).reverse().map(({entry, delta, stock}) => (
                         <tr key={entry.number}>
-                            <td>{reason_of(book.id, entry)}<p class="soft small">{time_text(entry.at)}</p></td>
+                            <td>{reason_of(book.id, entry)}<p class="soft small">{time_text(entry.at)}{purchase_of(book.id, entry)}</p></td>
                             <td>{entry.by ?? (entry.checkout?.sale?.counter ? t.counter.menu : ['order.placed', 'reservation.created'].includes(entry.type) ? t.customer : '–')}</td>
                             <td class={delta > 0 ? 'amount gain' : 'amount'}>{delta === 0 ? '' : `${delta > 0 ? '+' : '−'}${count_text(Math.abs(delta))}`}</td>
                             <td class="amount soft">{count_text(stock)}</td>

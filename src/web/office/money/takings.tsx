@@ -8,10 +8,11 @@ import {Notice} from '../../common/parts';
 import {Options} from '../../common/request';
 import {go, link, route} from '../../common/route';
 import {Currency, prices_in, rate_text} from '../../common/settings';
-import {DayPlot} from './day_plot';
+import {BarPlot, long_days} from './bar_plot';
+import {Download, Figure, day_at, is_day, report_ms} from './reports';
 import {count_text} from '../shared/numbers';
 import {Trouble} from '../shared/order_parts';
-import {More, PageHead, save_file} from '../shared/parts';
+import {More, PageHead} from '../shared/parts';
 import {staff_request} from '../shared/session';
 import {today, useShop} from '../shared/shop';
 import {t} from '../shared/texts';
@@ -22,15 +23,11 @@ interface Period { from: string; to: string }
 
 const days_max = 366;
 const day_ms = 86_400_000;
-/** A little more than the shop allows itself. */
-const report_ms = 65_000;
 const step = 10;
 const no_rate = 'none', no_country = 'none';
 const texts = t.takings;
 
-const day_at = (ms: number) => new Date(ms).toISOString().slice(0, 10);
 const length_of = ({from, to}: Period) => (Date.parse(to) - Date.parse(from)) / day_ms + 1;
-const is_day = (text: string) => /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && !isNaN(Date.parse(text)) && day_at(Date.parse(text)) === text;
 export const is_valid = (period: Period) => is_day(period.from) && is_day(period.to) && length_of(period) >= 1 && length_of(period) <= days_max;
 
 export function usual_periods(): Record<keyof typeof texts.periods, Period> {
@@ -96,11 +93,24 @@ export function PeriodChoice({period, page, children}: {period: Period; page: Re
     );
 }
 
-/** A link cannot carry the token, so the page fetches the file and hands it to the browser. */
-async function download(period: Asked) {
-    const file = await staff_request<Blob>(`${report_path(period, 'day')}&format=csv`, {timeout_ms: report_ms, read: response => response.blob()});
-    if (!file.type.startsWith('text/csv')) throw new Error('This answer is not from the shop.');
-    save_file(file, `${period.basis ? texts.supply_file : texts.file}-${period.from}-${period.to}.csv`);
+function DayPlot({days, unit}: {days: (Omit<SalesFigures, 'tax'> & {day: string})[]; unit: Currency}) {
+    const price = prices_in(unit);
+    const bars = days.map(({day, takings, refunds}) => ({
+        day, up: takings, down: refunds, reading: <><span class="in">{texts.takings} {price(takings)}</span><span class="out">{texts.refunds} {price(refunds)}</span></>,
+    }));
+    return (
+        <BarPlot title={texts.by_day} unit={unit} bars={bars}>
+            <thead><tr><th>{texts.day}</th><th class="amount">{t.how_many}</th><th class="amount">{texts.takings}</th><th class="amount">{texts.refunds}</th></tr></thead>
+            <tbody>
+                {days.filter(({takings, refunds, copies}) => takings || refunds || copies).map(({day, takings, refunds, copies}) => (
+                    <tr key={day}>
+                        <td>{long_days.format(new Date(day))}</td><td class="amount" data-label={t.how_many}>{count_text(copies)}</td>
+                        <td class="amount" data-label={texts.takings}>{price(takings)}</td><td class="amount" data-label={texts.refunds}>{price(refunds)}</td>
+                    </tr>
+                ))}
+            </tbody>
+        </BarPlot>
+    );
 }
 
 function BestSellers({rows, ...currency}: Report<{item: number; title: string}>) {
@@ -147,7 +157,7 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
     const by_day = new Map(days.rows.map(row => [row.day, row]));
     const all_days = Array.from({length: length_of(period)}, (_, index) => day_at(Date.parse(period.from) + index * day_ms))
         .map(day => by_day.get(day) ?? {day, takings: 0, refunds: 0, copies: 0});
-    const figure = (label: string, text: string) => <li class="card"><p class="soft small">{label}</p><p class="figure number">{text}</p></li>;
+    const figure = (label: string, text: string) => <Figure label={label} text={text} />;
     return (
         <>
             {days.other_currencies?.map(currency => <Notice key={currency} kind="info"><a href={link({takings: '', ...period, currency})}>{texts.other_currency(currency)}</a></Notice>)}
@@ -181,16 +191,12 @@ export function TakingsPage({from, to}: {from: string | null; to: string | null}
     const days = from === null || to === null ? usual_periods().days : {from, to, ...currency && {currency}}, period = {...days, ...basis}, valid = is_valid(period);
     const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, options));
     const tests = useAnswer(useShop()?.checkout?.test_mode && valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, options, true));
-    const [has_failed, setFailed] = useState(false);
-    const save = () => {
-        setFailed(false);
-        download(period).catch(() => setFailed(true));
-    };
     return (
         <>
             <PageHead title={texts.title} hint={basis ? texts.supply_hint : texts.hint}>
                 <a class="button" href="?invoices">{t.invoices.title}</a>
-                <button type="button" class="button" disabled={!valid} onClick={save}>{texts.download}</button>
+                <a class="button" href={link({margins: '', from: days.from, to: days.to})}>{t.worth.margins}</a>
+                <Download path={valid ? report_path(period, 'day') : null} name={`${basis ? texts.supply_file : texts.file}-${days.from}-${days.to}`} label={texts.download} />
             </PageHead>
             <div class="stack takings">
                 <PeriodChoice period={days} page={{takings: '', ...basis}}>
@@ -201,7 +207,6 @@ export function TakingsPage({from, to}: {from: string | null; to: string | null}
                         </select>
                     </div>
                 </PeriodChoice>
-                {has_failed && <Notice kind="bad">{texts.download_failed}</Notice>}
                 {valid ? <Trouble {...answer} /> : <Notice kind="warn">{texts.bad_period}</Notice>}
                 {valid && answer.value && <div class={answer.current ? 'stack' : 'stack outdated'} aria-busy={!answer.current}><Figures {...answer.value} /></div>}
                 {tests.current && tests.value?.days.test && (

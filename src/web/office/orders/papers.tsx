@@ -14,7 +14,7 @@ import {t} from '../shared/texts';
 /** `next`: more slips follow after this order. `first` is printed before the sheets. */
 interface Printed { page?: string; next?: number | null; first?: ComponentChildren }
 
-const read_page = (path: string, options: Options) => staff_request<string>(path, {...options, timeout_ms: 30_000, read: read_papers});
+export const read_page = (path: string, options: Options) => staff_request<string>(path, {...options, timeout_ms: 30_000, read: read_papers});
 
 export const read_slips_of = async (orders: Order[], options: Options) =>
     orders.length === 0 ? undefined : read_page(`v1/papers/slips?orders=${orders.map(({order}) => order).join()}`, options);

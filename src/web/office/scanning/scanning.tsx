@@ -45,7 +45,7 @@ function Matches({words, kind, choose}: {words: string; kind: string; choose: (b
 }
 
 /** This is no form, because it may be part of one. */
-function Scanner({list}: {list: ScanList}) {
+export function Scanner({list}: {list: ScanList}) {
     // The field is read and emptied at once, not by way of a redraw: the next scan may follow within a millisecond.
     const submit = (event: Event) => {
         event.preventDefault();
@@ -128,10 +128,16 @@ function Question({list, line, adding}: ListProps & {line: Line}) {
     );
 }
 
-/** `details` draws what a page adds to a line whose book is known, and `adding` a form for an unknown barcode. */
-interface ListProps { list: ScanList; details?: (line: Line, book: Book) => ComponentChildren; adding?: (line: Line) => ComponentChildren }
+/** `details` draws what a page adds to a line whose book is known, `adding` a form for an unknown barcode,
+ *  and `terms` the fields that a new book has, too. */
+interface ListProps {
+    list: ScanList;
+    details?: (line: Line, book: Book) => ComponentChildren;
+    adding?: (line: Line) => ComponentChildren;
+    terms?: (line: Line) => ComponentChildren;
+}
 
-function ScannedLine({list, line, details, adding}: ListProps & {line: Line}) {
+function ScannedLine({list, line, details, adding, terms}: ListProps & {line: Line}) {
     const book = book_of(line), more = book && details?.(line, book);
     return (
         <li class={line.books && !book ? 'open' : ''}>
@@ -140,6 +146,7 @@ function ScannedLine({list, line, details, adding}: ListProps & {line: Line}) {
             <button type="button" class="remove" aria-label={`${t.remove}: ${book?.title ?? line.code}`} title={t.remove} onClick={() => list.remove(line.id)}>×</button>
             {more && <div class="stack line-details">{more}</div>}
             {adding && is_addable(line) && <div class="line-details">{adding(line)}</div>}
+            {terms && (book ? !book.untracked : line.books && parse_isbn(line.code)) && <div class="line-details">{terms(line)}</div>}
         </li>
     );
 }

@@ -1,12 +1,12 @@
-/** A list of scanned books: of a sale, a telephone order, a delivery or a shelf count. A scan enters the list at once, and its book is
- *  looked up afterwards. The browser stores the list, so it outlives its page and a reload. */
+/** A list of scanned books: of a sale, a telephone order, a delivery, a shelf count or a return to a supplier. A scan enters the list at once,
+ *  and its book is looked up afterwards. The browser stores the list, so it outlives its page and a reload. */
 import type {Book, JournalEntry, Problem} from '../../common/api';
 import {Refusal, random_key} from '../../common/request';
 import {signal} from '../../common/signal';
 import {after_success} from '../shared/actions';
 import {books_with_sku, is_special_copy} from './codes';
-import {parse_isbn} from '../shared/numbers';
-import {Key, make, new_key, persist, personal, staff_request} from '../shared/session';
+import {parse_isbn, parse_percent, parse_price} from '../shared/numbers';
+import {Change, Key, make, new_key, persist, personal, staff_request} from '../shared/session';
 import {t} from '../shared/texts';
 import {Served, orders_could_help, remember_put_aside, stock_change} from '../shared/waiting';
 
@@ -16,7 +16,7 @@ export interface Line {
     scanned?: string; ///< an ISBN as it was scanned, because a SKU may look like one
     copies: number;
     mistyped?: string; ///< typed for `copies`, but no number; it holds up the booking
-    price?: string; ///< of one copy, as typed
+    price?: string; ///< of one copy, as typed; in a delivery, its purchase price
     discount?: string; ///< as typed
     version?: number; ///< of the book, when its count began
     at?: number;    ///< the time of the first scan
@@ -28,7 +28,8 @@ export interface Tender { method: string; amount: number }
 interface State {
     lines: Line[]; ///< the latest first
     note: string;
-    form?: Record<string, string>; ///< the other fields of a telephone order or a sale
+    form?: Record<string, string>; ///< the other fields of the list's page
+    returned?: number; ///< the latest return to a supplier, until the next one is booked
     tenders?: Tender[]; ///< that have paid a part of a sale
     give_back?: Tender[]; ///< of sales that were given up
     recount?: Book[]; ///< they changed between their count and its booking
@@ -51,6 +52,13 @@ export const is_mistyped = (line: Line) => line.mistyped !== undefined;
 export const ready_lines = (lines: Line[]) => lines.filter(line => book_of(line) && !book_of(line)!.untracked).slice(-changes_max);
 export const counts_of = (lines: Line[]) => ready_lines(lines).map(line => `${book_of(line)!.id}:${line.copies}`).join();
 
+/** The members of a delivered line. `for_all` is the discount of the lines that name nothing. Undefined if a text is unreadable. */
+export function purchase_terms({price = '', discount = ''}: Pick<Line, 'price' | 'discount'>, for_all = ''): {purchase_price?: number; purchase_discount?: string} | undefined {
+    const percent = discount.trim() || for_all.trim(), purchase_price = parse_price(price), purchase_discount = parse_percent(percent);
+    if (price.trim()) return purchase_price === undefined ? undefined : {purchase_price};
+    return !percent ? {} : purchase_discount === undefined ? undefined : {purchase_discount};
+}
+
 /** Joins the lines of one book, and those of one code, at the place of the first.
  *  `asks_each`: the scans of a code that may mean several books stay apart, because one copy may be new and the next one used.
  *  So does a line with its own price, because the next copy may be undamaged. */
@@ -59,9 +67,9 @@ function joined(lines: Line[], asks_each = false) {
     for (const line of lines) {
         const has_own_price = asks_each && (line.price ?? line.discount) !== undefined;
         const name = has_own_price ? line.id : book_of(line)?.id ?? (asks_each && (!line.books || line.books.length > 1) ? line.id : line.code), first = result.get(name);
-        const mistyped = first?.mistyped ?? line.mistyped, price = first?.price ?? line.price;
+        const mistyped = first?.mistyped ?? line.mistyped, {price, discount} = first?.price || first?.discount ? first : line;
         const version = line.version ?? first?.version ?? book_of(line)?.version;
-        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price, version, at: line.at ?? first.at} : {...line, version});
+        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped, price, discount, version, at: line.at ?? first.at} : {...line, version});
     }
     return [...result.values()];
 }
@@ -183,22 +191,42 @@ export class ScanList {
     }
 }
 
+type StockKind = 'delivery' | 'count' | 'returns';
+
+function change_of(kind: StockKind, {lines, note, takes, form = {}}: NonNullable<State['sent']>): Change {
+    const item_of = (line: Line) => book_of(line)!.id;
+    if (kind === 'returns') {
+        return {method: 'POST', path: 'v1/supplier-returns', body: {
+            supplier: form['supplier']?.trim() || undefined, reason: note.trim() || undefined, clear_minimum: form['clear_minimum'] ? true : undefined,
+            lines: lines.map(line => ({item: item_of(line), quantity: line.copies})),
+        }};
+    }
+    return stock_change({
+        reason: [t[kind].reason, note.trim()].filter(Boolean).join(' '),
+        changes: lines.map(line => ({item: item_of(line), ...kind === 'count' ? {counted: line.copies, version: line.version} : {delta: line.copies, ...purchase_terms(line, form['discount'])}})),
+        ...kind === 'delivery' && {delivery: true},
+    }, takes);
+}
+
 /** A list that changes the stock. All tabs share it, and it outlives them. */
-export class StockList extends ScanList {
+export class StockList<Kind extends StockKind = 'delivery' | 'count'> extends ScanList {
     private followed_key = '';
 
-    constructor(override readonly kind: 'delivery' | 'count') { super(kind, kind, 'localStorage'); }
+    constructor(override readonly kind: Kind) { super(kind, kind, 'localStorage'); }
+
+    /** A purchase price or a discount is no number. */
+    get has_bad_terms() { return [...this.lines, {discount: this.state.value.form?.['discount']}].some(one => !purchase_terms(one)); }
 
     /** Continues a booking that had no answer before a reload, or in another tab, which may be closed by now. */
     resume_booking() { if (this.state.value.sent) void this.finish(true); }
 
     /** Books the lines whose book is known. Does nothing while a booking or a look-up is under way, or a number is mistyped. */
     book(takes = false) {
-        const {lines, note, sent, key} = this.state.value;
+        const {lines, note, form, sent, key} = this.state.value;
         const ready = ready_lines(lines);
-        if (sent || ready.length === 0 || lines.some(line => !line.books || is_mistyped(line))) return;
+        if (sent || ready.length === 0 || this.has_bad_terms || lines.some(line => !line.books || is_mistyped(line))) return;
         const rest = lines.filter(line => !ready.includes(line));
-        this.change({lines: rest, note: rest.length > 0 ? note : '', sent: {lines: ready, note, takes}, key: key ?? new_key()});
+        this.change({lines: rest, ...rest.length === 0 && {note: '', form: undefined}, returned: undefined, sent: {lines: ready, note, form, takes}, key: key ?? new_key()});
         this.report.value = {};
         void this.finish(key !== undefined);
     }
@@ -207,17 +235,13 @@ export class StockList extends ScanList {
         const sent = this.state.value.sent!, key = this.state.value.key!;
         if (this.followed_key === key.key) return;
         this.followed_key = key.key;
-        const change = stock_change({
-            reason: [t[this.kind].reason, sent.note.trim()].filter(Boolean).join(' '),
-            changes: sent.lines.map(line => ({item: book_of(line)!.id, ...this.kind === 'count' ? {counted: line.copies, version: line.version} : {delta: line.copies}})),
-            ...this.kind === 'delivery' && {delivery: true},
-        }, sent.takes);
-        const outcome = await make<Served & {books: Book[]}>(change, key, 'books', sent_before);
+        const change = change_of(this.kind, sent);
+        const outcome = await make<Served & {books: Book[]; number?: number}>(change, key, this.kind === 'returns' ? 'number' : 'books', sent_before);
         this.followed_key = '';
         if (!outcome.problem) remember_put_aside(outcome.answer, key.key);
         if (this.state.value.sent && this.state.value.key?.key === key.key) { // else another tab has had the answer
-            const returned = outcome.problem && {lines: joined([...this.lines, ...sent.lines]), note: sent.note};
-            this.change({...returned, sent: undefined, key: outcome.problem && outcome.open_key});
+            const result = outcome.problem ? {lines: joined([...this.lines, ...sent.lines]), note: sent.note, form: sent.form} : {returned: outcome.answer.number};
+            this.change({...result, sent: undefined, key: outcome.problem && outcome.open_key});
         }
         if (this.kind === 'count' && this.ask_again(sent.lines, outcome.problem)) return;
         const {problem} = outcome, short = sent.lines.map(line => book_of(line)!).filter(({id}) => problem?.short?.some(({item}) => item === id));
@@ -235,7 +259,7 @@ export class StockList extends ScanList {
 }
 
 export const scan_lists = {
-    delivery: new StockList('delivery'), count: new StockList('count'),
+    delivery: new StockList('delivery'), count: new StockList('count'), returns: new StockList('returns'),
     counter: new ScanList('counter'), order: new ScanList('order', 'order=new'), picks: new ScanList('picks', 'settings=window'),
 };
 

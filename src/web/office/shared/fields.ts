@@ -1,13 +1,13 @@
 /** The members of a book as texts in a form, and back. */
-import type {Book} from '../../common/api';
+import type {Book, Supply} from '../../common/api';
 import {is_uploaded} from '../../common/cover';
-import {price} from '../../common/settings';
+import {price, rate_text} from '../../common/settings';
 import {parse_copies, parse_isbn, parse_price, price_text} from './numbers';
 import {day_text, today} from './shop';
 import {t} from './texts';
 
 export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'condition', 'sku', 'publisher', 'published', 'description', 'cover', 'tax_class', 'orderable', 'arrives',
-    'supplier', 'minimum', 'on_order', 'counter_only', 'untracked'] as const;
+    'supplier', 'minimum', 'on_order', 'purchase_price', 'counter_only', 'untracked'] as const;
 export type FieldName = typeof field_names[number];
 export type Texts = Partial<Record<FieldName, string>>;
 
@@ -20,8 +20,8 @@ const required: FieldName[] = ['title', 'topic', 'cost'];
 export const byte_count = (text: string) => new TextEncoder().encode(text).length;
 
 /** Semicolons separate the authors, because a name may have a comma. */
-export function text_of(book: Partial<Book & {supplier: string; minimum: number; on_order: number}> | undefined, name: FieldName): string {
-    if (name === 'cost') return book?.cost === undefined ? '' : price_text(book.cost);
+export function text_of(book: Partial<Book & Supply> | undefined, name: FieldName): string {
+    if (name === 'cost' || name === 'purchase_price') return book?.[name] === undefined ? '' : price_text(book[name]);
     return name === 'authors' ? book?.authors?.join('; ') ?? '' : String(book?.[name] ?? '');
 }
 
@@ -49,10 +49,11 @@ function parse_arrival(text: string) {
 }
 
 /** A member for reading, e.g. in a comparison. */
-export function shown_value(book: Partial<Book>, member: string) {
+export function shown_value(book: Partial<Book & Supply> & {purchase_discount?: string}, member: string) {
     if (member === 'listed') return book.listed === false ? t.no : t.yes;
     if (member === 'counter_only' || member === 'untracked') return book[member] ? t.yes : t.no;
-    if (member === 'cost' && book.cost !== undefined) return price(book.cost);
+    if ((member === 'cost' || member === 'purchase_price') && book[member] !== undefined) return price(book[member]);
+    if (member === 'purchase_price' && book.purchase_discount) return `−${rate_text(book.purchase_discount)}`;
     if (member === 'arrives') return arrival_text(book.arrives);
     const text = text_of(book, member as FieldName);
     return text.length > 120 ? `${text.slice(0, 120)}…` : text || '–';
@@ -65,7 +66,7 @@ export function parse_field(name: FieldName, typed: string): {value?: unknown; p
     if (text === '') return required.includes(name) ? {problem: t.required} : {value: null};
     if (byte_count(text) > (bytes_max[name] ?? Infinity)) return {problem: t.too_long};
     switch (name) {
-        case 'cost': return checked(parse_price(text), t.bad_price(text, price_text(1250)));
+        case 'cost': case 'purchase_price': return checked(parse_price(text), t.bad_price(text, price_text(1250)));
         case 'stock': case 'orderable': case 'minimum': case 'on_order': return checked(parse_copies(text), t.bad_copies(text));
         case 'arrives': return checked(parse_arrival(text), t.waiting.bad_arrival);
         case 'isbn': return checked(parse_isbn(text), t.bad_isbn);

@@ -20,6 +20,12 @@ export function parse_price(typed: string, decimals = shop_decimals) {
     return cost <= cost_max ? cost : undefined;
 }
 
+/** Up to 100, as the shop takes it: "42.5". */
+export function parse_percent(typed: string) {
+    const percent = /^(\d{1,3}(?:[.,]\d{1,3})?)\s*%?$/.exec(typed.trim())?.[1]?.replace(',', '.');
+    return Number(percent) <= 100 ? percent : undefined;
+}
+
 /** A cost as parse_price() reads it. */
 export const price_text = (cost: number, sign = decimal_sign, decimals = shop_decimals) => (cost / 10 ** decimals).toFixed(decimals).replace('.', sign);
 

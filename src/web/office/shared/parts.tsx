@@ -43,6 +43,7 @@ interface FieldProps {
     locked?: boolean;
     lines?: number;
     list?: string;
+    placeholder?: string;
     inputMode?: 'numeric' | 'decimal' | 'url' | 'email';
     onKeyDown?: (event: KeyboardEvent) => void;
 }

@@ -8,9 +8,10 @@ import {BookName, Field, PageHead, focus_scanner} from '../shared/parts';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines} from '../scanning/scans';
 import {t} from '../shared/texts';
+import {DiscountForAll, LineTerms, back_to_scanner} from './purchase';
 import {PutAside, ShortBooks, TakeQuestion} from '../shared/waiting';
 
-const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
+export const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
 
 function Summary({list}: {list: StockList}) {
     const {lines, note, sent} = list.state.use();
@@ -20,16 +21,17 @@ function Summary({list}: {list: StockList}) {
     // Moving the focus commits a number of copies that is still being typed, and keeps a scanner's Enter off the button.
     const book = () => {
         focus_scanner();
-        if (adds_books) void add_new_books(list).then(is_added => { if (is_added) list.book(); });
+        if (list.has_bad_terms) document.querySelector<HTMLElement>('.labelled [aria-invalid=true]')?.focus();
+        else if (adds_books) void add_new_books(list).then(is_added => { if (is_added) list.book(); });
         else list.book();
     };
     return (
         <section class="card padded summary">
             <div><p class="figure number">{copies_text(ready)}</p><p class="soft">{t.of_books(ready.length)}</p></div>
-            <Field name="note" label={texts.note} hint={t.note_hint} value={note} change={text => list.change({note: text})}
-                onKeyDown={event => { if (event.key === 'Enter') focus_scanner(); }} />
+            <Field name="note" label={texts.note} hint={list.kind === 'delivery' ? t.purchase.note_hint : t.note_hint} value={note} change={text => list.change({note: text})} onKeyDown={back_to_scanner} />
+            {list.kind === 'delivery' && <DiscountForAll />}
             {!is_looking_up && ready.length < lines.length && <p class="small invalid">{t.lines_stay(lines.length - ready.length)}</p>}
-            <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || Boolean(mistyped) || ready.length === 0} onClick={book}>
+            <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || Boolean(mistyped) || list.has_bad_terms || ready.length === 0} onClick={book}>
                 {sent ? t.saving : is_looking_up ? t.looking_up : texts.book}
             </button>
             {mistyped && <p class="small invalid" role="alert">{book_of(mistyped)?.title ?? mistyped.code}: {t.bad_copies(mistyped.mistyped ?? '')}</p>}
@@ -60,7 +62,8 @@ export function StockPage({list}: {list: StockList}) {
             <PageHead title={texts.title} hint={texts.hint}><a class="button" href={link({upload: list.kind})}>{texts.upload}</a></PageHead>
             <div class="columns">
                 <div class="stack">
-                    <ScannedBooks list={list} details={(_, book) => book.untracked && <p class="small invalid">{t.fields.untracked}</p>}>
+                    <ScannedBooks list={list} details={(_, book) => book.untracked && <p class="small invalid">{t.fields.untracked}</p>}
+                        terms={list.kind === 'delivery' ? line => <LineTerms line={line} /> : undefined}>
                         {sent && <Notice kind="info">{t.booking(copies_text(sent.lines))}</Notice>}
                         {booked && <Notice kind="info">{texts.done} {copies_text(booked)} {t.of_books(booked.length)}.</Notice>}
                         {short && lines.length > 0 && (counted === counts_of(lines)

@@ -1,5 +1,5 @@
 /** The shop's reading of a file: its rows and columns, the staff's remembered answers for its layout, and the reasons in their language. */
-import type {Book, Problem} from '../../common/api';
+import type {Book, Problem, Supply} from '../../common/api';
 import {Refusal} from '../../common/request';
 import {stored} from '../../common/signal';
 import {label_of} from '../shared/fields';
@@ -14,7 +14,7 @@ interface Note { code: string; text: string; value: string; line: number; rows: 
 export interface Remark { line: number; book: string; number: string; text: string; outcome: 'read' | 'asked' | 'not-delivered' | 'left-out' | 'text'; column?: string }
 
 export interface Contents extends Header {
-    rows: {line: number; book: Partial<Book> & {new_variant?: string; exported?: number; keeps_cost?: boolean}}[];
+    rows: {line: number; book: Partial<Book & Supply> & {purchase_discount?: string; new_variant?: string; exported?: number; keeps_cost?: boolean}}[];
     if_known?: Contents['rows']; ///< these lines and their problems count only if the shop has the book
     remarks?: Remark[];
     defaults?: Partial<Book>;

@@ -28,7 +28,8 @@ export async function read_booked(id: number, imports: Import[]) {
     return {copies, correction: {replaces: id, replaced_entries: deltas.size} satisfies Correction};
 }
 
-/** One row for each known book whose copies differ from the booked ones. A book that the note lacks has a negative line. */
+/** One row for each known book whose copies differ from the booked ones, or that has a purchase price, which may differ.
+ *  A book that the note lacks has a negative line. */
 export function differences(rows: Row[], booked: Map<number, number>): Row[] {
     const totals = new Map<number, Row>();
     for (const row of rows) {
@@ -37,5 +38,5 @@ export function differences(rows: Row[], booked: Map<number, number>): Row[] {
         totals.set(row.item, {line, book: {...book, stock: (first?.book.stock ?? 0) + (row.book.stock ?? 0)}});
     }
     for (const item of booked.keys()) if (!totals.has(item)) totals.set(item, {line: -item, book: {stock: 0}});
-    return [...totals].map(([match, row]) => ({...row, match, booked: booked.get(match) ?? 0})).filter(row => row.book.stock !== row.booked);
+    return [...totals].map(([match, row]) => ({...row, match, booked: booked.get(match) ?? 0})).filter(({book, booked: copies}) => book.stock !== copies || (book.purchase_price ?? book.purchase_discount) !== undefined);
 }

@@ -86,6 +86,7 @@ function QuantityRows({rows, stock, orders = []}: {rows: Row[]; stock: boolean; 
             <tr key={line}>
                 <td>
                     {full_title(known ?? {...book, title: former?.title ?? name_of(book) ?? ''})} {result === 'added' && <span class="pill good">{t.counts.added}</span>}
+                    {stock && (book.purchase_price ?? book.purchase_discount) !== undefined && <p class="small">{t.fields.purchase_price} {shown_value(book, 'purchase_price')}</p>}
                     {stock ? line > 0 && <LeaveOut line={line} /> : <p class="soft small">{t.row} {line}</p>}
                 </td>
                 {stock && <td class="amount">{booked !== undefined && `${count_text(booked)} → `}{count_text(book.stock ?? 0)}</td>}

@@ -14,6 +14,7 @@ import {Preview, Refused, Row, Step, examine, file_bytes_max, name_of, revise, r
 import {EarlierImports, OpenRows, Quantities, Replaces, Surprises, Undo, may_be_corrected_note, times} from './upload_lists';
 import {CopiesOfOrders, LeaveOut, Remarks} from './upload_remarks';
 import {PutAside} from '../shared/waiting';
+import {useSupply} from '../stock/purchase';
 
 function PurposeQuestion({purpose}: {purpose?: Purpose}) {
     return (
@@ -77,14 +78,17 @@ function Questions({missing, encodings}: {missing: string[]; encodings?: Unreada
     );
 }
 
-const column_fields = [...field_names.map(name => name === 'cost' ? 'price' : name), 'listed', 'id', 'cost'];
+const column_fields = [...field_names.map(name => name === 'cost' ? 'price' : name), 'purchase_discount', 'purchase_total', 'listed', 'id', 'cost'];
 /** In a wider file, the columns that are taken come first. */
 const columns_in_order_max = 20;
 const is_price = (field: string) => field === 'price' || field === 'cost';
+const is_purchase = (field: string) => field.startsWith('purchase_');
 
 /** Each column with its first values and its field. A change reads the file again. `refused`: the doubts are still open. */
-function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_notes'>; refused?: boolean}) {
-    const {columns = [], doubts = []} = header, remembered = remembered_columns(header);
+function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_notes'> & {code?: string}; refused?: boolean}) {
+    const {columns = []} = header, remembered = remembered_columns(header);
+    // A possible purchase price stops no file, so its question waits until the file is read.
+    const doubts = header.doubts?.filter(({field}) => !refused || header.code === 'cost-unit' || !is_purchase(field)) ?? [];
     if (columns.length === 0) return null;
     const field_of = ({name, field}: Column) => Object.entries(remembered ?? {}).find(([, chosen]) => chosen === name)?.[0]
         ?? (refused && doubts.some(doubt => doubt.field === field) ? '' : field);
@@ -107,12 +111,13 @@ function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_note
             )}
             {doubts.map(doubt => (
                 <Notice key={doubt.field} kind="warn">
-                    <p>{t.columns.doubt(field_label(doubt.field))}</p>
+                    <p>{(is_purchase(doubt.field) ? t.columns.purchase_doubt : t.columns.doubt)(field_label(doubt.field))}</p>
                     <div class="buttons doubt">
                         {doubt.columns.map(name => <button key={name} type="button" class="button" onClick={() => read_with({...remembered, [doubt.field]: name})}>{name}</button>)}
                         {refused && doubt.field === 'stock' && upload.value!.answers.purpose === 'catalogue' && (
                             <button type="button" class="button" onClick={() => read_with({...remembered, stock: ''})}>{t.columns.unused}</button>
                         )}
+                        {!refused && is_purchase(doubt.field) && <button type="button" class="button" onClick={() => read_with({...remembered, [doubt.field]: ''})}>{t.columns.none}</button>}
                     </div>
                 </Notice>
             ))}
@@ -163,26 +168,34 @@ function NotRead({problem}: {problem?: Unreadable}) {
     );
 }
 
+const supply_members = ['supplier', 'minimum', 'on_order', 'purchase_price'];
+
+function Difference({row: {line, item, book, changed = [], stock = book.stock}, old, is_taken}: {row: Row; old?: Book; is_taken: (member: string) => boolean}) {
+    const supply = useSupply(changed.some(member => supply_members.includes(member)) ? old : undefined);
+    // Lists leave the description out, so the old one is not shown.
+    const old_value = (member: string) => {
+        const known = supply_members.includes(member) ? supply : member !== 'description' && old;
+        return known ? shown_value(known, member) : '…';
+    };
+    return (
+        <tr>
+            <td><a href={link({book: item!})}>{old?.title ?? name_of(book)}</a> {old && edition_label(old) && <span class="pill">{edition_label(old)}</span>}<LeaveOut line={line} /></td>
+            <td>
+                {changed.map(member => (
+                    <p key={member} class={is_taken(member) ? 'difference' : 'difference kept'}>
+                        <span class="soft">{label_of(member)}</span>{' '}
+                        <span class="old">{old_value(member)}</span> → <span class="new">{shown_value({...book, stock}, member)}</span>
+                        {!is_taken(member) && <> <span class="pill">{t.not_taken}</span></>}
+                    </p>
+                ))}
+            </td>
+        </tr>
+    );
+}
+
 function Differences({rows, is_taken}: {rows: Row[]; is_taken: (member: string) => boolean}) {
     const {value} = useAnswer<{books: Book[]}>(`v1/books?ids=${rows.map(row => row.item).join()}`);
-    return rows.map(({line, item, book, changed = [], stock = book.stock}) => {
-        const old = value?.books.find(({id}) => id === item);
-        // Lists leave the description out, so the old one is not shown.
-        return (
-            <tr key={line}>
-                <td><a href={link({book: item!})}>{old?.title ?? name_of(book)}</a> {old && edition_label(old) && <span class="pill">{edition_label(old)}</span>}<LeaveOut line={line} /></td>
-                <td>
-                    {changed.map(member => (
-                        <p key={member} class={is_taken(member) ? 'difference' : 'difference kept'}>
-                            <span class="soft">{label_of(member)}</span>{' '}
-                            <span class="old">{old && member !== 'description' ? shown_value(old, member) : '…'}</span> → <span class="new">{shown_value({...book, stock}, member)}</span>
-                            {!is_taken(member) && <> <span class="pill">{t.not_taken}</span></>}
-                        </p>
-                    ))}
-                </td>
-            </tr>
-        );
-    });
+    return rows.map(row => <Difference key={row.line} row={row} old={value?.books.find(({id}) => id === row.item)} is_taken={is_taken} />);
 }
 
 function RefusedRows({rows}: {rows: Refused[]}) {
@@ -255,7 +268,7 @@ function Previewed({preview}: {preview: Preview}) {
     const {purpose, add_new, round_prices} = upload.value!.answers;
     const {added, differing, same, refused_count, contents: {defaults, coded_notes = [], lacks_titles}} = preview;
     const asked = new Set(preview.remarks.filter(({outcome}) => outcome === 'asked').map(({line}) => line)), refused = preview.refused.filter(({line}) => !asked.has(line));
-    const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', ...warnings].includes(code)).map(note_text); // these are shown above
+    const notes = coded_notes.filter(({code}) => !['columns', 'chosen-column', 'invoice-prices', 'purchase-column', ...warnings].includes(code)).map(note_text); // these are shown above
     const empty = [...empty_fields(preview.contents), ...add_new ? preview.lacking : []];
     const [chosen, setChosen] = useState(['cost']);
     const is_taken = (member: string) => purpose !== 'catalogue' || chosen.includes(member);

@@ -1,0 +1,40 @@
+/** Lists to choose from, for the filters of a page. */
+import {JSX} from 'preact';
+import {useId} from 'preact/hooks';
+import {useAnswer} from '../../common/answer';
+import {go, link, route} from '../../common/route';
+import {staff_request} from './session';
+import {t} from './texts';
+
+/** Changes parameters of the address. An empty value removes its parameter. `page` is put first. */
+export function set_filter(changed: Record<string, string>, page: Record<string, string> = {}): void {
+    go(link(Object.fromEntries(Object.entries({...page, ...Object.fromEntries(route.value), ...changed}).filter(([name]) => changed[name] !== ''))), {replace: true});
+}
+
+/** Those of the parameters `names` that have a value. */
+export const filter_in = (query: URLSearchParams, ...names: string[]): Record<string, string> =>
+    Object.fromEntries([...query].filter(([name, value]) => value && names.includes(name)));
+
+/** Sets the parameter `name` of the address. The value of the first option is empty. */
+export function Filter({name, label, options}: {name: string; label: string; options: string[][]}): JSX.Element {
+    const id = useId(), value = route.use().get(name) ?? '';
+    const all = options.some(([one]) => one === value) ? options : [...options, [value, value]];
+    return (
+        <div class="labelled">
+            <label for={id}>{label}</label>
+            <select id={id} name={name} class="field" value={value} onChange={event => set_filter({[name]: event.currentTarget.value})}>
+                {all.map(([one, text]) => <option key={one} value={one}>{text}</option>)}
+            </select>
+        </div>
+    );
+}
+
+/** Empty until the shop has answered. */
+export const useSuppliers = (): string[] => useAnswer<{suppliers: string[]}>('v1/suppliers', staff_request).value?.suppliers ?? [];
+
+const all_or = (names: string[] = []): string[][] => [['', t.filters.all], ...names.map(name => [name, name])];
+
+export const SupplierFilter = (): JSX.Element => <Filter name="supplier" label={t.fields.supplier} options={all_or(useSuppliers())} />;
+
+export const TopicFilter = (): JSX.Element =>
+    <Filter name="topic" label={t.fields.topic} options={all_or(useAnswer<{topics: string[]}>('v1/topics?limit=1000').value?.topics)} />;

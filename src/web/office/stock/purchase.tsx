@@ -1,0 +1,50 @@
+/** What the shop pays for the books of a delivery. The shop turns a discount into a price. */
+import {JSX} from 'preact';
+import {useAnswer} from '../../common/answer';
+import type {Book, Supply} from '../../common/api';
+import {price} from '../../common/settings';
+import {Line, book_of, purchase_terms, scan_lists} from '../scanning/scans';
+import {price_text} from '../shared/numbers';
+import {Field, focus_scanner} from '../shared/parts';
+import {staff_request} from '../shared/session';
+import {t} from '../shared/texts';
+
+const words = t.purchase;
+let last: Promise<unknown> = Promise.resolve();
+
+/** The requests run one after the other, so that a long list does not delay the look-up of a scan. */
+export function useSupply(book?: Book): Supply | undefined {
+    return useAnswer<Supply>(book ? `supply ${book.id} ${book.version}` : null, (_, options) => {
+        const answer = last.then(() => options.signal?.aborted ? Promise.reject(new Error('The line is gone.')) : staff_request<Supply>(`v1/books/${book!.id}/supply`, options));
+        last = answer.catch(() => null);
+        return answer;
+    }).value;
+}
+
+export const back_to_scanner = (event: KeyboardEvent): void => { if (event.key === 'Enter') focus_scanner(); };
+
+/** Typing into one field empties the other. The grey text of an empty field is what applies. */
+export function LineTerms({line}: {line: Line}): JSX.Element {
+    const list = scan_lists.delivery, book = book_of(line), former = useSupply(book)?.purchase_price;
+    const terms = purchase_terms(line), for_all = list.state.value.form?.['discount']?.trim(), is_empty = !line.price && !line.discount;
+    const is_dear = book !== undefined && (terms?.purchase_price ?? 0) > book.cost, name = book?.id ?? line.code;
+    return (
+        <div class="line-price terms">
+            <p class="soft small">{[book && `${t.fields.cost} ${price(book.cost)}`, former !== undefined && words.former(price(former))].filter(Boolean).join(' · ')}</p>
+            <Field name={`purchase-${name}`} label={t.fields.purchase_price} inputMode="decimal" value={line.price ?? ''} onKeyDown={back_to_scanner}
+                placeholder={is_empty && !for_all && former !== undefined ? price_text(former) : ''} change={text => list.edit(line.id, {price: text, discount: undefined})}
+                problem={!terms && line.price ? t.bad_price(line.price.trim(), price_text(1250)) : undefined} />
+            <Field name={`discount-${name}`} label={words.discount} inputMode="decimal" value={line.discount ?? ''} onKeyDown={back_to_scanner}
+                placeholder={is_empty ? for_all : ''} change={text => list.edit(line.id, {discount: text, price: undefined})} problem={!terms && line.discount ? words.bad_discount : undefined} />
+            {is_dear && <p class="small awaits" role="status">{words.dear}</p>}
+        </div>
+    );
+}
+
+export function DiscountForAll(): JSX.Element {
+    const list = scan_lists.delivery, discount = list.state.use().form?.['discount'] ?? '';
+    return (
+        <Field name="discount" label={words.for_all} hint={words.for_all_hint} inputMode="decimal" value={discount} onKeyDown={back_to_scanner}
+            problem={purchase_terms({discount}) ? undefined : words.bad_discount} change={text => list.change({form: text ? {discount: text} : undefined})} />
+    );
+}
