@@ -79,6 +79,7 @@ struct ImportRecord {
     EntryNumber replaces{};       ///< ImportMark::replaces
     std::int64_t from_orders = 0; ///< copies that the undoing has taken from open orders
     std::vector<GoneCopies> gone = {};
+    std::string key = {}; ///< of a delivery's first batch; it outlasts the retention of keys
     static constexpr auto fields() {
         using R = ImportRecord;
         return list(field("id", &R::id, {.min = 1}), field("at", &R::at),
@@ -89,7 +90,7 @@ struct ImportRecord {
                     field("checksum", &R::checksum, optional_since(11)),
                     field("replaces", &R::replaces, optional_since(12)),
                     field("from_orders", &R::from_orders, optional_since(12)),
-                    field("gone", &R::gone, optional_since(12)));
+                    field("gone", &R::gone, optional_since(12)), field("key", &R::key, hidden_since(14)));
     }
     bool operator==(const ImportRecord&) const = default;
 

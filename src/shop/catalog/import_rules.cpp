@@ -676,7 +676,11 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
         std::ranges::replace_if(plan, std::not_fn(is_refused),
                                 refuse_row("other_row", "another row is refused"));
     else if (NeedsConfirmation asked; repeats_delivery(catalog, import, plan)) {
-        asked.ask(Question::repeated_delivery, import.terms.confirmed);
+        // Only a new key can answer. The shop may have forgotten the outcome of an old one.
+        const bool is_old_key = std::ranges::any_of(catalog.imports.rows(), [&](const ImportRecord& one) {
+            return !one.undone && !one.key.empty() && one.key == import.terms.key;
+        });
+        asked.ask(Question::repeated_delivery, is_old_key ? ChangeTerms().confirmed : import.terms.confirmed);
         if (!asked.questions.empty()) return asked;
     }
     if (id != EntryNumber{})

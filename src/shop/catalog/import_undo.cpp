@@ -218,11 +218,13 @@ void enact_import(Catalog& catalog, const Entry& entry) {
         if (undoes) return;
         if (catalog.imports.size() == ImportRecord::count_max)
             catalog.imports.erase(catalog.imports.front().id);
+        const bool keeps_key = catalog.rules_level() >= 14 && mark.purpose == "delivery";
         catalog.imports.put({.id = mark.id,
                              .at = entry.at,
                              .by = entry.by,
                              .purpose = mark.purpose,
-                             .replaces = mark.replaces});
+                             .replaces = mark.replaces,
+                             .key = keeps_key ? entry.key : ""});
     }
     catalog.imports.change(mark.id, [&](ImportRecord& import) {
         ++(undoes ? import.reverted : mark.added ? import.added : import.updated);
