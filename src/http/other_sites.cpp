@@ -9,13 +9,21 @@
 namespace bookstore::http {
 namespace {
 
+/// A page can remove neither header. PowerShell has only the first, and Node.js only the second.
+bool is_from_browser(const Request& request) {
+    return request.header("User-Agent").value_or("").starts_with("Mozilla/") &&
+           request.header("Accept-Language");
+}
+
 /// Browsers send Sec-Fetch-Site only to loopback and over TLS, and Origin with every verb but GET and HEAD.
+/// Without either, any page may have sent the request.
 bool is_sent_by_another_site(const Request& request, const std::vector<std::string>& allowed) {
     const auto origin = request.header("Origin");
     const auto is_allowed = [&](const std::string& one) { return one == "*" || one == origin; };
     if (std::ranges::any_of(allowed, is_allowed)) return false;
     if (const auto site = request.header("Sec-Fetch-Site")) return *site != "same-origin" && *site != "none";
-    return origin && *origin != "http://" + std::string(request.header("Host").value_or(""));
+    if (!origin) return is_from_browser(request);
+    return *origin != "http://" + std::string(request.header("Host").value_or(""));
 }
 
 } // namespace

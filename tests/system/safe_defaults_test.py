@@ -21,6 +21,8 @@ class OtherSites(unittest.TestCase):
         shop.start()
         frontend, before = shop.frontend(), shop.get('/v1/books/2').json()
         self.assertEqual(403, status_of(frontend, 'GET', '/buy?item=2', {'Sec-Fetch-Site': 'cross-site'}))
+        outside_loopback = {'User-Agent': 'Mozilla/5.0 (X11; Linux x86_64)', 'Accept-Language': 'en'}
+        self.assertEqual(403, status_of(frontend, 'GET', '/buy?item=2', outside_loopback))
         self.assertEqual(403, status_of(frontend, 'PATCH', '/v1/books/2', FROM_A_PAGE, {'cost': 1}))
         self.assertEqual(403, status_of(shop['catalog', 0], 'POST', '/update?item=2', FROM_A_PAGE, {'cost': 1}))
         self.assertEqual(before, shop.get('/v1/books/2').json())
@@ -29,7 +31,8 @@ class OtherSites(unittest.TestCase):
                                  ('shop', 200), ('10.0.0.1:80', 200), ('[::ffff:10.0.0.1]', 200),
                                  ('BOOKS.example', 200)):
                 self.assertEqual(status, status_of(frontend, 'GET', target, {'Host': name}), (target, name))
-        for headers in ({}, {'Origin': 'https://books.example:8443'}, {'Origin': f'http://{frontend.address}'}):
+        powershell = {'User-Agent': 'Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4'}
+        for headers in (powershell, {'Origin': 'https://books.example:8443'}, {'Origin': f'http://{frontend.address}'}):
             self.assertEqual(200, status_of(frontend, 'POST', '/buy?item=2', headers))
 
         def reloaded(lines, status):
