@@ -318,6 +318,7 @@ awaitable<std::string> ask_description(Context& context, const ReplicaAddress& r
                                        const std::string& secret) {
     auto answer =
         co_await send_to(context, replica.endpoint, secret, http::Verb::get, "/v1/backup-description");
+    if (answer && answer->status == 404) co_return ""; // `host upgrade` also backs up 0.2.0 and earlier
     if (answer && answer->status == 200) co_return std::move(answer->body);
     throw ReplicaUnavailable(replica.name() + ": " +
                              (answer ? problem_text(*answer) : answer.error().message()));

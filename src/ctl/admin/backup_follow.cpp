@@ -277,6 +277,7 @@ awaitable<base::Duration> BackupFollower::learn() {
                 try {
                     if (replica.catalog() || context_.interruption.happened()) continue;
                     const std::string text = co_await ask_description(*way, replica, secret_);
+                    if (text.empty()) continue;
                     const cluster::Description told = cluster::parse_description(text);
                     if (way != &context_) calls_ = way;
                     replicas_ = list;
