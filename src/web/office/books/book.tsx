@@ -79,8 +79,8 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
     const is_edited = edited_fields(draft).length > 0;
     useEffect(() => { if (report.invalid) document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(); }, [report.invalid]);
     const is_new = id === 'new', locked = Boolean(draft.sent), is_untracked = Boolean(text('untracked'));
-    // A first purchase price values the copies anyway.
-    const offers_revalue = edited_fields(draft).includes('purchase_price') && text('purchase_price').trim() !== '' && text_of(draft.base, 'purchase_price') !== '';
+    const is_repriced = edited_fields(draft).includes('purchase_price') && text('purchase_price').trim() !== '';
+    const offers_revalue = is_repriced && !is_untracked && text_of(draft.base, 'purchase_price') !== '';
     const {ask, news} = useCompletion(id, book, text, locked);
     useEffect(() => { if (scanned) ask(scanned, false); }, []);
     const on_isbn_key = (event: KeyboardEvent) => {
@@ -145,15 +145,13 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
                 <datalist id="tax-classes">{classes.map(name => <option key={name} value={name} />)}</datalist>
                 {is_class_unknown && <Notice kind="warn">{t.unknown_tax_class(classes.join(', '))}</Notice>}
             </Card>
-            {!(is_new ? is_untracked : book?.untracked) && (
-                <Card title={t.purchase.title}>
-                    <div class="row">{field('supplier')}{field('purchase_price')}</div>
-                    {offers_revalue && (
-                        <Switch name="revalue" label={t.worth.revalue} hint={t.worth.revalue_hint} checked={Boolean(draft.revalue)} change={revalue => { if (!locked) change_draft(id, {revalue}); }} />
-                    )}
-                    <div class="row">{field('minimum')}{!is_new && field('on_order')}</div>
-                </Card>
-            )}
+            <Card title={t.purchase.title}>
+                <div class="row">{field('supplier')}{field('purchase_price')}</div>
+                {offers_revalue && (
+                    <Switch name="revalue" label={t.worth.revalue} hint={t.worth.revalue_hint} checked={Boolean(draft.revalue)} change={revalue => { if (!locked) change_draft(id, {revalue}); }} />
+                )}
+                {!(is_new ? is_untracked : book?.untracked) && <div class="row">{field('minimum')}{!is_new && field('on_order')}</div>}
+            </Card>
             <Card>
                 {(['counter_only', 'untracked'] as const).map(name => (
                     <Switch key={name} name={name} label={t.fields[name]} hint={t.hints[name]!} checked={Boolean(text(name))} change={on => tick(name, on)} />

@@ -86,7 +86,9 @@ export async function save(id: DraftId) {
         else if (value !== null || id !== 'new') body[name] = value;
     }
     if (Object.keys(invalid).length > 0) return set_report(id, {action: 'save', invalid});
-    if (draft.revalue && typeof body['purchase_price'] === 'number') body['revalue'] = true;
+    // A book without a price may still have the value of one that was removed.
+    const was_unpriced = id !== 'new' && text_of(draft.base, 'purchase_price') === '';
+    if ((draft.revalue || was_unpriced) && typeof body['purchase_price'] === 'number') body['revalue'] = true;
     const text = (name: FieldName) => draft.typed[name] ?? text_of(draft.base, name);
     if (body['cost'] === 0 && !text('untracked') && !await allows_free([text('title')])) return;
     if (id === 'new') send(id, 'save', {method: 'POST', path: 'v1/books', body});
