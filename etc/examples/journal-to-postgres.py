@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Copies the journal and the ledger of a shop into PostgreSQL, each entry exactly once. Needs python3-psycopg2.
 
-    SHOP_SECRET=... journal-to-postgres.py 'dbname=analysis' http://shop-1:3213 http://shop-2:3213
+    export SHOP_SECRET=... SSL_CERT_FILE=/etc/bookstored/ca.pem
+    journal-to-postgres.py 'dbname=analysis' https://shop-1:3213 https://shop-2:3213
     psql analysis -c 'select * from shop.stock' -c 'select * from shop.takings' -c 'select * from shop.balances'
 
 shop.takings has what was ordered, paid or not. shop.postings and shop.balances have the money, in its smallest unit.
@@ -61,8 +62,6 @@ def fetch(frontend: str, target: str) -> dict[str, Any]:
             return dict(json.load(response))
     except (OSError, http.client.HTTPException) as error:
         if isinstance(error, urllib.error.HTTPError) and error.code < 500 and error.code != 429:
-            if error.code == 404 and target.startswith('/v1/ledger'):
-                return {}  # an earlier release
             sys.exit(f'{frontend}: {error}: {error.read().decode()}')
         print(f'{frontend}: {error}; will try again', file=sys.stderr)
         time.sleep(0.5)

@@ -23,8 +23,10 @@ void check_last_backup(const Facts& facts, Check& check) {
     check.summary = "unknown while a group does not answer";
     if (!has_replica_of(facts, "catalog") || !has_replica_of(facts, "order")) return;
     const double last = last_backup(facts);
-    const std::string remedy =
-        "bookstorectl backup FILE now; journalctl -u bookstored-backup says why the daily one is missing";
+    const std::string remedy = highest(facts, "bookstored_start_info") > 0 // without systemd
+                                   ? "bookstorectl backup FILE now, and then every day"
+                                   : "bookstorectl backup FILE now; journalctl -u bookstored-backup says why "
+                                     "the daily one is missing";
     check.summary = "the last backup was made on " + date(last);
     if (last == 0)
         check.warning("backup-missing", "shop", "no replica knows of a backup", remedy);

@@ -386,7 +386,7 @@ std::vector<std::int64_t> basis_of(const OrderView& order, const StaffStep& step
 }
 
 std::vector<Refund> refunds_of(const OrderView& order, const StaffStep& step) {
-    // A refund's id is the number of its entry. That of an adjustment follows the entry order.adjusted.
+    // A refund's id is the number of its entry. An adjustment's refund is the entry after order.adjusted.
     const std::uint64_t first = number(step.entry) + (step.kind == step_kind::adjustment ? 1 : 0);
     std::vector<Refund> refunds;
     for (std::size_t i = 0; i < step.methods.size(); ++i)

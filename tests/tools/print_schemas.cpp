@@ -17,6 +17,7 @@
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/protocol/staff_json.hpp>
 #include <bookstore/protocol/supply_protocol.hpp>
+#include <bookstore/protocol/value_protocol.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/group/node.hpp>
 

@@ -217,9 +217,7 @@ awaitable<std::string> forget_old_snapshots(Context& context, Restic& restic, st
     snapshots = co_await list_snapshots(restic);
     if (!expired_snapshots(snapshots, keep, now).empty()) co_return "they could not be removed. " + hint;
     const bool is_pruned = co_await restic.attempt_words("prune");
-    co_return is_pruned
-        ? ""
-        : "restic prune has failed, as it does until a damaged snapshot expires; see restic check";
+    co_return is_pruned ? "" : "restic prune has failed; restic check shows whether a snapshot is damaged";
 }
 
 // Fetching

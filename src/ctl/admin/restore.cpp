@@ -112,7 +112,7 @@ RestoredGroup restore_from(Context& context, const offline::BackupInput& input, 
     if (restored.has_owner_link) restored.owner_link = owner_link_of(config, code, target.rehearsal);
     if (restored.keeps_sign_ins)
         context.warn(
-            "feature-level-max keeps the sign-ins of the backup; remove again whom you removed since");
+            "feature-level-max keeps the sign-ins of the backup; remove the people who have left since");
     if (restored.set.empty() || target.group != "order") return restored;
     if (!restored.loss.empty()) context.warn(restored.loss);
     (context.json() ? context.err : context.out)
@@ -339,7 +339,7 @@ constexpr CommandOption restore_options[] = {
     {"role", "ROLE", "catalog or order."},
     {"id", "N", "Which replica of it: the first that is not retired."},
     {"rehearsal", "", "The copy sends no mail or webhook, and never calls\nStripe."},
-    {"shop-is-gone", "", "A redirect or refusal at the shop's url hides no shop."},
+    {"shop-is-gone", "", "Restores although the shop's url redirects or refuses."},
     {"until", "TIME", "What a following backup had then, such as\n2026-01-31T12:00:00Z."},
     {"until-damage", "", "Takes the intact beginning of a following backup."},
 };

@@ -15,7 +15,7 @@ boost::asio::awaitable<void> list_people(Context& context) {
 
 constexpr std::string_view former_owner_note =
     "If this was an owner, the unused links, e-mail addresses and further devices that they may have given\n"
-    "others have ended, unless the feature level is below 12. Check with: bookstorectl staff list\n";
+    "others have ended. Check with: bookstorectl staff list\n";
 
 boost::asio::awaitable<void> remove_person(Context& context, const std::string& name) {
     auto request = request_to(http::Verb::delete_, "/v1/staff/" + http::percent_encode(name));

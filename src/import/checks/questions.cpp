@@ -136,10 +136,9 @@ void ask_about_guesses(const Columns& columns, const Sample& rows, bool is_workb
         add_doubt("purchase_price", *cost, notes);
         throw CatalogFileError(
             "the column " + shown(cost->name) +
-                " may have purchase prices, amounts or the smallest unit of the currency; name it "
-                "Price if it has the selling prices. In an import, --columns=price=NAME takes it as amounts, "
-                "--columns=cost=NAME as the smallest unit, and --columns=purchase_price=NAME as what the "
-                "shop pays",
+                " may be the selling price (12 means 12.00), that price in the smallest unit (0.12), or what "
+                "the shop pays. Name it Price if it is the first. In an import, choose with "
+                "--columns=price=NAME, --columns=cost=NAME or --columns=purchase_price=NAME",
             "cost-unit");
     }
     if (options.purpose != Purpose::catalogue || !columns.system.empty() ||
@@ -166,7 +165,7 @@ std::string question_of(const Rival& rival, const Columns& columns, Purpose purp
     return "both " + shown(columns.all[rival.taken].name) + " and " + shown(columns.all[rival.other].name) +
            (rival.field == "price" ? " could be the price; choose one with --columns=price=NAME"
                                    : " are quantities; choose one with --columns=stock=NAME") +
-           (lists_quantities(purpose) ? " (and --rows for lines that need the other, or a sum)" : "");
+           (lists_quantities(purpose) ? "; --rows=LINE=COPIES corrects single lines" : "");
 }
 
 void compare_rivals(Columns& columns, const TextRecord& row, const CatalogFileOptions& options,

@@ -79,7 +79,7 @@ TEST_CASE("purchase prices keep their bytes, and need level 14", "[shop][pinned]
     pin(ImportBooks{{row}}, "X3");
     Entry entry;
     entry.purchase = Purchasing{{{ItemId{1}, 2, 5}}, true, "s", true};
-    CHECK(test::hex_of(record::encode(entry)) == "X4");
+    CHECK(hex_of(record::encode(entry)) == "X4");
 }
 
 TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {

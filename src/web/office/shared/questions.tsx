@@ -1,4 +1,4 @@
-/** The one dialog for questions. The shop decides which requests need one, so the pages have no copy of its rules. */
+/** The one dialog for questions. The pages have no copy of the rules behind the shop's questions. */
 import {useLayoutEffect, useRef} from 'preact/hooks';
 import type {Problem} from '../../common/api';
 import {signal} from '../../common/signal';
