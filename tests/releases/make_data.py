@@ -475,6 +475,14 @@ class Office:
         self.send('POST', f'{order}/withdrawal', key=self.send('GET', order)['key'])
         self.send('POST', f'{order}/returns', {'refund': 'later'})
 
+        self.send('POST', '/v1/books', {'id': 11, 'title': 'Valued', 'topic': 'gs', 'cost': 2140, 'stock': 2})
+        self.send('PATCH', '/v1/books/11/supply', {'supplier': 'Depot', 'purchase_price': 900})
+        self.send('PATCH', '/v1/books/11/supply', {'purchase_price': 1000, 'revalue': True})
+        self.send('POST', '/v1/stock-changes', {'delivery': True, 'reason': 'R-1', 'changes': [
+            {'item': 11, 'delta': 8, 'purchase_discount': '40'}]})
+        self.sell({'lines': [{'item': 11}], 'payments': [{'method': 'cash'}]})
+        self.send('POST', '/v1/supplier-returns', {'supplier': 'Depot', 'lines': [{'item': 11, 'quantity': 4}]})
+
     def use(self, days: int) -> None:
         """Nothing listens at the mail server's port, so the mails stay in the outbox."""
         self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',

@@ -136,7 +136,7 @@ class Ce5ceac(ReleaseTest):
             self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders)
             if name == 'stopped' and (RELEASES / self.release / 'accounts.json').exists():
                 self.assertEqual(releases.shown(self.release, 'accounts'), accounts_of(shop))
-            self.assertEqual([13, 13], levels_of(shop))
+            self.assertEqual([14, 14] if self.release == 'level14' else [13, 13], levels_of(shop))
             for process in dead:
                 process.start()
             shop.wait_settled()
@@ -320,13 +320,15 @@ class Level13(Level12):
 
 
 class Level14(Level13):
-    """It has an order under an embargo, and a withdrawn one whose last return has also lowered the shipping."""
+    """It has purchase prices, an embargo, and a withdrawn order whose last return has also lowered the shipping."""
     release = 'level14'
 
     def check_shop(self, shop, shown, later_keys=()):
         new_types = super().check_shop(shop, shown, later_keys)
         early, = read(shop, '/v1/orders?needs=embargo')['orders']
         self.assertEqual(('2099-02-01', '2099-02'), (early['embargo'], early['pay_by'][:7]))
+        valued, = (row for row in read(shop, '/v1/reports/stock')['rows'] if row['item'] == 11)
+        self.assertEqual((5, 5 * (2 * 1000 + 8 * 1200) // 10), (valued['copies'], valued['value']))
         withdrawn, = read(shop, '/v1/orders?q=Renamed')['orders']
         for balance, adjustments, refunded in ((0, 1, withdrawn['refunded']), (0, 0, 0)):
             undone = send(shop, 'POST', f'/v1/orders/{withdrawn["order"]}/undo')

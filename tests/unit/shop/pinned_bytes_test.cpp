@@ -68,18 +68,18 @@ TEST_CASE("purchase prices keep their bytes, and need level 14", "[shop][pinned]
         CHECK(level_of_catalog_command(encode(command)) == 14);
     };
     pin(ChangeStock{"", {{.item = ItemId{1}, .delta = 2, .purchase_price = 0, .purchase_discount = "4"}}},
-        "X1");
+        "1400010100000104000000070201000008020134");
     EditBook edit{ItemId{1}, {{}, {"purchase_price", "revalue"}}};
     edit.patch.values.purchase_price = 5;
     edit.patch.values.revalue = true;
-    pin(edit, "X2");
+    pin(edit, "130100000000000000020e70757263686173655f707269636507726576616c75650000001b02010a001c0101");
     record::Patch<ImportedBook> row;
     row.values.purchase_price = 5;
     row.values.purchase_discount = "4";
-    pin(ImportBooks{{row}}, "X3");
+    pin(ImportBooks{{row}}, "1501000000000000000000000000000000000000001e02010a001f020134");
     Entry entry;
     entry.purchase = Purchasing{{{ItemId{1}, 2, 5}}, true, "s", true};
-    CHECK(hex_of(record::encode(entry)) == "X4");
+    CHECK(hex_of(record::encode(entry)) == "00000000000000000000000000002c09010101040a01017301");
 }
 
 TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
