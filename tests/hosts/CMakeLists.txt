@@ -4,7 +4,7 @@
 if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
   find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
   foreach(part hosts_test.Packages hosts_test.Drills tls_test upgrade_test shop_guide_test backup_test grow_test entrance_test
-               entrance_faults_test following_test life_test offsite_test)
+               entrance_faults_test following_test life_test offsite_test readme_test)
     string(REGEX REPLACE "hosts_test.|_test" "" name hosts_${part})
     string(TOLOWER ${name} name)
     add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -m unittest -v -f ${part} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
