@@ -100,6 +100,9 @@ class Buying(counter_test.AtTheCounter):
             self.assertEqual((1, int(typed) * 100, (4, value)),
                              (len(self.proxy.keys), self.supply(item)['purchase_price'], self.value(item)))
         office.find('.movements td', 'Copies valued at €12.00')
+        office.click('[name=revalue]')      # the tick that was forgotten
+        office.save()
+        self.assertEqual((4, 5200), self.value(item))
         office.open('/office?new')
         office.fill(title='Globe', topic='Maps', cost='30', stock='2', purchase_price='17.50\n')
         office.find('h1', 'Globe')

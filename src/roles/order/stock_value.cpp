@@ -85,11 +85,12 @@ struct DeliveredLot {
     std::optional<std::int64_t> price; ///< nothing: it came without one
     Lot rate;                          ///< at which its copies have entered
     Lot before;                        ///< the book's other copies at that time
+    bool is_addition = false;          ///< of a book with a price, but without one: no supplier has sent it
     std::vector<Former> former = {};
     static constexpr auto fields() {
         using D = DeliveredLot;
         return list(&D::entry, &D::import, &D::at, &D::reason, &D::copies, &D::price, &D::rate, &D::before,
-                    &D::former);
+                    &D::is_addition, &D::former);
     }
 };
 
@@ -157,7 +158,8 @@ private:
     }
 
     void store(const DeliveredLot& lot) {
-        tables_.sql("REPLACE INTO deliveries VALUES(?, ?, ?, ?)", item_, lot.entry, lot.copies, sealed(lot))
+        const std::int64_t supplied = lot.is_addition ? 0 : lot.copies;
+        tables_.sql("REPLACE INTO deliveries VALUES(?, ?, ?, ?)", item_, lot.entry, supplied, sealed(lot))
             .run();
     }
 
@@ -177,9 +179,10 @@ private:
         }
         const Lot rate = price && copies > 0 ? Lot{1, *price} : usual_rate(book_);
         if (copies > 0) {
+            const bool is_addition = book_.price && !price && mark_.purpose != "delivery";
             store({entry_.number, corrects ? mark_.replaces : mark_.id, entry_.at, entry_.reason, copies,
-                   price, rate, lot_of(book_)});
-            book_.last_delivery = entry_.at;
+                   price, rate, lot_of(book_), is_addition});
+            if (!is_addition) book_.last_delivery = entry_.at;
         }
         shift_value(book_, copies, rate.worth(copies));
     }
@@ -246,7 +249,9 @@ void add_returned_line(LedgerTables& tables, SupplierReturn& returned, const sho
         line.title = row.text(0);
         line.isbn = row.text(1);
     });
-    if (delivery) std::tie(line.delivered_at, line.reason) = std::tie(delivery->at, delivery->reason);
+    if (delivery) line.delivered_at = delivery->at;
+    if (delivery && delivery->reason != "delivery")
+        line.reason = delivery->reason; // the default says nothing
     line.purchase_price = delivery && delivery->price ? delivery->price : price;
     const std::int64_t credit = Lot{1, line.purchase_price.value_or(0)}.worth(line.quantity);
     returned.credit = std::min(returned.credit + credit, value_max);

@@ -326,6 +326,21 @@ TEST_CASE("an item without a stock counts at its purchase price, and a test orde
     owner.margins("&test=true").expect(200, R"({"total": {"copies": 3, "margin": 1420}})");
 }
 
+TEST_CASE_METHOD(Owner, "copies that turn up are no delivery, and a count takes a wrong return back",
+                 "[api][value]") {
+    receive(1, 10, R"({"purchase_price": 1000})", "A1").expect(200);
+    receive(1, 9, R"({"purchase_price": 1950})", "A2").expect(200);
+    next_day();
+    post("/v1/stock-changes", R"({"reason": "found", "changes": [{"item": 1, "delta": 1}]})").expect(200);
+    is_worth(20, 29'000);
+    stock("topic=sea").expect(200, R"({"rows": [{"last_delivery": "2026-01-31"}]})");
+    post("/v1/supplier-returns", R"({"lines": [{"item": 1, "quantity": 15}]})")
+        .expect(201,
+                R"({"lines": [{"reason": "A2", "last_delivery": "2026-01-31", "purchase_price": 1950}]})");
+    post("/v1/stock-changes", R"({"changes": [{"item": 1, "counted": 20}]})").expect(200);
+    is_worth(20, 29'000);
+}
+
 TEST_CASE_METHOD(Owner, "only free copies go back to a supplier, once for a key, with a slip",
                  "[api][value]") {
     receive(1, 4, R"({"purchase_price": 1160})", "R-<1>").expect(200);

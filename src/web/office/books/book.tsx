@@ -79,8 +79,13 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
     const is_edited = edited_fields(draft).length > 0;
     useEffect(() => { if (report.invalid) document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(); }, [report.invalid]);
     const is_new = id === 'new', locked = Boolean(draft.sent), is_untracked = Boolean(text('untracked'));
-    const is_repriced = edited_fields(draft).includes('purchase_price') && text('purchase_price').trim() !== '';
-    const offers_revalue = is_repriced && !is_untracked && text_of(draft.base, 'purchase_price') !== '';
+    // A first purchase price values the copies anyway.
+    const offers_revalue = !is_untracked && text('purchase_price').trim() !== '' && text_of(draft.base ?? book, 'purchase_price') !== '';
+    const tick_revalue = (revalue: boolean) => {
+        if (locked) return;
+        change_draft(id, {revalue});
+        type_into(id, book, 'purchase_price', text('purchase_price'));
+    };
     const {ask, news} = useCompletion(id, book, text, locked);
     useEffect(() => { if (scanned) ask(scanned, false); }, []);
     const on_isbn_key = (event: KeyboardEvent) => {
@@ -148,7 +153,7 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
             <Card title={t.purchase.title}>
                 <div class="row">{field('supplier')}{field('purchase_price')}</div>
                 {offers_revalue && (
-                    <Switch name="revalue" label={t.worth.revalue} hint={t.worth.revalue_hint} checked={Boolean(draft.revalue)} change={revalue => { if (!locked) change_draft(id, {revalue}); }} />
+                    <Switch name="revalue" label={t.worth.revalue} hint={t.worth.revalue_hint} checked={Boolean(draft.revalue)} change={tick_revalue} />
                 )}
                 {!(is_new ? is_untracked : book?.untracked) && <div class="row">{field('minimum')}{!is_new && field('on_order')}</div>}
             </Card>

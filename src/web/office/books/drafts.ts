@@ -56,8 +56,8 @@ export function set_report(id: DraftId, report: Report) {
 }
 
 export function type_into(id: DraftId, book: Book | undefined, name: FieldName, text: string) {
-    const {typed, base = book} = draft_of(id);
-    const next = {typed: {...typed, [name]: text}, base};
+    const {typed, base = book, revalue} = draft_of(id);
+    const next = {typed: {...typed, [name]: text}, base, revalue};
     change_draft(id, edited_fields(next).length > 0 ? next : untouched);
     if (reports.value[id]?.done) set_report(id, {});
 }
@@ -73,7 +73,8 @@ export function begin_with_isbn(isbn: string) {
     type_into('new', undefined, 'isbn', isbn);
 }
 
-export const edited_fields = ({typed, base}: Draft) => field_names.filter(name => name in typed && typed[name] !== text_of(base, name));
+export const edited_fields = ({typed, base, revalue}: Draft) =>
+    field_names.filter(name => name in typed && (typed[name] !== text_of(base, name) || (revalue && name === 'purchase_price')));
 
 /** Adds the new book, or sends the fields that were edited. */
 export async function save(id: DraftId) {
