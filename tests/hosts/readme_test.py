@@ -1,4 +1,4 @@
-"""The README's way from `cmake --install` to a purchase. The host has no compiler, so this machine builds the programs."""
+"""The README's way from `cmake --install` to a purchase. This machine builds the programs for the host."""
 import os
 import re
 import shutil

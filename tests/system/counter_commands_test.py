@@ -96,12 +96,14 @@ class CounterCommands(unittest.TestCase):
             ('reorder', 'nothing to reorder'),
             ('set 2 purchase_price=5.00 --revalue', 'purchase price 5.00\n'),
             ('stock --unsold-since=2020-01-01 --format=csv', r'currency\n2,Calendar,,sea,,4,20\.00,,20[-0-9]+,EUR\n$'),
-            ('journal', r'item 1 bought at 19\.00.*item 2 bought at 5\.95.*supplier.returned +item 1 -3, supplier "Quay".*revalued'),
+            ('journal', r'item 1 bought at 19\.00.*item 2 bought at 5\.95.*'
+                        r'supplier.returned +item 1 -3, supplier "Quay".*revalued'),
             ('export books --supply', r'purchase_price.*Tides.*,19\.00,'),
             ('audit', 'clean'))
         self.assertNotIn('purchase_price', self.ctl('export books') + self.ctl('export books --format=jsonl'))
         self.assertIn('out of stock', self.ctl('supplier-return 2x5', status=1))
-        for wrong in ('restock 1 -1 --purchase-price=1.00', 'restock 1 1 --purchase-price=x', 'supplier-return', 'stock --format=x'):
+        for wrong in ('restock 1 -1 --purchase-price=1.00', 'restock 1 1 --purchase-price=x', 'supplier-return',
+                      'stock --format=x'):
             self.ctl(wrong, status=2)
 
         commands = ('--output=json stock', '--output=json margins --by=day', 'margins --format=csv')

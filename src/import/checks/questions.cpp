@@ -147,11 +147,7 @@ void ask_about_guesses(const Columns& columns, const Sample& rows, bool is_workb
         return;
     std::vector<std::string> names;
     for (const Column& column : columns.all) {
-        if (!column.field.empty() || !column.kind.empty() ||
-            !has_any_part(column.key, word_list("of-stock")) ||
-            column.hints.has("price net percent ordered backorder other pack parcel") ||
-            !has_counts(rows, column.index))
-            continue;
+        if (!may_be_stock(column, rows)) continue;
         add_doubt("stock", column, notes);
         names.push_back(shown(column.name));
     }

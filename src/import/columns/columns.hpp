@@ -114,6 +114,8 @@ std::string_view text_at(const TextRecord& row, std::size_t index);
 std::optional<double> number_at(const TextRecord& row, std::size_t index);
 /// Whether more than half of the column's values fit.
 bool has_mostly(const Sample& rows, std::size_t index, const std::function<bool(std::string_view)>& fits);
+/// Whether a column without a field sounds like a stock, as "Qty attic" does, and has whole numbers.
+bool may_be_stock(const Column& column, const Sample& rows);
 bool has_counts(const Sample& rows, std::size_t index);
 /// 1, 2, 3 or 10, 20, 30.
 bool counts_rows(const Sample& rows, std::size_t index);

@@ -37,6 +37,9 @@ bool is_borne_out(const Column& column, const Columns& columns, const Sample& ro
     if (column.field == "purchase_total" && // it may be that of the ordered copies
         (columns.find("stock") == nullptr || std::ranges::count(columns.all, "ordered", &Column::kind) > 0))
         return false;
+    if (column.field != "purchase_total" && columns.is_delivery && // it may be the price of a pack
+        std::ranges::count(columns.all, "pack", &Column::kind) > 0)
+        return false;
     // A packing slip may have 0 for every price.
     return !columns.is_delivery || rows[0]->is_object || has_numbers(column, rows) ||
            !has_mostly(rows, column.index, [](auto) { return true; });
@@ -90,6 +93,16 @@ void Columns::take_purchase_prices(const Sample& rows, const CatalogFileOptions&
         if (!column.field.empty() && has_numbers(column, rows))
             possible_purchases.push_back(std::move(column));
     }
+    // Without a selling price, the discount may be taken off another price, or be part of it already.
+    const auto has_named = [&](Field field) { return std::ranges::count(named, field, &Column::field) > 0; };
+    if (find("price") == nullptr && has_named("purchase_discount") && !has_named("purchase_price") &&
+        !has_named("purchase_total") &&
+        (has_named("net_price") ||
+         std::ranges::count(possible_purchases, "purchase_price", &Column::field) > 0))
+        for (Column& column : std::exchange(named, {})) {
+            column.field = option_field(column.field);
+            possible_purchases.push_back(std::move(column));
+        }
     std::ranges::stable_sort(named, {}, &Column::rank);
     for (const Column& column : named)
         if (find(column.field) == nullptr) take(*this, column);

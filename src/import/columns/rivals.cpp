@@ -133,6 +133,8 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
     if (other.field == "status" && other.weight > 0 && are_copies && !is_delivery && taken.weight <= 0)
         return values;
     if (!other.field.empty() && other.field != field) return std::nullopt;
+    if (field == "stock" && options.purpose == Purpose::catalogue && !is_open && may_be_stock(other, rows))
+        return numbers;
     if (is_delivery && is_open &&
         (other.kind == "backorder" || (taken.weight < 0 && other.kind == "ordered")))
         return copies;
@@ -168,6 +170,12 @@ bool has_mostly(const Sample& rows, std::size_t index, const std::function<bool(
 
 bool has_counts(const Sample& rows, std::size_t index) {
     return has_mostly(rows, index, [](std::string_view text) { return parse_count(text, 0).has_value(); });
+}
+
+bool may_be_stock(const Column& column, const Sample& rows) {
+    return column.field.empty() && column.kind.empty() && has_any_part(column.key, word_list("of-stock")) &&
+           !column.hints.has("price net percent ordered backorder other pack parcel") &&
+           has_counts(rows, column.index);
 }
 
 bool counts_rows(const Sample& rows, std::size_t index) {
@@ -207,6 +215,7 @@ void Columns::take_only_quantity(const Sample& rows, const CatalogFileOptions& o
                            (numbers.rows == 1 && number_at(*rows[0], only.index) <= 1)));
     if (!is_among(only.kind, " stock") || only.key.empty() || is_digit(only.key[0]) ||
         sounds_doubtful(only.name) ||
+        (!is_delivery && only.hints.has("supplied") && !only.hints.has("counted")) ||
         !only.hints.is_within(is_hinted ? "copies supplied counted label parcel" : "copies") ||
         numbers.above > 0 || (!is_supplied && (may_run || (ordered != all.end() && !is_hinted))))
         return;

@@ -297,7 +297,8 @@ std::optional<std::int64_t> BookValues::purchase_price_of(const RawBook& raw, Bo
     const Field field = has("purchase_price")   ? "purchase_price"
                         : has("purchase_total") ? "purchase_total"
                                                 : "net_price";
-    if (field == "net_price") row.purchase_discount = discount_of(raw, row);
+    const bool has_unusable_price = has("price") && std::ranges::count(row.members, "cost") == 0;
+    if (field == "net_price" && !has_unusable_price) row.purchase_discount = discount_of(raw, row);
     if (!has(field) || row.purchase_discount > 0) return std::nullopt;
     if (raw.is_foreign) return refuse_text(row, field, raw.text(field), " may be in another currency");
     const bool is_like_cost = raw.has("cost") && field == "purchase_price" && all_digits(raw.text(field));

@@ -197,6 +197,8 @@ private:
         note_last_delivery();
         if (lot.entry < book_.valued_by) return void(move_at_average(book_, copies));
         const std::int64_t staying = std::max<std::int64_t>(book_.balance + copies, 0);
+        if (lot.entry == book_.valued_by && lots.size() == 1 && rate != former) // it has valued all copies
+            return shift_value(book_, copies, rate.worth(staying) - book_.value);
         const std::int64_t own = std::min(lot.copies, staying);
         std::vector<std::int64_t> floors;
         if (lot.before.copies > 0) floors.push_back(lot.before.worth(staying));

@@ -326,6 +326,17 @@ TEST_CASE("an item without a stock counts at its purchase price, and a test orde
     owner.margins("&test=true").expect(200, R"({"total": {"copies": 3, "margin": 1420}})");
 }
 
+TEST_CASE_METHOD(Owner, "a corrected first price also corrects the copies that it has valued",
+                 "[api][value]") {
+    count(1, 10);
+    const std::int64_t note = book_note(12, 6000);
+    const std::int64_t correction = book_note(
+        10, 600, filled(R"({"replaces": $, "replaced_entries": 1, "matches": [{"row": 0, "item": 1, "booked": 12}]})", note));
+    is_worth(20, 12'000);
+    undo(correction);
+    is_worth(22, 132'000);
+}
+
 TEST_CASE_METHOD(Owner, "copies that turn up are no delivery, and a count takes a wrong return back",
                  "[api][value]") {
     receive(1, 10, R"({"purchase_price": 1000})", "A1").expect(200);

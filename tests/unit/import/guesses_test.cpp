@@ -69,6 +69,29 @@ TEST_CASE("an unknown column is the quantity only if no other can be", "[import]
     CHECK(read(catalogue, "Title,Price,Darab|Emma,9,5") == "0/900");
 }
 
+TEST_CASE("a catalogue asks about a second stock", "[import]") {
+    for (const std::string names :
+         {"Bestand Laden,Bestand Lager", "Stock,Stock warehouse", "Bestand,Bestand Filiale"})
+        CHECK(read(catalogue, "Title,Price," + names + "|Emma,9,2,3") == "ambiguous-columns");
+    CHECK(read(catalogue, "Title,Price,Stock,Stock value|Emma,9,2,18") == "2/900");
+    CHECK(read(catalogue, "Title,Price,QOH,Stock mini|Emma,9,2,3") == "2/900");
+}
+
+TEST_CASE("copies that did not come are not booked, in any language", "[import]") {
+    for (const std::string remark : {"O/S", "RPUC", "en réimpression", "in herdruk"})
+        CHECK(read(delivery, "ISBN,Qty,Notes|#,5," + remark + "|@,2," + remark) == "? ?");
+    for (const std::string name : {"Verkocht", "Devueltos", "Beschadigd", "Doos", "Étagère"})
+        CHECK(read(delivery, "ISBN," + name + "|#,4|@,2|^,7") == "no-number");
+    for (const std::string heading : {"Creditnota 5", "Albarán de devolución 5", "Orderbevestiging 5"})
+        CHECK(read(delivery, heading + "||ISBN;Qty|#;3") == "?");
+    for (const std::string heading :
+         {"Wird nachgeliefert", "Vormerkungen", "Reste à livrer", "Nog te leveren"})
+        CHECK(read(delivery, "ISBN;Title;Qty|#;Emma;3||" + heading + "|@;Kim;2") == "3/0 ?");
+    CHECK(read(count, "ISBN,Ordered,Supplied|#,3,2") == "no-number");
+    CHECK(read(delivery, "ISBN,Ord Qty,Sup Qty|#,3,2") == "2/0");
+    CHECK(read(count, "ISBN,Stock théorique,Stock réel|#,3,2") == "2/0");
+}
+
 TEST_CASE("a catalogue counts only copies as its stock", "[import]") {
     for (const std::string name :
          {"Number of Volumes", "series_index", "Anzahl Bände", "Nombre de tomes", "Number", "No. of discs",

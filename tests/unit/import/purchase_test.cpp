@@ -99,6 +99,14 @@ TEST_CASE("a name that may be either price is asked about, and stops no file", "
     CHECK(error_of("Title,Cost\nEmma,5", shop_in("EUR")).doubts.back().field == "purchase_price");
 }
 
+TEST_CASE("a discount is not taken off a price that the row does not mean", "[import]") {
+    for (const std::string name : {"Unit Price", "Net price", "Trade Price"})
+        CHECK(paid(delivery, "ISBN,Qty," + name + ",Discount|#,3,8.00,40%") ==
+              "- purchase_price=" + name + " purchase_discount=Discount");
+    CHECK(paid(delivery, "ISBN,Qty,List Price,Discount|#,3,$18.00,40%") == "-");
+    CHECK(paid(delivery, "ISBN,Qty,List Price,Discount|#,3,18.00,40%") == "40.000%");
+}
+
 TEST_CASE("an extended cost is that of the line", "[import]") {
     const std::string file = "ISBN,Qty,Extended Cost|#,3,10.00|@,2,0.05|,,10.05";
     CHECK(paid(delivery, file) == "333 3");
@@ -120,7 +128,7 @@ TEST_CASE("a delivery gives its discounts", "[import]") {
     for (const char* cell : {"REG", "NET", "0", "0,00%", "", "-", "140", "40+5", "4.2.5"})
         CHECK(discount(cell) == "-");
     CHECK(paid(delivery, "ISBN,Qty,Rabatt|#,3,35|@,2,40.00") == "35.000% 40.000%");
-    CHECK(paid(delivery, "ISBN,Qty,Net price,Disc|#,3,9.00,40|@,2,5.00,REG") == "40.000% 500");
+    CHECK(paid(delivery, "ISBN,Qty,RRP,Net price,Disc|#,3,9.00,9.00,40|@,2,8.00,5.00,REG") == "40.000% 500");
     CHECK(paid(delivery, "ISBN,Qty,Discount,Unit cost|#,3,40,5.00|@,2,40,") == "500 40.000%");
     CHECK(paid(catalogue, "Title,Price,Discount|Emma,9.00,40") == "-");
 }
@@ -148,7 +156,7 @@ TEST_CASE("rows about one book have their mean purchase price", "[import]") {
     CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,10,11.00|#,1,0.00") == "1000");
     CHECK(paid(delivery, "ISBN,Qty,Discount|#,9,40|#,1,100") == "46.000%");
     CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,0,9.00|#,2,5.00") == "500");
-    CHECK(paid(delivery, "ISBN,Qty,Discount,Net price|#,1,,0.00|#,10,40,5.40") == "40.000%");
+    CHECK(paid(delivery, "ISBN,Qty,RRP,Discount,Net price|#,1,9.00,,0.00|#,10,9.00,40,5.40") == "40.000%");
     CHECK(paid(delivery, "ISBN,Qty,Unit cost|#,3,0.00|@,2,0.00") == "- -");
     CHECK(paid(catalogue, "Title,Condition,Price,Qty,Purchase price|Emma,Good,4,1,1|Emma,Good,4,1,2") ==
           "150");
