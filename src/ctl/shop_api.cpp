@@ -98,8 +98,10 @@ boost::asio::awaitable<http::Response> fetch(ShopClient& shop, std::string targe
 void require_success(const http::Response& response) {
     if (response.status >= 200 && response.status < 300) return;
     std::string message = problem_text(response);
-    if (response.status == 401 || response.status == 403)
+    if (response.status == 401 || response.status == 403) {
+        if (message.ends_with('.')) message.pop_back();
         message += "; --admin-secret-file names the file with the credential";
+    }
     if (response.status == 409) {
         const std::string shortages = show_shortages(parse<Shortages>(response));
         if (!shortages.empty()) message = "out of stock: " + shortages;

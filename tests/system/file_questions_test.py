@@ -19,7 +19,8 @@ class Questions(unittest.TestCase):
         program = [str(BIN / 'bookstorectl'), f'--endpoints={self.shop.frontend().address}']
         subprocess.run([*program, 'set', '1', 'price=10.00', 'stock=5'],
                        check=True, capture_output=True, timeout=TIMEOUT_S)
-        done = subprocess.run([*program, command, '--file=-', *options],
+        again = ['--confirm=repeated-delivery'] if command == 'restock' else []     # the cases share their copies
+        done = subprocess.run([*program, command, '--file=-', *again, *options],
                               input=file, text=True, capture_output=True, timeout=TIMEOUT_S)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         book = self.shop.get('/v1/books/1').json()
@@ -31,8 +32,8 @@ class Questions(unittest.TestCase):
             ('restock', 'id,Qty\n1,\n1,2', '', [(1000, 8), (1000, 7)]),
             ('restock', 'id,Ordered\n1,2', 'Ordered', [(1000, 7)]),
             ('count', 'id\n1\n1', '', [(1000, 2)]),
-            ('count', 'id,Stock,Stocktake\n1,5,4\n2,5,', 'Stocktake', [(1000, 4)]),
-            ('price', 'id,Price,New Price\n1,10,11', 'New Price', [(1100, 5)]),
+            ('count', 'id,Stock,Stocktake\n1,5,4\n2,5,', 'Stocktake', [(1000, 4), (1000, 5), (1000, 4)]),
+            ('price', 'id,Price,New Price\n1,10,11', 'New Price', [(1100, 5), (1000, 5)]),
             ('price', 'id,Price,Discount\n1,11,40%', 'Price', [(1100, 5), (1100, 5), (1000, 5)]),
             ('price', 'id,Price\n1,11\nFrom March on', '', [(1100, 5), (1100, 5)]),
             ('price', 'id,RRP\n1,0.00', '', [(0, 5), (1000, 5)]),

@@ -37,6 +37,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'previewSignIn': {'code': 'none'}, 'mailSignInLink': {'email': 'nobody@books.example'},
           'quoteSample': {'notice': 'Hello'}, 'lookUpBook': {'isbn': '9786000000011'},
           'sellAtCounter': {**LINES, 'payments': [{'method': 'cash'}], 'tendered': 5000}, 'editSupply': {'minimum': 1}, 'orderFromSupplier': LINES,
+          'returnToSupplier': LINES, 'writeCsvFile': {'rows': [{'cells': [{'text': 'Tides'}]}]},
           'correctTaxClass': {'item': 1, 'tax_class': 'books'},
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
@@ -49,14 +50,15 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv',
             'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about',
             'rows': 'all=take', 'cost': 900, 'class': 'books', 'country': 'DE', 'state': 'SH',
-            'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue', 'waiting': 'true'}
+            'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue', 'waiting': 'true',
+            'supplier': 'Quay', 'confirm': 'open-order', 'test': 'true', 'at': '2026-01-31', 'unsold_since': '2026-01-31'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
                  'undoPayment', 'correctTracking', 'markReady', 'issueInvoice', 'adjustOrder', 'undoRefund', 'undoStep', 'confirmAgain',
                  'settleWithdrawal', 'correctTaxClass')     # each call gets a new order
 PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder', 'getPaper')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
-NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getPaper', 'withdrawOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
+NEEDED = {'eraseCustomer': ['confirm'], 'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getPaper', 'withdrawOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
 
 # (operation, status, arguments of ask()): what makes the programs answer so.
 FORM = {'Content-Type': 'application/x-www-form-urlencoded'}
@@ -148,15 +150,19 @@ REFUSALS = [
     *((name, 415, dict(body='item=1', headers=FORM)) for name in ('createReservation', 'createQuote', 'createCheckout', *ORDER_CHANGES)),
     *((name, 422, {'body': {**BODIES[name], 'lines': [{'item': 1, 'quantity': 2}]}, 'Idempotency-Key': f'key-of-{name}'}) for name in ('createReservation', 'createCheckout')),
     *((name, 404, dict(number=99_999)) for name in ORDER_CHANGES),
-    *((name, 409, dict(number=1, body={'refund': 99_999} if name == 'returnOrder' else None)) for name in ORDER_CHANGES),
+    *((name, 409, dict(number=1, body={'refund': 99_999} if name == 'returnOrder' else None)) for name in ORDER_CHANGES if name != 'eraseCustomer'),
+    ('eraseCustomer', 409, dict(confirm=None)),
     *((name, 412, {'If-Match': '"999999"'}) for name in ORDER_CHANGES),
-    *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES),
+    *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES if name != 'correctCustomer'),
     *((name, 404, dict(id=99_999)) for name in ('readSupply', 'editSupply')),
-    *((name, 404, dict(body={**BODIES[name], 'lines': [{'item': 99_999}]})) for name in ('sellAtCounter', 'orderFromSupplier')),
+    *((name, 404, dict(body={**BODIES[name], 'lines': [{'item': 99_999}]})) for name in ('sellAtCounter', 'orderFromSupplier', 'returnToSupplier')),
+    ('returnToSupplier', 409, dict(body={'lines': [{'item': 2}]})),
+    *((name, 404, dict(number=1)) for name in ('readSupplierReturn', 'getSupplierReturnSlip')),
+    ('writeCsvFile', 413, dict(body=LARGE * 32)),
     ('sellAtCounter', 409, dict(body={**BODIES['sellAtCounter'], 'expected_total': 1})),
     ('editSupply', 409, dict(id=4)),
     ('orderFromSupplier', 409, dict(body={'lines': [{'item': 4}]})),
-    *((name, status, arguments) for name in ('sellAtCounter', 'editSupply', 'orderFromSupplier')
+    *((name, status, arguments) for name in ('sellAtCounter', 'editSupply', 'orderFromSupplier', 'returnToSupplier')
       for status, arguments in ((412, dict(headers={'If-Match': '"999999"'})), (413, dict(body=LARGE)), (415, dict(body='a=1', headers=FORM)),
                                 (422, {'Idempotency-Key': 'key-of-addBook'}))),
     ('quoteSample', 404, dict(country='FR')),
@@ -189,7 +195,8 @@ REFUSALS = [
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
            ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
            ('lookUpBook', 501),     # lookups_test.py
-           ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422)}
+           ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422),
+           ('reportStock', 422), ('reportMargins', 422)}
 
 
 def resolved(thing):
@@ -307,7 +314,7 @@ class OpenApi(unittest.TestCase):
             yield 'two words'
 
     def test_the_document_and_the_programs_agree(self):
-        self.seen, self.examples = set(), {('listOrders', 'sort'): 'newest'}
+        self.seen, self.examples = set(), {('listOrders', 'sort'): 'newest', ('reportStock', 'sort'): 'value'}
         with Shop(catalogs=2, orders=2, frontends=1, settings=SETTINGS, books=BOOKS, credentials=True) as self.shop:
             self.stripe = self.enterContext(StripeStandIn(events=events_of(self.shop)))
             self.shop.arguments += self.stripe.options(self.shop.folder)
@@ -323,6 +330,8 @@ class OpenApi(unittest.TestCase):
             self.assertEqual(DOCUMENT, self.shop.get('/openapi.json').json())
             self.try_backup()
             self.try_journal()
+            self.try_repetitions()
+            self.try_supplier_returns()
             self.try_reservations()
             self.try_checkouts()
             self.try_stray_payments()
@@ -363,7 +372,7 @@ class OpenApi(unittest.TestCase):
         for parameter in parameters:
             if parameter['in'] != 'path':
                 others = {'item': None} if parameter['name'] == 'topic' else {}     # one or the other
-                if parameter['name'] in ('waiting', 'untracked'):
+                if parameter['name'] in ('waiting', 'untracked') or (operation.name, parameter['name']) == ('listBooks', 'supplier'):
                     self.assertEqual(401, self.ask(operation.name, role, **{parameter['name']: 'true'}).status)
                     self.assertEqual(403, self.ask(operation.name, role, {'Authorization': 'Bearer guess'}, **{parameter['name']: 'true'}).status)
                     others = {'headers': self.shop.administrator}
@@ -408,6 +417,18 @@ class OpenApi(unittest.TestCase):
         self.assertEqual(['stock.opened', 'order.placed', 'book.added', 'stock.changed', 'book.changed'], types)
         imported = self.ask('importBooks', 'frontend', body={'books': [{'id': book, 'cost': 0}], 'update': True})
         self.examples['undoImport', 'id'] = imported.json()['import']
+
+    def try_repetitions(self):
+        delivery = {'purpose': 'delivery', 'books': [{'id': 1, 'stock': 1}]}
+        self.assertEqual([200, 409], [self.ask('importBooks', 'frontend', body=delivery).status for _ in range(2)])
+        once = {'number': self.checkout()['order'], 'Idempotency-Key': 'correction'}     # an order remembers its own keys
+        self.assertEqual([200, 422], [self.ask('correctCustomer', 'frontend', body={'name': name}, **once).status for name in 'AB'])
+
+    def try_supplier_returns(self):
+        number = self.ask('returnToSupplier', 'frontend').json()['number']
+        self.examples |= {(name, 'number'): number for name in ('readSupplierReturn', 'getSupplierReturnSlip')}
+        for name in ('reportStock', 'reportMargins'):
+            self.examples[name, 'after'] = '0.1'
 
     def try_reservations(self):
         bought, released = (self.ask('createReservation', 'frontend').json()['reservation'] for _ in range(2))

@@ -324,11 +324,11 @@ class Level14(Level13):
     release = 'level14'
 
     def check_shop(self, shop, shown, later_keys=()):
+        valued, = (row for row in read(shop, '/v1/reports/stock')['rows'] if row['item'] == 11)
+        self.assertEqual((5, 5 * (2 * 1000 + 8 * 1200) // 10), (valued['copies'], valued['value']))
         new_types = super().check_shop(shop, shown, later_keys)
         early, = read(shop, '/v1/orders?needs=embargo')['orders']
         self.assertEqual(('2099-02-01', '2099-02'), (early['embargo'], early['pay_by'][:7]))
-        valued, = (row for row in read(shop, '/v1/reports/stock')['rows'] if row['item'] == 11)
-        self.assertEqual((5, 5 * (2 * 1000 + 8 * 1200) // 10), (valued['copies'], valued['value']))
         withdrawn, = read(shop, '/v1/orders?q=Renamed')['orders']
         for balance, adjustments, refunded in ((0, 1, withdrawn['refunded']), (0, 0, 0)):
             undone = send(shop, 'POST', f'/v1/orders/{withdrawn["order"]}/undo')

@@ -310,6 +310,7 @@ end_clients() {
 }
 
 finish() {
+    [ -n "${stock_before:-}" ] || fail "the drill has not begun; add begin 'WORDS' before its faults"
     lacks_result=''
     end_clients
     _audited=0

@@ -86,7 +86,9 @@ awaitable<void> wait_for_other_backup(Context& context, const DailyRun& run) {
     for (bool first = true;; first = false) {
         const BackupOfDay known = co_await ask_about_backup(context, run);
         if (known != BackupOfDay::begun) co_return;
-        if (first) context.err << "A backup was begun a moment ago; waiting for it.\n" << std::flush;
+        if (first)
+            context.err << "A backup was begun a moment ago; waiting for it, at most for --wait.\n"
+                        << std::flush;
         co_await pause_between_polls(context, std::min(run.wait, daily_poll_pause));
     }
 }

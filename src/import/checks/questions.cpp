@@ -161,7 +161,7 @@ std::string question_of(const Rival& rival, const Columns& columns, Purpose purp
     return "both " + shown(columns.all[rival.taken].name) + " and " + shown(columns.all[rival.other].name) +
            (rival.field == "price" ? " could be the price; choose one with --columns=price=NAME"
                                    : " are quantities; choose one with --columns=stock=NAME") +
-           (lists_quantities(purpose) ? "; --rows=LINE=COPIES corrects single lines" : "");
+           (lists_quantities(purpose) ? "; --rows corrects single lines" : "");
 }
 
 void compare_rivals(Columns& columns, const TextRecord& row, const CatalogFileOptions& options,

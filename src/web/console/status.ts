@@ -67,18 +67,28 @@ async function learn_restart_command() {
     restart_command.value = metric ? command && `${command} ` : 'systemctl restart bookstored@';
 }
 
-/** For a moment, a process that has died still has its last heartbeat. That looks like a fault of the network. */
-function without_early_blame(now: Status, is_known: (where: string) => boolean): Status {
-    const findings = now.findings?.map(finding => finding.code === 'replica-unreachable' && !is_known(finding.where)
-        ? {...finding, problem: 'has just failed to answer', remedy: 'its next heartbeat shows whether it is down'} : finding);
+/** For each place whose calls fail: its last heartbeat when that began. */
+let first_heartbeats = new Map<string, string | null | undefined>();
+
+/** A process that has died still has its last heartbeat. That looks like a fault of the network, until the next one is due. */
+function without_early_blame(now: Status): Status {
+    const known = first_heartbeats;
+    first_heartbeats = new Map();
+    const findings = now.findings?.map(finding => {
+        if (finding.code !== 'replica-unreachable') return finding;
+        const last = now.replicas.find(({role, id}) => finding.where.startsWith(`${role}-${id} `))?.last_seen;
+        const first = known.has(finding.where) ? known.get(finding.where) : last;
+        first_heartbeats.set(finding.where, first);
+        return last === undefined || last !== first ? finding
+            : {...finding, problem: 'has just failed to answer', remedy: 'its next heartbeat shows whether it is down'};
+    });
     return {...now, findings};
 }
 
 async function update(before: Status | null, seconds: number) {
     // A status has the findings from the last reports. This request fetches new ones, but a paused process would hold it up.
     await Promise.race([request('v1/findings').catch(() => undefined), pause(reports_ms_max)]);
-    const now = without_early_blame(await request<Status>('v1/status', {timeout_ms: 3000}),
-        place => Boolean(before?.findings?.some(({code, where}) => code === 'replica-unreachable' && where === place)));
+    const now = without_early_blame(await request<Status>('v1/status', {timeout_ms: 3000}));
     if (!before) await learn_restart_command().catch(() => undefined);
     if (before && has_restarted(now, before)) {
         events.value = [];

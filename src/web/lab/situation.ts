@@ -92,7 +92,7 @@ export function electsWithoutFault(recording: Recording): boolean {
 export interface Sentence {tone: 'good' | 'warn' | 'bad'; text: string}
 
 /** Why nothing can be sold. */
-function obstacle(processes: Process[], catalog: Standing, orders: Standing): Sentence | undefined {
+function obstacle(processes: Process[], catalog: Standing, orders: Standing, broken: string): Sentence | undefined {
     const stop = (why: string): Sentence => ({tone: 'bad', text: `${why} Nothing can be sold.`});
     if (!catalog.majority) return stop(`The catalog has no majority: ${catalog.together.length} of ${catalog.voters}.`);
     const near = (process: Process) => isActive(process) && reaches(processes, process, catalog.leader ?? catalog.together[0]!);
@@ -107,7 +107,7 @@ function obstacle(processes: Process[], catalog: Standing, orders: Standing): Se
         return {tone: 'warn', text: `${catalog.believer.name} believes that it leads, but no majority hears it. Purchases wait.`};
     if (!catalog.leader) return {tone: 'warn', text: 'The catalog has no leader and elects one. Purchases wait.'};
     if (!orders.leader) return {tone: 'warn', text: 'The order servers have no leader and elect one.'};
-    return is_ready ? undefined : {tone: 'warn', text: 'No frontend is ready. Purchases wait.'};
+    return is_ready ? undefined : {tone: 'warn', text: `${broken && `${broken}. `}No frontend is ready. Purchases wait.`};
 }
 
 /** "catalog-3 joins the catalog, and votes when it has the log. A majority is 2 of 3." */
@@ -134,9 +134,10 @@ function cutLinks(processes: Process[], detours: Detour[]): string {
 function presentOf(moment: Moment, detours: Detour[], is_damaged: boolean): Sentence {
     const {purchases: {waiting_ms}, processes, resting, request} = moment;
     const catalog = standingOf(processes, 'catalog'), orders = standingOf(processes, 'order');
-    const stopped = obstacle(processes, catalog, orders);
+    const broken = faults(processes.filter(exists)) || cutLinks(processes, detours);
+    const stopped = obstacle(processes, catalog, orders, broken);
     if (stopped) return stopped;
-    const broken = faults(processes.filter(exists)) || cutLinks(processes, detours), leader = catalog.leader!.name, noticeable_ms = 500;
+    const leader = catalog.leader!.name, noticeable_ms = 500;
     const waits = waiting_ms > noticeable_ms ? `A customer has waited for ${milliseconds(waiting_ms)}.` : '';
     if (catalog.believer)
         return {tone: 'warn', text: `${leader} leads a majority. ${catalog.believer.name} still believes that it leads, but can sell nothing.`};

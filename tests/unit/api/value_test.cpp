@@ -331,7 +331,9 @@ TEST_CASE_METHOD(Owner, "a corrected first price also corrects the copies that i
     count(1, 10);
     const std::int64_t note = book_note(12, 6000);
     const std::int64_t correction = book_note(
-        10, 600, filled(R"({"replaces": $, "replaced_entries": 1, "matches": [{"row": 0, "item": 1, "booked": 12}]})", note));
+        10, 600,
+        filled(R"({"replaces": $, "replaced_entries": 1, "matches": [{"row": 0, "item": 1, "booked": 12}]})",
+               note));
     is_worth(20, 12'000);
     undo(correction);
     is_worth(22, 132'000);
@@ -446,7 +448,7 @@ TEST_CASE("no answer, page, paper, mail or webhook for others than the staff has
     see(made);
     owner.post("/v1/orders/1/payment").expect(200);
     owner.post("/v1/orders/1/shipment").expect(200);
-    const std::string invoice = owner.post("/v1/orders/1/invoices").text("/invoices/0/number");
+    const std::string invoice = owner.post("/v1/orders/1/invoices").text("/number");
     shop.run_for(base::seconds(5));
     for (const std::string& target : std::vector<std::string>{
              "/", "/?book=1", "/?topic=sea", "/?q=tides", "/lookup?item=1", "/search?topic=sea", "/v1/books",

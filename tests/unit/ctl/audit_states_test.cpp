@@ -401,7 +401,7 @@ TEST_CASE("a change of level 13 that does not fit its order or its book is named
                 {{supplied(step::supplier_ordered, 0, 5), supplied(step::stock_changed, 2, -2)}, ""},
                 {{supplied(step::supplier_ordered, 5, 5)}, "the copies on order of item 3"},
                 {{sent_back(-2)}, ""},
-                {{sent_back(2)}, "other than free copies"},
+                {{sent_back(2)}, "other than free copies to a supplier"},
                 {{supplied(step::stock_changed, 2, -3)}, "the copies on order of item 3"}};
     for (auto& one : cases)
         one.first = counter_sale(one.first);

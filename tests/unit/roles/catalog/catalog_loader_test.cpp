@@ -122,7 +122,7 @@ TEST_CASE("errors in a catalogue file name the line", "[roles][catalog_loader]")
     check_rejected(book("a") + "\n" + "{\"title\": 1}\n",
                    ": line 3: topic must not be blank; `bookstorectl import");
     check_rejected(book("a") + "no JSON\n", ": line 2: is not JSON");
-    check_rejected("Title,Category,Cost\na,t,12\n", "name it Price if it has the selling prices");
+    check_rejected("Title,Category,Cost\na,t,12\n", "Name it Price if it is the first");
     check_rejected(book("a", 2) + book("b", 1) + book("c", 2), ": line 3: the id 2 was used before");
     check_rejected(book("a", 9'223'372'036'854'775'807u) + book("b"), ": line 2: there is no id left");
     // It would have other ids than its columns say.
