@@ -441,7 +441,7 @@ class Orders(ShopWithOrders):
             return office.sheets()[0]
         slip, receipt = printed('Packing slip'), printed('Receipt')
         for part in ('Example Books Ltd', 'Test Customer 1 Example Street 12345 Exampletown Germany', '2 Walden',
-                     'Delivery: express'):
+                     'Delivery: Express'):
             self.assertIn(part, slip)
         self.assertNotIn('€', slip)
         for part in ('Tax number: DE000000000', 'Walden 7% tax 2 €12.50 €25.00', 'Shipping €3.90 Total €40.80',

@@ -108,7 +108,10 @@ class Currencies(unittest.TestCase):
         self.assertEqual(1500, shop.get('/v1/books/1').json()['cost'])
         for text, cost in accepted.items():
             with self.subTest(accepted=text):
-                browser.type('[name=cost]', text + '\n')
+                browser.type('[name=cost]', text)       # with Enter, so many quick digits would be a scan
+                browser.click('.save-bar .main')
+                if cost == 0:
+                    browser.click('dialog button', 'Yes')
                 browser.find('.save-bar [role=status]')
                 self.assertEqual(cost, shop.get('/v1/books/1').json()['cost'])
         return shop

@@ -99,14 +99,10 @@ class Safeguards(unittest.TestCase):
             self.assertEqual(200, self.get(f'/v1/orders/{order}').status)
 
     def test_4_a_disturbed_lesson_repeats_its_steps(self):
-        """A busy computer lets the reader's lease run out, which empties its cache. So does a restart."""
+        """A busy computer lets the reader's lease run out, which empties its cache. So does an invalidation."""
         self.begin('A stale read', '10')
         self.steps(2)
-        # A command returns before its effect, and a frontend that drains still answers from its cache.
-        self.demo.do('kill frontend-1')
-        self.demo.wait(lambda processes, _: not processes['frontend-1']['running'], 'the end of the reader')
-        self.demo.do('restart frontend-1')
-        self.demo.wait(lambda processes, _: processes['frontend-1']['ready'], 'the new reader')
+        self.assertEqual(200, self.get('/invalidate?item=2', frontend=1).status)
         self.assertRegex(self.steps(1), '^3 of 5.* shows 10 in stock, from its cache')
         self.browser.find('.repeated', 'has repeated its steps')
         self.begin('A double order', 'Two')     # its question appears only after the repair
@@ -146,7 +142,7 @@ class Safeguards(unittest.TestCase):
         children = Path(f'/proc/{pid}/task/{pid}/children').read_text().split()
         return next(int(one) for one in children if f'--instance={name}' in Path(f'/proc/{one}/cmdline').read_text())
 
-    def test_5_slow_motion_leaves_out_the_pause_between_two_steps(self):
+    def test_4_slow_motion_leaves_out_the_pause_between_two_steps(self):
         browser, pause_ms = self.browser, 2000
         self.begin('A lost answer', 'One')
         self.steps(1)

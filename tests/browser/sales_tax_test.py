@@ -96,6 +96,7 @@ class SalesTax(unittest.TestCase):
         browser.look('replaced')
         self.begin('Erase')
         browser.click(CONFIRM)
+        browser.click('dialog button', 'Yes')       # the order is not finished
         browser.find('.notice', 'The customer is erased.')
 
         browser.go('Takings')

@@ -248,7 +248,8 @@ void Inspector::inspect_report(bool by_supply) {
                             (by_supply ? "&basis=supply" : ""));
     std::vector<const Json*> days{&report};
     for (const auto& [target, closed] : closed_days_)
-        if (target.ends_with("supply") == by_supply) days.push_back(&closed);
+        if (target.starts_with("/v1/reports/sales") && target.ends_with("supply") == by_supply)
+            days.push_back(&closed);
     std::int64_t takings = 0, spent = 0;
     for (const Json* day : days)
         takings += number_in(day->at("total"), "takings") - number_in(day->at("total"), "refunds");

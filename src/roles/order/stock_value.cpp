@@ -348,8 +348,8 @@ void exchange_sold(BookValue& book, Handover& handover, std::int64_t copies) {
 ValueFigures follow_sale(BookValue& book, Handover& handover, const OrderedChange& change, bool begins,
                          bool ends, base::WallTime at) {
     const std::int64_t cost_before = handover.sold.value;
+    if (begins) handover.has_value = book.price.has_value(); // also without copies: the shop may keep a fee
     if (begins && change.sold > 0) {
-        handover.has_value = book.price.has_value();
         handover.former_sale = std::exchange(book.last_sale, std::max(book.last_sale, at));
         handover.at = book.last_sale;
     }

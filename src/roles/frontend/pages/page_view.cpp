@@ -316,7 +316,7 @@ struct PageViewBuilder {
                          {"q", address.words},
                          {"wanted", http::percent_encode(address.words)},
                          {"is_home", address.query().empty()},
-             {"found", found.empty() ? address.words : found},
+                         {"found", found.empty() ? address.words : found},
                          {"corrected", used.empty() && !found.empty()},
                          {"words_dropped", !used.empty()},
                          {"in_stock", address.in_stock},

@@ -81,11 +81,7 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
     const is_new = id === 'new', locked = Boolean(draft.sent), is_untracked = Boolean(text('untracked'));
     // A first purchase price values the copies anyway.
     const offers_revalue = !is_untracked && text('purchase_price').trim() !== '' && text_of(draft.base ?? book, 'purchase_price') !== '';
-    const tick_revalue = (revalue: boolean) => {
-        if (locked) return;
-        change_draft(id, {revalue});
-        type_into(id, book, 'purchase_price', text('purchase_price'));
-    };
+    const tick_revalue = (revalue: boolean) => { if (!locked) type_into(id, book, 'purchase_price', text('purchase_price'), revalue); };
     const {ask, news} = useCompletion(id, book, text, locked);
     useEffect(() => { if (scanned) ask(scanned, false); }, []);
     const on_isbn_key = (event: KeyboardEvent) => {

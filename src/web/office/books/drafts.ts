@@ -55,8 +55,8 @@ export function set_report(id: DraftId, report: Report) {
     reports.value = {...reports.value, [id]: {book: reports.value[id]?.book, ...report}};
 }
 
-export function type_into(id: DraftId, book: Book | undefined, name: FieldName, text: string) {
-    const {typed, base = book, revalue} = draft_of(id);
+export function type_into(id: DraftId, book: Book | undefined, name: FieldName, text: string, revalue = draft_of(id).revalue) {
+    const {typed, base = book} = draft_of(id);
     const next = {typed: {...typed, [name]: text}, base, revalue};
     change_draft(id, edited_fields(next).length > 0 ? next : untouched);
     if (reports.value[id]?.done) set_report(id, {});

@@ -57,7 +57,7 @@ function scan_before(enter: KeyboardEvent): Stroke[] {
     const is_prose = document.activeElement instanceof HTMLTextAreaElement;
     if (isbn && !is_prose && !parse_isbn(code) && /^[\d.,%]*$/.test(rest.slice(first))) return strokes.slice(rest.length);
     // A remote desktop may deliver typed keys at once, but words and amounts are no codes.
-    if (takes_text(document.activeElement) && / |^\d+[.,]\d+%?$/.test(code)) return [];
+    if (takes_text(document.activeElement) && / |^\d+([.,]\d+)+%?$/.test(code)) return [];
     return quick.length >= long_code || (quick.length >= short_code && enter.timeStamp - time_of(first) < quick.length * average_ms) ? quick : [];
 }
 

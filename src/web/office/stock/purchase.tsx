@@ -1,5 +1,6 @@
 /** What the shop pays for the books of a delivery. The shop turns a discount into a price. */
 import {JSX} from 'preact';
+import {useRef} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
 import type {Book, Supply} from '../../common/api';
 import {price} from '../../common/settings';
@@ -23,19 +24,24 @@ export function useSupply(book?: Book): Supply | undefined {
 
 export const back_to_scanner = (event: KeyboardEvent): void => { if (event.key === 'Enter') focus_scanner(); };
 
-/** Typing into one field empties the other. The grey text of an empty field is what applies. */
+/** Typing into one field empties the other, until the typed one is empty again, as after a scan. The grey text of an empty field is what applies. */
 export function LineTerms({line}: {line: Line}): JSX.Element {
     const list = scan_lists.delivery, book = book_of(line), former = useSupply(book)?.purchase_price;
     const terms = purchase_terms(line), for_all = list.state.value.form?.['discount']?.trim(), is_empty = !line.price && !line.discount;
     const is_dear = book !== undefined && (terms?.purchase_price ?? 0) > book.cost, name = book?.id ?? line.code;
+    const emptied = useRef<Pick<Line, 'price' | 'discount'>>({});
+    const type = (own: 'price' | 'discount', other: 'price' | 'discount') => (text: string) => {
+        if (!line[own]) emptied.current = {[other]: line[other]};
+        list.edit(line.id, {[own]: text, [other]: text ? undefined : emptied.current[other]});
+    };
     return (
         <div class="line-price terms">
             <p class="soft small">{[book && `${t.fields.cost} ${price(book.cost)}`, former !== undefined && words.former(price(former))].filter(Boolean).join(' · ')}</p>
             <Field name={`purchase-${name}`} label={t.fields.purchase_price} inputMode="decimal" value={line.price ?? ''} onKeyDown={back_to_scanner}
-                placeholder={is_empty && !for_all && former !== undefined ? price_text(former) : ''} change={text => list.edit(line.id, {price: text, discount: undefined})}
+                placeholder={is_empty && !for_all && former !== undefined ? price_text(former) : ''} change={type('price', 'discount')}
                 problem={!terms && line.price ? t.bad_price(line.price.trim(), price_text(1250)) : undefined} />
             <Field name={`discount-${name}`} label={words.discount} inputMode="decimal" value={line.discount ?? ''} onKeyDown={back_to_scanner}
-                placeholder={is_empty ? for_all : ''} change={text => list.edit(line.id, {discount: text, price: undefined})} problem={!terms && line.discount ? words.bad_discount : undefined} />
+                placeholder={is_empty ? for_all : ''} change={type('discount', 'price')} problem={!terms && line.discount ? words.bad_discount : undefined} />
             {is_dear && <p class="small awaits" role="status">{words.dear}</p>}
         </div>
     );
