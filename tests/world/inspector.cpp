@@ -137,7 +137,9 @@ void Inspector::inspect_values() {
         const double gone = outlay.returned + outlay.lost;
         if (!real.is_untracked) // without a loss or a return, not a cent is missing
             compare(name + "sold and left", sold + left, static_cast<double>(outlay.bought) - gone,
-                    outlay.returned == 0 && outlay.lost == 0 && outlay.slack < 2 ? 0 : outlay.slack);
+                    outlay.returned == 0 && outlay.lost == 0 && !outlay.has_found && outlay.slack < 2
+                        ? 0
+                        : outlay.slack);
         inspect_sales(title, shown(margins, "copies"), shown(margins, "sales"));
     }
 }

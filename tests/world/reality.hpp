@@ -20,6 +20,7 @@ using Copies = std::array<std::int64_t, title_count>; ///< of each title
 struct Outlay {
     std::int64_t price = 0; ///< of the last delivery
     std::int64_t bought = 0;
+    bool has_found = false; ///< copies, at a rounded average, that an undoing has then explained
     double left = 0, sold = 0, returned = 0, lost = 0; ///< `returned`: to the supplier
     double slack = 0;                                  ///< the cents by which the shop may have rounded these
 };

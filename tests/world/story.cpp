@@ -427,6 +427,7 @@ bool Story::take_back(const Event& wrong, const Event& undo, bool was_counted) {
         Outlay& outlay = before.titles[title].outlay;
         outlay.lost += std::exchange(outlay.left, found.left) - found.left;
         outlay.slack = found.slack;
+        outlay.has_found = true;
     }
     reality_ = before;
     check();

@@ -166,7 +166,7 @@ TEST_CASE("an import that no row could survive ends at once, and says how to go 
     const ctl::TempFile file(".jsonl", three_books);
     const auto ran = ctl::at(shop.address(), {"import", file.path(), "--clients=1"});
     CHECK_THAT(ran.out, EndsWith("2 books added\n"));
-    CHECK_THAT(ran.err, Contains("Wrong credential.") && Contains("add --skip=2"));
+    CHECK_THAT(ran.err, Contains("Wrong credential;") && Contains("add --skip=2"));
     CHECK(ran.status == 1);
 }
 

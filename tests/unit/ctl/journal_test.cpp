@@ -74,7 +74,7 @@ TEST_CASE("following goes on after the last entry when frontends fail", "[ctl][j
     CHECK(second.requests().back().parameter("wait") == "10");
     CHECK_THAT(ran.err, Catch::StartsWith("bookstorectl: warning: no frontend answers"));
     CHECK(ran.status == 1);
-    CHECK_THAT(ran.err, Catch::Contains("Enough.; --admin-secret-file"));
+    CHECK_THAT(ran.err, Catch::Contains("Enough; --admin-secret-file"));
 }
 
 TEST_CASE("journal explains bad options and refusals", "[ctl][journal]") {
