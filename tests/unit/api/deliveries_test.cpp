@@ -223,7 +223,8 @@ TEST_CASE("the key of a booked delivery never books it again", "[api][import]") 
     };
     const std::int64_t before = shop.staff.get("/v1/books/1").number("/stock");
     book("note-17").expect(200);
-    shop.run_for(std::chrono::hours(2));
+    shop.skip(std::chrono::hours(2));
+    shop.run_for(base::seconds(90));
     book("note-17").expect(409, R"({"questions": ["repeated-delivery"]})");
     book("note-18").expect(200);
     CHECK(shop.staff.get("/v1/books/1").number("/stock") == before + 40);

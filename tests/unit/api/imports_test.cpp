@@ -127,6 +127,7 @@ TEST_CASE("the second file finds the book that it means, or asks", "[api][import
         {",,Odes,,,,,300,", ",#,Odes,Roe,,,,7,", "ambiguous 1"},
         {rare, ",,Odes,,,,,300,\n,#,Odes,Roe,,,,7,", "added 2; added 3"},
         {rare, ",,Odes,,,,,3,\n,,ODES,,,,,4,", "added 2; repeated 2"},
+        {rare, ",,The Odes,,,,,3,\n,,\"Odes, The\",,,,,4,", "added 2; repeated 2"},
         {rare, ",,Odes,,,,,3,\n2,,Maps,,,,,0,", "added 3; added 2 price_zero"},
         {cloth, ",#,,,cloth,,,21,\n1,,,,,,,22,", "repeated 1; updated 1"},
         {cloth, "1,,Jam,,,,,10,", "updated 1 other_title price_jump"},

@@ -39,6 +39,14 @@ struct Preorders : counter::Counter {
     }
 };
 
+TEST_CASE("a file's stock below the copies that lie aside is a surprise", "[api][waiting]") {
+    Preorders at;
+    check_out(at.shop, cart(maps(2))).expect(201);
+    at.deliver(5).expect(200);
+    at.shop.staff.post("/v1/book-batches", R"({"books": [{"id": 2, "stock": 1}], "update_stock": true})")
+        .expect(200, R"({"results": [{"stock": 0, "surprises": ["held_copies"]}]})");
+}
+
 TEST_CASE("only a line that asks for it waits, and only for orderable copies", "[api][waiting]") {
     Preorders at;
     at.deliver(1).expect(200);

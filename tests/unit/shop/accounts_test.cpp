@@ -383,6 +383,29 @@ TEST_CASE("an account has limits, and can be cancelled at them", "[shop][account
     CHECK(times_taken({Action::cancel}) == 1);
 }
 
+TEST_CASE("from level 12, surplus payments allow more refunds, and an open order is not supplied",
+          "[shop][accounts]") {
+    test::CheckoutShop shop;
+    const bool level_12 = GENERATE(false, true);
+    shop.state.apply(SwitchRules{.level_12 = level_12, .is_last_page = level_12});
+    const OrderNumber order = shop.reserved(shop.payment_for(shop.payable("key"))).order;
+    const std::int64_t total = shop.order(order).total;
+    const auto take = [&](Action action, const std::string& refund = "") {
+        ChangeOrder command = shop.command(action, order);
+        command.opens_account = true;
+        if (action == Action::pay) command.payment = Payment{3 * total, "bank"};
+        if (action == Action::note_refund) command.refund = Refund{refund, total};
+        if (action == Action::invoice) command.shipped_at = test::noon; // of a shipment that was undone
+        return shop.changes(command);
+    };
+    REQUIRE(take(Action::invoice));
+    CHECK(shop.entries().back().invoice->supplied_at.has_value() != level_12);
+    REQUIRE(take(Action::pay));
+    for (const char* refund : {"re_1", "re_2", "re_3"})
+        REQUIRE(take(Action::note_refund, refund));
+    CHECK(take(Action::note_refund, "re_4") == level_12);
+}
+
 TEST_CASE("a lost refund covers one refund, whichever the shop learns first", "[shop][accounts]") {
     test::CheckoutShop shop;
     const OrderNumber order = shop.reserved(shop.payment_for(shop.payable("key", 3))).order;
