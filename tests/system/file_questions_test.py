@@ -30,9 +30,9 @@ class Questions(unittest.TestCase):
         for command, file, name, outcomes in (
             ('restock', 'id,Qty,Notes\n1,2,Not sent', '', [(1000, 7), (1000, 5), (1000, 6), (1000, 5)]),
             ('restock', 'id,Qty\n1,\n1,2', '', [(1000, 8), (1000, 7)]),
-            ('restock', 'id,Ordered\n1,2', 'Ordered', [(1000, 7)]),
+            ('restock', 'id,Ordered\n1,2', 'Ordered', [(1000, 7), (1000, 7)]),
             ('count', 'id\n1\n1', '', [(1000, 2)]),
-            ('count', 'id,Stock,Stocktake\n1,5,4\n2,5,', 'Stocktake', [(1000, 4), (1000, 5), (1000, 4)]),
+            ('count', 'id,Stock,Stocktake\n1,5,4', 'Stocktake', [(1000, 4), (1000, 5), (1000, 4)]),
             ('price', 'id,Price,New Price\n1,10,11', 'New Price', [(1100, 5), (1000, 5)]),
             ('price', 'id,Price,Discount\n1,11,40%', 'Price', [(1100, 5), (1100, 5), (1000, 5)]),
             ('price', 'id,Price\n1,11\nFrom March on', '', [(1100, 5), (1100, 5)]),

@@ -215,21 +215,6 @@ TEST_CASE("the shop asks about a delivery that is booked already", "[api][import
     CHECK(stock() == before + 40);
 }
 
-TEST_CASE("the key of a booked delivery never books it again", "[api][import]") {
-    Shop shop({.settings = "[shop]\nsale-retention-hours = 1"});
-    const auto book = [&](const std::string& key) {
-        return shop.staff.key(key).post("/v1/book-batches?confirm=repeated-delivery",
-                                        R"({"purpose": "delivery", "books": [{"id": 1, "stock": 20}]})");
-    };
-    const std::int64_t before = shop.staff.get("/v1/books/1").number("/stock");
-    book("note-17").expect(200);
-    shop.skip(std::chrono::hours(2));
-    shop.run_for(base::seconds(90));
-    book("note-17").expect(409, R"({"questions": ["repeated-delivery"]})");
-    book("note-18").expect(200);
-    CHECK(shop.staff.get("/v1/books/1").number("/stock") == before + 40);
-}
-
 TEST_CASE("a file gives no book a tax class that the shop lacks", "[api][import]") {
     counter::Counter counter;
     const std::string row = R"({"title": $, "topic": "t", "cost": 900, "tax_class": $})";

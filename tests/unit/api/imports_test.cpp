@@ -127,7 +127,6 @@ TEST_CASE("the second file finds the book that it means, or asks", "[api][import
         {",,Odes,,,,,300,", ",#,Odes,Roe,,,,7,", "ambiguous 1"},
         {rare, ",,Odes,,,,,300,\n,#,Odes,Roe,,,,7,", "added 2; added 3"},
         {rare, ",,Odes,,,,,3,\n,,ODES,,,,,4,", "added 2; repeated 2"},
-        {rare, ",,The Odes,,,,,3,\n,,\"Odes, The\",,,,,4,", "added 2; repeated 2"},
         {rare, ",,Odes,,,,,3,\n2,,Maps,,,,,0,", "added 3; added 2 price_zero"},
         {cloth, ",#,,,cloth,,,21,\n1,,,,,,,22,", "repeated 1; updated 1"},
         {cloth, "1,,Jam,,,,,10,", "updated 1 other_title price_jump"},
@@ -355,6 +354,34 @@ TEST_CASE("a file changes only the chosen fields, and never an uploaded cover", 
     CHECK(catalog.import(feed).results.at(0).changed == std::vector<std::string>{"stock"});
     feed.only = {"version"};
     CHECK(std::holds_alternative<shop::InvalidCommand>(catalog.state.apply(feed)));
+}
+
+TEST_CASE("from level 11, another spelling repeats a row", "[api][import]") {
+    Catalog catalog;
+    const bool level_11 = GENERATE(false, true);
+    if (level_11) catalog.state.apply(shop::SwitchRules{});
+    CHECK(summary_of(catalog.import(rows(",,The Odes,,,,,3,\n,,\"Odes, The\",,,,,4,"))) ==
+          (level_11 ? "added 1; repeated 1" : "added 1; added 2"));
+}
+
+TEST_CASE("the key of a booked delivery never books it again", "[api][import]") {
+    Catalog catalog;
+    shop::CatalogState& state = catalog.state;
+    state.apply(
+        shop::SwitchRules{.level_12 = true, .is_last_page = true, .level_13 = true, .level_14 = true});
+    catalog.import(rows("1,,Odes,,,,,3,0"));
+    const auto book = [&](const std::string& key) {
+        ImportBooks note = batch_of("id,qty\n1,20", "delivery");
+        note.terms.key = key;
+        note.terms.confirmed = shop::Questions{} | shop::Question::repeated_delivery;
+        return state.apply(note);
+    };
+    book("note-17");
+    state.apply(shop::ConfirmJournal{state.journal().head});
+    state.apply(shop::ForgetKeys{state.last_order(), UINT64_MAX, UINT64_MAX, state.journal().head.number});
+    CHECK(std::holds_alternative<shop::NeedsConfirmation>(book("note-17")));
+    book("note-18");
+    CHECK(state.all({}, 1).at(0)->stock == 40);
 }
 
 TEST_CASE("a row finds a book that was stored with the condition New", "[api][import]") {
