@@ -1,6 +1,7 @@
 """docs/operate/backup.md and restore.md with servers for S3 and SFTP, and a move while a customer buys.
 
 The fourth host is the outside world. NEWER_TOOLS names a folder with rclone 1.65 or later, which serves S3."""
+import email
 import os
 import re
 import subprocess
@@ -10,7 +11,7 @@ from backup_test import let_the_timer_fire
 from entrance_test import DOMAIN, OUTSIDE, DomainTest, serves, set_dns
 from grow_test import AS_STAFF
 from guide import HOSTS, blocks_of, on, run, wait_until
-from shop_guide_test import STAND_IN, start_mail_server
+from shop_guide_test import STAND_IN, mails, start_mail_server
 
 INSTALL = 'apt-get install -y ./bookstored_*.deb ./bookstorectl_*.deb'
 REPOSITORY = 's3:http://10.0.0.4:9000/shop'
@@ -65,7 +66,8 @@ class Offsite(SellingTest):
         self.night('(?s)has a lock.*stored off-site', status=0)
         self.assertIn(first, self.restic('list snapshots'))
         self.assertEqual('', self.restic('list locks --no-lock'))
-        self.assertIn('off-site repository', on(1, 'cat mail/inbox.jsonl'))
+        texts = [email.message_from_string(mail['content']).get_payload(decode=True) for mail in mails()]
+        self.assertIn(b'off-site repository', b''.join(texts))
         self.assertNotRegex(on(1, 'journalctl'), f'{password}|the-secret-of-s3')
         order = on(1, f'{AS_STAFF} order 1')
         restore = f'{KEYS} RESTIC_PASSWORD={password} bookstorectl restore --offsite={REPOSITORY} --hosts=shop-2 --run'

@@ -254,17 +254,36 @@ void compare_group(const json::value& group, const cluster::Config& config, cons
     if (!others.empty()) differs("finds other replica lines at " + boost::join(others, ", ") + hint);
 }
 
+/// After an interruption, the file may have this host's name and TLS, while its processes still listen on
+/// localhost without TLS.
+awaitable<http::Response> fetch_own_status(Context& context) {
+    const Options& options = context.options;
+    const bool was_local = boost::contains(contents_of_file(options.config), localhost_note);
+    const std::vector<net::Endpoint> local{{this_machine, options.endpoints.front().port}};
+    std::vector<net::Endpoint> frontends = options.endpoints;
+    if (was_local) frontends.push_back(local.front());
+    std::string failure;
+    try {
+        ShopClient shop(context.http, context.scheduler, frontends, options.timeout, options.admin_secret);
+        co_return co_await fetch(shop, "/v1/status");
+    } catch (const CommandFailed& failed) {
+        if (!was_local) throw;
+        failure = failed.what();
+    }
+    try {
+        http::Client plain(context.loop, context.scheduler);
+        ShopClient shop(plain, context.scheduler, local, options.timeout, options.admin_secret);
+        co_return co_await fetch(shop, "/v1/status");
+    } catch (const CommandFailed&) {
+        throw CommandFailed(failure);
+    }
+}
+
 awaitable<MemberComparison> compare_members(Context& context, const cluster::Config& config,
                                             const cluster::Replicas& wanted) {
     MemberComparison found;
-    // After an interruption, the file may have this host's name while its processes listen on localhost.
-    std::vector<net::Endpoint> frontends = context.options.endpoints;
-    if (boost::contains(contents_of_file(context.options.config), localhost_note))
-        frontends.push_back({this_machine, frontends.front().port});
-    ShopClient shop(context.http, context.scheduler, frontends, context.options.timeout,
-                    context.options.admin_secret);
     try {
-        const http::Response status = co_await fetch(shop, "/v1/status");
+        const http::Response status = co_await fetch_own_status(context);
         found = with_json(status, [&](const json::value& answer) {
             MemberComparison compared;
             compared.known = true;
