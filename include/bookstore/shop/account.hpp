@@ -311,16 +311,16 @@ struct Booking {
     std::string former = {};      ///< the replaced tracking number or dispute status; a reopened order's JSON
     bool by_totals = false;       ///< sets OrderView::by_totals of an order from below level 11
     std::int64_t unsent = 0;      ///< added to OrderView::unsent
-    std::optional<Payment> payment = {};                         ///< that the staff enters or takes back
-    bool gives_back = false;                                     ///< see Refund
+    std::optional<Payment> payment = {}; ///< that the staff enters or takes back
+    bool gives_back = false;             ///< see Refund
+    bool continues = false;              ///< the next entry belongs to the same step, and has its mail
+    bool outdates_invoice = false;       ///< sets Invoice::outdated
+    bool test = false;                   ///< the stray payment was made in Stripe's test mode
     std::optional<Purposes> purposes = {}, former_purposes = {}; ///< if they change
     std::optional<bool> prepays = {};                            ///< OrderView::prepays, if it changes
     std::vector<std::int64_t> owed = {}, unfunded = {}; ///< added to those of OrderView; empty: they stay
     std::int64_t original = 0, spare = 0;               ///< see Refund
     std::optional<EmbargoChange> embargo = {};
-    bool continues = false;        ///< the next entry belongs to the same step, and has its mail
-    bool outdates_invoice = false; ///< sets Invoice::outdated
-    bool test = false;             ///< the stray payment was made in Stripe's test mode
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};

@@ -178,6 +178,7 @@ std::string show_choices(const shop::CatalogFileError& error, shop::Purpose purp
             auto answer = chosen;
             answer[field] = name;
             std::vector<std::string> pairs;
+            pairs.reserve(answer.size());
             for (const auto& pair : answer)
                 pairs.push_back(pair.first + '=' + pair.second);
             const auto column = std::ranges::find(error.columns, name, &shop::FileColumn::name);

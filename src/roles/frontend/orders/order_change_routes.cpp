@@ -67,7 +67,9 @@ Checking<std::uint64_t> store_billing(const RouteContext& context, shop::OrderNu
 /// correction that is under way.
 Checking<std::uint64_t> corrected_billing(const RouteContext& context, const ReadOrderAnswer& found,
                                           std::optional<shop::Address> former, base::TimePoint deadline) {
-    const shop::Invoice* invoice = found.order ? found.order->invoice() : nullptr;
+    if (!found.order) co_return std::uint64_t{0};
+    const shop::OrderView& order = *found.order;
+    const shop::Invoice* invoice = order.invoice();
     const shop::Customer customer = found.customer.value_or(shop::Customer());
     if (invoice == nullptr || !(invoice->outdated || former) || customer.name.empty() || found.erased)
         co_return std::uint64_t{0};
@@ -77,7 +79,7 @@ Checking<std::uint64_t> corrected_billing(const RouteContext& context, const Rea
         co_return std::uint64_t{0};
     billing.name = customer.name;
     billing.address = customer.address;
-    co_return co_await store_billing(context, found.order->number, std::move(billing), deadline);
+    co_return co_await store_billing(context, order.number, std::move(billing), deadline);
 }
 
 Call<ReadOrderAnswer> read_with_customer(const RouteContext& context, shop::OrderNumber order,
