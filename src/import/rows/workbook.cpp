@@ -35,8 +35,8 @@ namespace {
 template <typename Number>
 std::optional<Number> stored_number(std::string_view text, auto... base) {
     Number value{};
-    const char* end = text.data() + text.size();
-    const auto result = std::from_chars(text.data(), end, value, base...);
+    const char* end = std::to_address(text.end());
+    const auto result = std::from_chars(std::to_address(text.begin()), end, value, base...);
     return result.ec == std::errc{} && result.ptr == end ? std::optional(value) : std::nullopt;
 }
 
@@ -49,9 +49,9 @@ std::string stored_text(const XmlElement& element) {
     for (std::size_t at = rest.find("_x"); at != std::string_view::npos; at = rest.find("_x")) {
         const bool fits = at + 6 < rest.size() && rest[at + 6] == '_';
         std::string decoded;
-        if (const auto code = fits ? stored_number<UChar32>(rest.substr(at + 2, 4), 16) : std::nullopt;
+        if (const UChar32 code = fits ? stored_number<UChar32>(rest.substr(at + 2, 4), 16).value_or(0) : 0;
             code > 0)
-            icu::UnicodeString(*code).toUTF8String(decoded);
+            icu::UnicodeString(code).toUTF8String(decoded);
         (text += rest.substr(0, at)) += decoded.empty() ? "_x" : decoded;
         rest.remove_prefix(at + (decoded.empty() ? 2 : 7));
     }

@@ -12,9 +12,9 @@
 namespace bookstore::shop::files {
 namespace {
 
-// libxml2 has UTF-8 as unsigned bytes.
 std::string_view text_of(const xmlChar* text) {
-    return text == nullptr ? "" : static_cast<const char*>(static_cast<const void*>(text));
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): libxml2 has UTF-8 as unsigned bytes
+    return text == nullptr ? "" : reinterpret_cast<const char*>(text);
 }
 
 /// Collects words, with at most one blank or two line ends between them.

@@ -558,7 +558,8 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
         if (const Book& book = decision.edit.book;
             old != nullptr && book.purchase_price && parse_purpose(mark.purpose) == Purpose::delivery &&
             (decision.has_purchase_price || mark.replaces == EntryNumber{}))
-            entry.purchase = Purchasing{{{book.id, book.stock - old->stock, *book.purchase_price}}};
+            entry.purchase =
+                Purchasing{{{book.id, book.stock - old->stock, book.purchase_price.value_or(0)}}};
     }
     if (old == nullptr) return publish_addition(catalog, std::move(decision.edit.book), std::move(entry));
     const bool moves = decision.counts || decision.edit.changes("stock");

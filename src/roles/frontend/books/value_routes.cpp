@@ -100,7 +100,7 @@ struct MarginRequest : ValueRequest {
     ReportDays days;
 
     void read(http::Parameters& given) {
-        days.read_days(given);
+        days.read_both(given);
         by = "book";
         given.choice("by", by, {"book", "topic", "supplier", "day"});
         ranked = by != "day";

@@ -109,7 +109,7 @@ std::string_view first_report_columns(const std::string& by) {
 
 } // namespace
 
-void ReportDays::read_days(http::Parameters& given) {
+void ReportDays::read_both(http::Parameters& given) {
     const auto [from, to] = read_days(given, true);
     first = from.value_or(first);
     last = to.value_or(last);
@@ -126,7 +126,7 @@ std::vector<base::WallTime> ReportDays::day_starts(const std::string& time_zone)
 }
 
 void ReportRequest::read(http::Parameters& given) {
-    read_days(given);
+    read_both(given);
     given.choice("by", by, {"day", "book", "tax", "country", "method"});
     given.choice("basis", basis, {"money", "supply"});
     if (basis == "supply" && by == "method")

@@ -14,7 +14,7 @@ namespace bookstore::roles::frontend {
 struct ReportDays {
     std::chrono::sys_days first, last;
 
-    void read_days(http::Parameters& given);
+    void read_both(http::Parameters& given);
     /// With the start of the day after `last`.
     std::vector<base::WallTime> day_starts(const std::string& time_zone) const;
 };
