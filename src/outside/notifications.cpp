@@ -98,6 +98,8 @@ bool may_concern_customer(const shop::Entry& entry) {
     if (entry.booking && entry.booking->continues) return false;
     if (entry.queue && entry.subject() == shop::Subject::order)
         return entry.type != order_allocated || entry.queue->complete;
+    if (entry.type == order_paid && entry.gift_cards && entry.gift_cards->unattended)
+        return false;                                               // the confirmation has it
     if (entry.type == order_paid) return entry.booking.has_value(); // others pay the whole total
     if (entry.type == order_refunded) return entry.refund > 0;
     if (entry.type == order_returned)

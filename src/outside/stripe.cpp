@@ -55,6 +55,30 @@ std::optional<std::int64_t> to_stripe_amount(std::int64_t amount, std::string_vi
     return from_stripe_amount(theirs, currency) == amount ? std::optional(theirs) : std::nullopt;
 }
 
+std::int64_t minimum_charge(std::string_view currency) {
+    constexpr auto hundredths = std::to_array<std::pair<std::string_view, std::int64_t>>({{"AED", 200},
+                                                                                          {"BGN", 100},
+                                                                                          {"CZK", 1'500},
+                                                                                          {"DKK", 250},
+                                                                                          {"GBP", 30},
+                                                                                          {"HKD", 400},
+                                                                                          {"HUF", 17'500},
+                                                                                          {"JPY", 5'000},
+                                                                                          {"MXN", 1'000},
+                                                                                          {"MYR", 200},
+                                                                                          {"NOK", 300},
+                                                                                          {"PLN", 200},
+                                                                                          {"RON", 200},
+                                                                                          {"SEK", 300},
+                                                                                          {"THB", 1'000}});
+    const auto* listed =
+        std::ranges::find_if(hundredths, [&](const auto& one) { return one.first == currency; });
+    std::int64_t amount = listed == hundredths.end() ? 50 : listed->second;
+    for (int digit = 0; digit < base::decimals_of(currency); ++digit)
+        amount *= 10;
+    return (amount + 99) / 100;
+}
+
 std::int64_t from_stripe_amount(std::int64_t amount, std::string_view currency) {
     return rescale(amount, decimals_of(currency), base::decimals_of(currency));
 }
@@ -256,9 +280,11 @@ std::string_view shortened(std::string_view name) {
     return name.substr(0, name.size() - rest.size());
 }
 
-/// The books, the shipping and the tax on top. Books beyond Stripe's limit share one line.
+/// The books, the shipping and the tax on top. Books beyond Stripe's limit share one line. Stripe takes no
+/// negative line, so a checkout with a gift card has one for its rest.
 std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines, const shop::CheckoutTerms& terms,
                                           std::int64_t total, const Labels& labels) {
+    if (terms.gift_card) return {{{}, labels.rest, 1, total - terms.paid_by_card()}};
     const std::vector<shop::OrderLine> facts = shop::lines_with_facts(lines, terms);
     for (std::size_t i = 0; i < lines.size(); ++i)
         if (!facts[i].variant.empty()) lines[i].title += " (" + facts[i].variant + ")";

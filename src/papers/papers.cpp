@@ -86,6 +86,14 @@ void add_sums(Values& values, const shop::OrderView& order) {
     values["added"] = order.total - order.shipping.value_or(0) - shop::total_of(sold);
     values["received"] = order.is_checkout() ? order.received() + order.kept_surplus() : 0;
     values["charged_back"] = order.charged_back();
+    const auto on_cards = [&](const auto& money) {
+        boost::json::array all;
+        for (const auto& one : money)
+            if (!one.last4.empty()) all.push_back(json_of(one));
+        return all;
+    };
+    values["card_payments"] = on_cards(order.payments);
+    values["card_refunds"] = on_cards(order.refunds);
     values["due"] = shop::amount_due(order);
     values["owed"] = std::max<std::int64_t>(-balance, 0);
 }
@@ -203,10 +211,23 @@ void Printer::add_slip(const Shop& settings, const roles::ShownOrder& order) {
 
 void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) {
     Values values = order_values(settings, order);
+    // The tenders of a sale have paid its gift cards, too.
+    std::vector<shop::Payment> payments = order.payments;
+    std::int64_t cards = 0;
+    for (const shop::Payment& payment : order.gift_card_payments.value_or({})) {
+        cards += payment.amount.value_or(0);
+        if (order.is_cancelled()) continue;
+        const auto same = std::ranges::find(payments, payment.method, &shop::Payment::method);
+        shop::Payment& sum =
+            same != payments.end() ? *same : payments.emplace_back(shop::Payment{0, payment.method});
+        sum.amount = sum.amount.value_or(0) + payment.amount.value_or(0);
+    }
+    if (cards > 0) values["sale_total"] = order.total + cards;
     boost::json::array& tenders = values["tenders"].emplace_array();
-    for (const shop::Payment& payment : order.payments)
-        tenders.push_back(
-            Values{{"amount", payment.amount.value_or(0)}, {"by", Values{{payment.method, true}}}});
+    for (const shop::Payment& payment : payments)
+        tenders.push_back(Values{{"amount", payment.amount.value_or(0)},
+                                 {"by", Values{{payment.method, true}}},
+                                 {"last4", payment.last4}});
     add(settings, order.at_counter ? "roll" : "receipt", std::move(values));
 }
 
@@ -260,6 +281,33 @@ void Printer::add_supplier_return(const Shop& settings, const roles::SupplierRet
     values["shop"] = shop_values(settings);
     if (!returned.supplier.empty()) values["customer"].emplace_object()["name"] = returned.supplier;
     add(settings, "supplier_return", std::move(values));
+}
+
+void Printer::add_closing(const Shop& settings, const roles::TillClosing& closing) {
+    Values values = json_of(closing).as_object();
+    for (boost::json::value& row : values["methods"].as_array()) {
+        const std::string method(row.at("method").as_string());
+        row.as_object()["by"] = Values{{method, true}};
+    }
+    // Without a value of their own, the rows would show the clerk who has closed the till.
+    for (const char* rows : {"movements", "voids"})
+        for (boost::json::value& row : values[rows].as_array())
+            row.as_object()["clerk"] = row.as_object()["by"];
+    values.insert({{"clerk", closing.by},
+                   {"banked", closing.counted - closing.left},
+                   {"currency", settings.currency},
+                   {"has_movements", !closing.movements.empty()},
+                   {"has_voids", !closing.voids.empty()},
+                   {"has_tax", !closing.tax.empty()},
+                   {"cash_change", closing.expected - closing.opening},
+                   {"shop", shop_values(settings)}});
+    add(settings, "closing", std::move(values));
+}
+
+void Printer::add_gift_card(const Shop& settings, const shop::GiftCard& card, base::WallTime now) {
+    Values values = json_of(card).as_object();
+    values.insert({{"at", json_of(now)}, {"currency", settings.currency}, {"shop", shop_values(settings)}});
+    add(settings, "gift_card", std::move(values));
 }
 
 void Printer::add(const Shop& settings, const std::string& kind, Values values) {

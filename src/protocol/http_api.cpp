@@ -6,6 +6,7 @@
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/json.hpp>
+#include <bookstore/protocol/till_protocol.hpp>
 #include <bookstore/record/json_reader.hpp>
 
 namespace bookstore::roles {
@@ -166,6 +167,11 @@ Checked<shop::ChangeTerms> read_change_terms(const http::Request& request) {
     if (const auto key = request.header("Idempotency-Key")) {
         if (!shop::is_idempotency_key(*key)) return bad_idempotency_key();
         terms.key = *key;
+    }
+    if (const auto till = request.header("Bookstore-Till"); till && till != shop::TillFacts::main) {
+        if (const auto problem = problem_with_till(*till))
+            return http::problem(400, "Bookstore-Till " + *problem);
+        terms.till = *till;
     }
     const auto condition = request.header("If-Match");
     if (condition && *condition != "*") { // an unknown book is 404 anyway

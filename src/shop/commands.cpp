@@ -44,9 +44,32 @@ record::Problem Return::problem() const {
 }
 
 record::Problem SellAtCounter::problem() const {
-    if (std::ranges::count_if(payments, [](const Tender& one) { return !one.amount; }) > 1)
+    if (lines.empty() && gift_cards.empty()) return "a sale needs lines or gift_cards";
+    if (std::ranges::count_if(payments,
+                              [](const Tender& one) { return !one.amount && one.gift_card.empty(); }) > 1)
         return "only one payment may lack its amount";
+    for (const CardSale& card : gift_cards)
+        if (card.code.empty() || std::ranges::count(gift_cards, card.code, &CardSale::code) > 1)
+            return "each of gift_cards must have a code of its own";
     return std::nullopt;
+}
+
+std::int64_t SellAtCounter::price_of_cards() const {
+    std::int64_t sum = 0;
+    for (const CardSale& card : gift_cards)
+        sum += card.amount;
+    return sum;
+}
+
+record::Problem ChangeGiftCard::problem() const {
+    if (card == CardNumber{})
+        return code.empty() || amount <= 0 ? "a new card needs a code and an amount above 0"
+                                           : record::Problem();
+    if (code.empty() == (amount == 0))
+        return code.empty() ? "amount must not be 0" : "a new code takes no amount";
+    if (method.empty()) return std::nullopt;
+    return amount < 0 ? problem_with_method(method)
+                      : "with a method, amount must be below 0; a sale tops a card up";
 }
 
 void StockChange::tidy() {

@@ -69,6 +69,13 @@ void place(OrderView& order, const Entry& entry) {
             order.change = counter->change;
         }
         open_account(order);
+        // The next entry adds the payment of the checkout's gift card.
+        if (!order.payments.empty())
+            order.payments.front().amount = order.total - entry.checkout->paid_by_card();
+    }
+    if (entry.gift_cards) {
+        order.gift_cards = entry.gift_cards->without_hashes();
+        order.gift_card_payments = entry.gift_cards->payments;
     }
     order.derive();
 }
@@ -82,7 +89,8 @@ void count_returns(OrderView& order, const Entry& entry, std::int64_t sign) {
 
 void count_refund(OrderView& order, const Entry& entry, bool forwards) {
     if (entry.refund == 0 && entry.type != entry_type::order_returned) return;
-    const std::string id = entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
+    const std::string id =
+        entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id.text();
     const auto known = std::ranges::find(order.refunds, id, &Refund::id);
     if (entry.type == entry_type::refund_undone) forwards = !forwards;
     if (entry.type == entry_type::refund_failed) {
@@ -97,6 +105,10 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
         order.refunds.push_back(
             {.id = id, .amount = entry.refund, .lost = entry.booking && entry.booking->unexplained > 0});
         if (order.by_totals) order.refunds.back().method = method_of(order, entry);
+        if (entry.gift_cards && !entry.gift_cards->movements.empty()) {
+            order.refunds.back().card = entry.gift_cards->movements.front().card;
+            order.refunds.back().last4 = entry.gift_cards->movements.front().last4;
+        }
         if (entry.booking) {
             order.refunds.back().gives_back = entry.booking->gives_back;
             order.refunds.back().original = entry.booking->original;
@@ -268,7 +280,9 @@ std::string OrderView::embargo() const {
 }
 
 void OrderView::drop_outdated_change() {
-    if (tendered && cash_in(payments) != *tendered - change.value_or(0)) tendered = change = std::nullopt;
+    const std::int64_t cash =
+        cash_in(payments) + (is_cancelled() ? 0 : cash_in(gift_card_payments.value_or({})));
+    if (tendered && cash != *tendered - change.value_or(0)) tendered = change = std::nullopt;
 }
 
 const Invoice* OrderView::invoice() const {
@@ -346,6 +360,15 @@ std::int64_t OrderView::received() const {
     for (const Payment& one : payments)
         sum += one.amount.value_or(0);
     return sum - kept_surplus();
+}
+
+std::int64_t OrderView::held_for(CardNumber card) const {
+    std::int64_t sum = 0;
+    for (const Payment& one : payments)
+        sum += one.card == card ? one.amount.value_or(0) : 0;
+    for (const Refund& one : refunds)
+        sum -= one.card == card ? one.amount : 0;
+    return sum;
 }
 
 std::int64_t OrderView::charged_back() const {
@@ -624,6 +647,21 @@ Refusal Refused::refusal() const {
                 "The order is not paid in full, has a write-off, or has a refund that has failed or is "
                 "unexplained. Lower the price without a refund, and then refund what the shop owes. Nothing "
                 "was changed."};
+    case Reason::unknown_card:
+        return {404, "unknown-card", "There is no such gift card."};
+    case Reason::card_exists:
+        return {409, "card-exists", "A gift card has this code already; nothing was changed."};
+    case Reason::card_for_card:
+        return {400, "card-for-card",
+                "A gift card can pay for goods, but not for another card; nothing was sold."};
+    case Reason::too_many_cards:
+        return {409, "too-many-cards",
+                "The shop has " + std::to_string(GiftCard::count_max) +
+                    " gift cards, which is the limit. Top up a used card instead."};
+    case Reason::card_full:
+        return {409, "card-full",
+                "The balance of the gift card would exceed " + std::to_string(amount_max) +
+                    "; nothing was changed."};
     case Reason::cost_above_price:
         return {400, "cost-above-price",
                 "The cost of a line must not be above the book's price; nothing was ordered."};

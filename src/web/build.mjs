@@ -13,8 +13,8 @@ import {fileURLToPath} from 'node:url';
 const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab']};
 const languages = '../papers/languages';
 /** These groups of the back office's texts, and of its group `orders`, load with office/rare_pages.ts. No other page may use them. */
-const rareTexts = ['asks', 'cell_problems', 'choices', 'columns', 'counts', 'delivery_counts', 'encodings', 'file_errors', 'file_notes', 'hints',
-    'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'returns', 'row_reasons', 'settings', 'surprises', 'which', 'window', 'worth'];
+const rareTexts = ['asks', 'cards', 'cell_problems', 'choices', 'columns', 'counts', 'delivery_counts', 'encodings', 'file_errors', 'file_notes', 'hints',
+    'images', 'imports', 'invoices', 'order_entries', 'purposes', 'remarks', 'returns', 'row_reasons', 'settings', 'surprises', 'till', 'which', 'window', 'worth'];
 const rareOrderTexts = ['done', 'forms', 'history', 'situations'];
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));
@@ -27,7 +27,7 @@ async function licences(inputs) {
     const texts = [...new Set(names)].sort().map(async name => {
         const folder = `node_modules/${name}`;
         const {version} = JSON.parse(await readFile(`${folder}/package.json`, 'utf8'));
-        const file = (await readdir(folder)).find(entry => /^licen[cs]e/i.test(entry));
+        const file = (await readdir(folder)).find(entry => /^(mit-)?licen[cs]e/i.test(entry));
         if (!file) throw new Error(`${name} has no licence file`);
         return `${name} ${version}\n\n${(await readFile(`${folder}/${file}`, 'utf8')).trim()}\n`;
     });

@@ -483,6 +483,12 @@ class Office:
         self.sell({'lines': [{'item': 11}], 'payments': [{'method': 'cash'}]})
         self.send('POST', '/v1/supplier-returns', {'supplier': 'Depot', 'lines': [{'item': 11, 'quantity': 4}]})
 
+        self.send('POST', '/v1/tills/side/closings', {'counted': 15000})
+        self.send('POST', '/v1/tills/side/movements', {'amount': -1200, 'reason': 'Windows'})
+        self.send('POST', '/v1/gift-cards', {'code': 'FORMER-CARD', 'amount': 2000, 'opening': True})
+        self.send('POST', '/v1/sales', {'gift_cards': [{'code': 'FORMER-CARD', 'amount': 500}],
+                                        'payments': [{'method': 'cash'}]})
+
     def use(self, days: int) -> None:
         """Nothing listens at the mail server's port, so the mails stay in the outbox."""
         self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',

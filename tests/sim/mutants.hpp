@@ -101,6 +101,7 @@ inline constexpr std::array mutants{
     Mutant{"keeps-whole-discount", "shop", "a returned copy leaves its discount to the others"},
     Mutant{"forgets-refund-purpose", "shop", "a discount claims the refund of a returned copy"},
     Mutant{"keeps-write-off", "shop", "a write-off stays although the money has come"},
+    Mutant{"overdraws-gift-card", "shop", "a gift card pays more than it has"},
     Mutant{"keeps-later-year", "shop", "invoice numbers never go back to the year of their date"},
     Mutant{"trusts-own-clock", "shop", "each process believes the clock of its host, and every stamp"},
     Mutant{"repeats-epoch", "shop", "only a frontend's own clock tells it that its lease was interrupted"},

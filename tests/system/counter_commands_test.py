@@ -80,6 +80,33 @@ class CounterCommands(unittest.TestCase):
         self.assertIn('add --void', self.ctl('undo 4', status=1))
         self.follow(('undo 4 --void', 'state +void\n'))
 
+    def test_tills_and_gift_cards_outlast_a_crash(self):
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
+        self.shop.start()
+        for _ in range(2):
+            self.ctl('gift-cards import -', 'code,balance\nOLD-0001,20.00\nOLD-0002,5.00\n')
+        self.follow(
+            ('till --close=150.00', '150.00'),
+            *[('counter 1 --gift-cards=PRINTED-1:50.00 --pay=cash --key=first', r'^Order 1 .*50\.00')] * 2,
+            ('counter 1x2 --pay=gift_card=old0001,cash', r'gift_card 0001 +20\.00.*cash +16\.00'),
+            ('return 1 1 --refund=18.00 --method=gift_card --code=CREDIT-1', r'refunded +18\.00'),
+            ('gift-cards pay-out 2 --amount=5.00', r'0\.00'),
+            ('gift-cards replace 3 --code=PRINTED-2', r'50\.00'),
+            ('till --move=-12.00 --reason=Windows', '-12.00'))
+        self.assertIn('does not have that much', self.ctl('gift-cards pay-out 2 --amount=0.01', status=1))
+        for role in ('catalog', 'order'):
+            self.shop.kill(role, 0)
+            self.shop.restart(role, 0)
+        self.follow(('gift-cards balance printed2', r'50\.00'), ('gift-cards', r'68\.00'),
+                    ('till --close=215.00 --left=150.00', r'217\.00.*215\.00.*-€2\.00'), ('audit', 'clean'))
+        self.ctl('gift-cards balance printed1', status=1)
+        sums = subprocess.run(['hledger', '-f-', 'balance', '--strict', '-2', '-N', '-Ocsv'], text=True, check=True,
+                              input=self.ctl('export ledger'), capture_output=True)
+        expected = {'liabilities:gift-cards': '-68.00', 'equity:opening': '25.00', 'assets:transit': '65.00',
+                    'expenses:cash-difference': '2.00', 'expenses:till': '12.00'}
+        self.assertLessEqual({(account, f'{amount} EUR') for account, amount in expected.items()},
+                             set(map(tuple, csv.reader(sums.stdout.splitlines()))), sums.stdout)
+
     def test_the_value_of_the_stock_outlasts_the_file_that_has_it(self):
         self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
         self.shop.start()

@@ -90,6 +90,20 @@ ACCESS = {
                  'PATCH /v1/books/{id}/supply': 'administrator',
                  'GET /v1/reorder': 'administrator',
                  'POST /v1/supplier-orders': 'administrator',
+                 'GET /v1/tills': 'administrator',
+                 'GET /v1/tills/{name}': 'administrator',
+                 'POST /v1/tills/{name}/movements': 'administrator',
+                 'POST /v1/tills/{name}/closings': 'administrator',
+                 'GET /v1/tills/{name}/closings': 'administrator',
+                 'GET /v1/tills/{name}/closings/{closing}': 'administrator',
+                 'GET /v1/tills/{name}/closings/{closing}/paper': 'administrator',
+                 'POST /v1/gift-card-lookups': 'public',
+                 'GET /v1/gift-cards': 'administrator',
+                 'POST /v1/gift-cards': 'administrator',
+                 'GET /v1/gift-cards/{card}': 'administrator',
+                 'GET /v1/gift-cards/{card}/paper': 'administrator',
+                 'POST /v1/gift-cards/{card}/movements': 'administrator',
+                 'POST /v1/gift-cards/{card}/replacement': 'administrator',
                  'GET /v1/suppliers': 'administrator',
                  'POST /v1/supplier-returns': 'administrator',
                  'GET /v1/supplier-returns/{number}': 'administrator',
@@ -163,6 +177,9 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
           'PATCH /v1/orders/{number}/shipment': {'tracking': 'A'}, 'POST /v1/orders/{number}/adjustments': {'write_off': True},
           'POST /v1/sales': {**LINES, 'payments': [{'method': 'cash'}]}, 'PATCH /v1/books/{id}/supply': {'minimum': 1},
           'POST /v1/supplier-returns': LINES,
+          'POST /v1/tills/{name}/movements': {'amount': 1, 'reason': 'A'}, 'POST /v1/tills/{name}/closings': {'counted': 1},
+          'POST /v1/gift-card-lookups': {'code': 'NO-SUCH-CARD'}, 'POST /v1/gift-cards': {'code': 'PRESENT', 'amount': 9},
+          'POST /v1/gift-cards/{card}/movements': {'amount': -1, 'method': 'cash'}, 'POST /v1/gift-cards/{card}/replacement': {'code': 'ANOTHER'},
           'POST /v1/supplier-orders': LINES, 'POST /v1/orders/{number}/tax-class': {'item': 1, 'tax_class': 'books'},
           'POST /v1/book-lookups': {'isbn': '9786000000011'}, 'POST /v1/csv-files': {'rows': [{'cells': [{}]}]},
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
@@ -173,6 +190,9 @@ NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404
              'POST /v1/orders/{number}/tax-class': [400],
              'GET /v1/supplier-returns/{number}': [404], 'GET /v1/supplier-returns/{number}/slip': [404],
              'POST /v1/book-lookups': [501],
+             **dict.fromkeys(('POST /v1/gift-card-lookups', 'GET /v1/gift-cards/{card}', 'GET /v1/gift-cards/{card}/paper',
+                              'POST /v1/gift-cards/{card}/movements', 'POST /v1/gift-cards/{card}/replacement',
+                              'GET /v1/tills/{name}/closings/{closing}', 'GET /v1/tills/{name}/closings/{closing}/paper'), [404]),
              'POST /v1/imports/{id}/undo': [404], 'GET /images/{hash}': [404], 'GET /v1/pages/{name}': [404],
              **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],
              'POST /v1/orders/{number}/withdrawal': [404], 'GET /v1/orders/{number}/papers/{paper}': [404],
@@ -197,7 +217,7 @@ class Credentials(unittest.TestCase):
     def ask(self, role, operation, headers, address=None):
         method, path = operation.split(' ')
         target = path.replace('{id}', '1').replace('{number}', '1').replace('{node}', NODE).replace('{backup}', 'none')
-        target = target.replace('{report}', 'daily')
+        target = target.replace('{report}', 'daily').replace('{card}', '999').replace('{closing}', '999')
         target = target.replace('{key}', 'none').replace('{name}', 'none').replace('{payment_id}', 'none').replace('{paper}', 'receipt')
         if path in QUERIES:
             target += '?' + QUERIES[path]

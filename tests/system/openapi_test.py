@@ -7,6 +7,7 @@ import socket
 import time
 import unittest
 import urllib.parse
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from support import http, schemas
@@ -38,6 +39,9 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'quoteSample': {'notice': 'Hello'}, 'lookUpBook': {'isbn': '9786000000011'},
           'sellAtCounter': {**LINES, 'payments': [{'method': 'cash'}], 'tendered': 5000}, 'editSupply': {'minimum': 1}, 'orderFromSupplier': LINES,
           'returnToSupplier': LINES, 'writeCsvFile': {'rows': [{'cells': [{'text': 'Tides'}]}]},
+          'moveCash': {'amount': 1, 'reason': 'Change'}, 'closeTill': {'counted': 1}, 'lookUpGiftCard': {'code': 'KEEPS-ITS-OWN-CODE'},
+          'issueGiftCard': lambda: {'code': uuid.uuid4().hex, 'amount': 900}, 'replaceGiftCard': lambda: {'code': uuid.uuid4().hex},
+          'moveGiftCardBalance': {'amount': -1, 'method': 'cash'},
           'correctTaxClass': {'item': 1, 'tax_class': 'books'},
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
@@ -51,6 +55,7 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about',
             'rows': 'all=take', 'cost': 900, 'class': 'books', 'country': 'DE', 'state': 'SH',
             'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue', 'waiting': 'true',
+            'card': 1, 'closing': 1, 'last4': 'CODE', 'Bookstore-Till': 'side',
             'supplier': 'Quay', 'confirm': 'open-order', 'test': 'true', 'at': '2026-01-31', 'unsold_since': '2026-01-31'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
@@ -158,6 +163,14 @@ REFUSALS = [
     *((name, 404, dict(body={**BODIES[name], 'lines': [{'item': 99_999}]})) for name in ('sellAtCounter', 'orderFromSupplier', 'returnToSupplier')),
     ('returnToSupplier', 409, dict(body={'lines': [{'item': 2}]})),
     *((name, 404, dict(number=1)) for name in ('readSupplierReturn', 'getSupplierReturnSlip')),
+    *((name, 404, dict(closing=99)) for name in ('getClosing', 'getClosingPaper')),
+    *((name, 404, dict(card=99)) for name in ('getGiftCard', 'getGiftCardPaper', 'moveGiftCardBalance', 'replaceGiftCard')),
+    ('lookUpGiftCard', 404, dict(body={'code': 'NOBODY-HAS-THIS-CODE'})),
+    ('issueGiftCard', 409, dict(body={**BODIES['lookUpGiftCard'], 'amount': 1})),
+    ('replaceGiftCard', 409, dict(body=BODIES['lookUpGiftCard'])),
+    ('moveGiftCardBalance', 409, dict(body={'amount': -901, 'method': 'cash'})),
+    *((name, status, arguments) for name in ('moveCash', 'closeTill', 'lookUpGiftCard', 'issueGiftCard', 'moveGiftCardBalance', 'replaceGiftCard')
+      for status, arguments in ((413, dict(body=LARGE)), (415, dict(body='a=1', headers=FORM)), (422, {'Idempotency-Key': 'key-of-addBook'}))),
     ('writeCsvFile', 413, dict(body=LARGE * 32)),
     ('sellAtCounter', 409, dict(body={**BODIES['sellAtCounter'], 'expected_total': 1})),
     ('editSupply', 409, dict(id=4)),
@@ -194,6 +207,7 @@ REFUSALS = [
 # The findings need a token only on the public listener (tests/unit/api/staff_test.cpp).
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
            ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
+           ('lookUpGiftCard', 429), ('createQuote', 429),     # tests/unit/api/till_test.cpp
            ('lookUpBook', 501),     # lookups_test.py
            ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422),
            ('reportStock', 422), ('reportMargins', 422)}
@@ -273,7 +287,8 @@ class OpenApi(unittest.TestCase):
         target = path + (f'?{query}' if query else '')
         if isinstance(body, str):
             headers.setdefault('Content-Type', 'application/json')
-        answer = http.request(self.shop[role, 0].address, operation.method.upper(), target, BODIES.get(name) if body is None else body, headers,
+        body = BODIES.get(name) if body is None else body
+        answer = http.request(self.shop[role, 0].address, operation.method.upper(), target, body() if callable(body) else body, headers,
                               repeat=self.has_majority)
         self.check(operation, answer)
         self.seen.add((name, answer.status))
@@ -314,7 +329,7 @@ class OpenApi(unittest.TestCase):
             yield 'two words'
 
     def test_the_document_and_the_programs_agree(self):
-        self.seen, self.examples = set(), {('listOrders', 'sort'): 'newest', ('reportStock', 'sort'): 'value'}
+        self.seen, self.examples = set(), {('listOrders', 'sort'): 'newest', ('reportStock', 'sort'): 'value', ('listClosings', 'sort'): 'newest'}
         with Shop(catalogs=2, orders=2, frontends=1, settings=SETTINGS, books=BOOKS, credentials=True) as self.shop:
             self.stripe = self.enterContext(StripeStandIn(events=events_of(self.shop)))
             self.shop.arguments += self.stripe.options(self.shop.folder)
@@ -332,6 +347,9 @@ class OpenApi(unittest.TestCase):
             self.try_journal()
             self.try_repetitions()
             self.try_supplier_returns()
+            self.ask('closeTill', 'frontend')
+            self.ask('issueGiftCard', 'frontend')
+            self.ask('issueGiftCard', 'frontend', body={**BODIES['lookUpGiftCard'], 'amount': 1})
             self.try_reservations()
             self.try_checkouts()
             self.try_stray_payments()

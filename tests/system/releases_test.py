@@ -326,6 +326,8 @@ class Level14(Level13):
     def check_shop(self, shop, shown, later_keys=()):
         valued, = (row for row in read(shop, '/v1/reports/stock')['rows'] if row['item'] == 11)
         self.assertEqual((5, 5 * (2 * 1000 + 8 * 1200) // 10), (valued['copies'], valued['value']))
+        self.assertEqual(13800, read(shop, '/v1/tills/side')['expected'])
+        self.assertEqual(2500, read(shop, '/v1/gift-cards')['outstanding'])
         new_types = super().check_shop(shop, shown, later_keys)
         early, = read(shop, '/v1/orders?needs=embargo')['orders']
         self.assertEqual(('2099-02-01', '2099-02'), (early['embargo'], early['pay_by'][:7]))

@@ -188,6 +188,24 @@ void add_checkout(Places& places) {
     places.response<roles::frontend::SalesReport>("/v1/reports/sales get");
 }
 
+void add_tills_and_cards(Places& places) {
+    namespace json = roles::json;
+    places.response<roles::Tills>("/v1/tills get");
+    places.request<roles::TillMovement>("/v1/tills/{name}/movements post");
+    places.response<roles::TillMovement>("/v1/tills/{name}/movements post", "201");
+    places.request<json::NewClosing>("/v1/tills/{name}/closings post");
+    places.response<roles::ClosingPage>("/v1/tills/{name}/closings get");
+    places.request<json::GivenCode>("/v1/gift-card-lookups post");
+    places.response<roles::CardPage>("/v1/gift-cards get");
+    places.request<json::NewCard>("/v1/gift-cards post");
+    places.response<shop::CardMovement>("/v1/gift-cards post", "201");
+    places.response<roles::CardHistory>("/v1/gift-cards/{card} get");
+    places.request<json::NewCardMovement>("/v1/gift-cards/{card}/movements post");
+    places.request<json::GivenCode>("/v1/gift-cards/{card}/replacement post");
+    places.component<json::SoldCards>("SoldGiftCards", Source::own);
+    places.refusal<shop::CardBalance>();
+}
+
 void add_settings(Places& places) {
     places.component<roles::ShownSettings>("Settings", Source::own);
     places.component<shop::FieldError>("FieldError", Source::own);
@@ -335,6 +353,7 @@ int main() try {
     places.request<shop::OwnerPage>("/v1/pages/{name} put");
     places.response<json::PageTitles>("/v1/pages get");
     add_checkout(places);
+    add_tills_and_cards(places);
     add_settings(places);
     array routes;
     for (const auto role : {cluster::Role::frontend, cluster::Role::catalog, cluster::Role::order})

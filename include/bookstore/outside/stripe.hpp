@@ -24,6 +24,8 @@ inline constexpr std::size_t event_bytes_max = 1u << 20;
 int decimals_of(std::string_view currency);
 /// Nothing when Stripe cannot express the amount.
 std::optional<std::int64_t> to_stripe_amount(std::int64_t amount, std::string_view currency);
+/// The least that Stripe charges, in the units of the shop (https://docs.stripe.com/currencies).
+std::int64_t minimum_charge(std::string_view currency);
 /// Rounds down.
 std::int64_t from_stripe_amount(std::int64_t amount, std::string_view currency);
 
@@ -129,6 +131,7 @@ struct Filter {
 struct Labels {
     std::string delivery = {}; ///< for one that the owner has given no label; empty: its name
     std::string tax = "Tax";
+    std::string rest = "Rest after the gift card";
 };
 
 /// The same arguments give the same request. Another `attempt` has another idempotency key. Nothing when the

@@ -9,7 +9,7 @@
 #include <bookstore/outside/notifications.hpp>
 #include <bookstore/papers/renderer.hpp>
 #include <bookstore/protocol/checkout_protocol.hpp>
-#include <bookstore/protocol/value_protocol.hpp>
+#include <bookstore/protocol/till_protocol.hpp>
 #include <bookstore/shop/settings.hpp>
 
 namespace bookstore::papers {
@@ -46,6 +46,9 @@ public:
                      const std::optional<shop::Billing>& billing);
     /// For the supplier. It has purchase prices.
     void add_supplier_return(const Shop& settings, const roles::SupplierReturn& returned);
+    void add_closing(const Shop& settings, const roles::TillClosing& closing);
+    /// The shop does not know the code. The page has an empty element `code`, which the back office fills.
+    void add_gift_card(const Shop& settings, const shop::GiftCard& card, base::WallTime now);
 
     /// An HTML page, or plain text with a form feed between two sheets.
     std::string document();

@@ -10,6 +10,7 @@
 #include <bookstore/protocol/order_queries.hpp>
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/protocol/supply_protocol.hpp>
+#include <bookstore/protocol/till_protocol.hpp>
 #include <bookstore/protocol/value_protocol.hpp>
 
 namespace bookstore::roles {
@@ -142,6 +143,7 @@ inline constexpr Method<Encoded, Encoded> try_checkouts{0x100a, Callee::catalog}
 /// Answers shop::Quoted or a refusal.
 inline constexpr Method<shop::SellAtCounter, shop::CatalogOutcome> quote_sale{0x100b, Callee::catalog};
 inline constexpr Method<FindSupplies, ReorderPage> find_supplies{0x100c, Callee::catalog};
+inline constexpr Method<FindCards, CardPage> find_cards{0x100d, Callee::catalog};
 inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Callee::catalog};
 inline constexpr Method<FindPerson, FoundPerson> find_person{0x1011, Callee::catalog};
 inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
@@ -170,11 +172,14 @@ inline constexpr Method<ReadLedger, LedgerPage> read_ledger{0x2068, Callee::orde
 /// Takes a customer's id.
 inline constexpr Method<std::uint64_t, std::optional<shop::Billing>> read_billing{0x206f, Callee::orders};
 inline constexpr Method<ReadInvoices, InvoicePage> read_invoices{0x2069, Callee::orders};
-// These three answer nothing while `ledger.db` catches up; the caller asks again.
+// These six answer nothing while `ledger.db` catches up; the caller asks again.
 inline constexpr Method<ReadValues, std::optional<ValuePage>> read_values{0x206a, Callee::orders};
 inline constexpr Method<shop::EntryNumber, std::optional<SupplierReturn>> read_supplier_return{
     0x206b, Callee::orders};
 inline constexpr Method<NoRequest, std::optional<Suppliers>> read_suppliers{0x206c, Callee::orders};
+inline constexpr Method<ReadTills, std::optional<Tills>> read_tills{0x2070, Callee::orders};
+inline constexpr Method<ReadClosings, std::optional<ClosingPage>> read_closings{0x2071, Callee::orders};
+inline constexpr Method<ReadCard, std::optional<CardHistory>> read_card{0x2072, Callee::orders};
 /// Takes shop::StoreImage or shop::RemoveImages.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> change_images{0x2080, Callee::order_leader};
 /// Takes a hash. Answers the file, or no bytes if there is none.

@@ -18,43 +18,59 @@ struct NoMembers {
     void fill(shop::ChangeOrder& /*command*/) const {}
 };
 
+/// Nothing if the method, which may be empty, fits the code of a gift card.
+inline record::Problem problem_with_way(const std::string& method, const std::string& code) {
+    if (method.empty() && code.empty()) return std::nullopt;
+    const record::Problem found = shop::problem_with_tender(method, !code.empty());
+    return found || code.empty() ? found : shop::problem_with_code(code);
+}
+
 struct Payment {
     std::optional<std::int64_t> amount;
     std::string method{shop::money_method::bank};
     std::string date = {};
     std::optional<bool> for_returns = {};
+    std::string code = {};
     static constexpr auto fields() {
         return list(field("amount", &Payment::amount, {.min = 1, .optional = true}),
                     field("method", &Payment::method, {.optional = true}),
                     field("date", &Payment::date, {.min = 10, .max = 10, .optional = true}),
-                    field("for_returns", &Payment::for_returns, {.optional = true}));
+                    field("for_returns", &Payment::for_returns, {.optional = true}),
+                    field("code", &Payment::code, {.optional = true}));
     }
-    record::Problem problem() const { return shop::problem_with_method(method); }
+    record::Problem problem() const {
+        if (!code.empty() && !date.empty()) return "a gift card pays today, so it takes no date";
+        return method.empty() ? shop::problem_with_method(method) : problem_with_way(method, code);
+    }
     void fill(shop::ChangeOrder& command) const {
         if (amount || method != shop::money_method::bank || !date.empty())
             command.payment = shop::Payment{amount, method, date};
         command.for_returns = for_returns;
+        command.gift_card = shop::CardCode::of(code);
     }
 };
 
 struct NewReturn : shop::Return {
     std::string method = {}; ///< by which the staff has paid the refund
+    std::string code = {};
     static constexpr auto fields() {
         return record::slice<0, 2>(shop::Return::fields()) +
                list(field("refund", &NewReturn::refund, {.min = 0, .optional = true, .or_word = "later"}),
-                    field("method", &NewReturn::method, {.optional = true}));
+                    field("method", &NewReturn::method, {.optional = true}),
+                    field("code", &NewReturn::code, {.optional = true}));
     }
     void tidy() { later = refund == record::word_number; }
     // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
     record::Problem problem() const {
         if (auto found = shop::Return::problem()) return found;
         if (later && !method.empty()) return "a refund that is sent later takes no method";
-        return method.empty() ? record::Problem() : Payment{{}, method}.problem();
+        return problem_with_way(method, code);
     }
     void fill(shop::ChangeOrder& command) const {
         const bool is_owed = refund == record::word_number;
         command.returned = {lines, restock, is_owed ? 0 : refund, is_owed};
         if (!method.empty()) command.payment = shop::Payment{{}, method};
+        command.gift_card = shop::CardCode::of(code);
     }
 };
 
@@ -69,12 +85,12 @@ struct NewInvoice {
 
 struct RefundOfAdjustment {
     std::string method = {}; ///< by which the staff has paid it; empty: it goes back as it came
+    std::string code = {};
     static constexpr auto fields() {
-        return list(field("method", &RefundOfAdjustment::method, {.optional = true}));
+        return list(field("method", &RefundOfAdjustment::method, {.optional = true}),
+                    field("code", &RefundOfAdjustment::code, {.optional = true}));
     }
-    record::Problem problem() const {
-        return method.empty() ? record::Problem() : shop::problem_with_method(method);
-    }
+    record::Problem problem() const { return problem_with_way(method, code); }
 };
 
 struct NewAdjustment : shop::Adjustment {
@@ -97,6 +113,7 @@ struct NewAdjustment : shop::Adjustment {
         command.adjustment = static_cast<const Adjustment&>(*this);
         command.refunds = refund.has_value();
         if (refund && !refund->method.empty()) command.payment = shop::Payment{{}, refund->method};
+        if (refund) command.gift_card = shop::CardCode::of(refund->code);
     }
 };
 

@@ -12,7 +12,7 @@
 ///
 ///     a record with read(http::Parameters&)    the parameters of the path and the query
 ///     any other record, or OrEmpty<record>     the body, as JSON
-///     shop::ChangeTerms                        Idempotency-Key, If-Match and If-None-Match
+///     shop::ChangeTerms                        Idempotency-Key, If-Match, If-None-Match and Bookstore-Till
 ///     Checked<input>                           any of these; the handler decides when to refuse it
 ///
 /// A handler is a function of the context, a member function of the context, or a lambda without the context.
@@ -80,8 +80,8 @@ struct RouteRules {
 inline constexpr RouteRules for_cluster{.access = http::Access::cluster, .body = BodyType::any};
 inline constexpr RouteRules for_heartbeat{.access = http::Access::cluster, .in_reserve = true};
 
-/// Idempotency-Key, If-Match and If-None-Match of a request that changes something. A command can only list
-/// the versions that it accepts, so a request that only excludes some takes two attempts.
+/// Idempotency-Key, If-Match, If-None-Match and Bookstore-Till of a request that changes something. A command
+/// can only list the versions that it accepts, so a request that only excludes some takes two attempts.
 Checked<shop::ChangeTerms> read_change_terms(const http::Request& request);
 
 template <typename Input>

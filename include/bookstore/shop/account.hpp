@@ -11,21 +11,29 @@ using record::Word;
 
 /// Where money arrives and leaves.
 namespace money_method {
-inline constexpr std::array words{Word("stripe", 10), Word("bank", 10), Word("cash", 10), Word("card", 10),
-                                  Word("voucher", 13)};
+inline constexpr std::array words{Word("stripe", 10), Word("bank", 10),    Word("cash", 10),
+                                  Word("card", 10),   Word("voucher", 13), Word("gift_card", 14)};
 inline constexpr std::string_view stripe = word(words, "stripe");
 inline constexpr std::string_view bank = word(words, "bank");
 inline constexpr std::string_view cash = word(words, "cash");
 inline constexpr std::string_view card = word(words, "card");       ///< the shop's own terminal
 inline constexpr std::string_view voucher = word(words, "voucher"); ///< somebody else's, such as a book token
+inline constexpr std::string_view gift_card = word(words, "gift_card"); ///< the shop's own
 inline constexpr record::Rules rules{.optional = true, .level_of = record::level_in<words>};
 } // namespace money_method
 
-/// Nothing for a method by which the staff takes or returns money.
+/// Nothing for a method by which the staff takes or returns money, apart from gift cards.
 inline record::Problem problem_with_method(std::string_view method) {
-    if (method != money_method::stripe && std::ranges::count(money_method::words, method, &Word::text) > 0)
+    if (method != money_method::stripe && method != money_method::gift_card &&
+        std::ranges::count(money_method::words, method, &Word::text) > 0)
         return std::nullopt;
     return "method must be bank, cash, card or voucher";
+}
+
+/// Of a gift card: 1, 2, 3, ...
+enum class CardNumber : std::uint64_t {};
+constexpr std::uint64_t number(CardNumber n) {
+    return static_cast<std::uint64_t>(n);
 }
 
 struct Payment {
@@ -40,6 +48,8 @@ struct Payment {
     std::optional<std::vector<std::int64_t>> removed = {};
     std::int64_t reduced = 0;             ///< the amount by which refunds had lowered the charges
     std::vector<std::int64_t> funds = {}; ///< the part of OrderView::unfunded that it has brought again
+    CardNumber card{};                    ///< of the method gift_card
+    std::string last4 = {};
     static constexpr auto fields() {
         return list(field("amount", &Payment::amount, {.min = 0, .optional = true}),
                     field("method", &Payment::method, money_method::rules),
@@ -47,7 +57,9 @@ struct Payment {
                     field("at", &Payment::at, {.since = 11, .optional = true, .read_only = true}),
                     field("removed", &Payment::removed, hidden_since(11)),
                     field("reduced", &Payment::reduced, hidden_since(11)),
-                    field("funds", &Payment::funds, hidden_since(13)));
+                    field("funds", &Payment::funds, hidden_since(13)),
+                    field("card", &Payment::card, optional_since(14)),
+                    field("last4", &Payment::last4, optional_since(14)));
     }
     bool operator==(const Payment&) const = default;
 };
@@ -264,13 +276,12 @@ struct SaleFacts {
     bool test = false;                        ///< paid in Stripe's test mode
     std::optional<Issuer> invoice = {};       ///< the order gets an invoice when it is placed
     std::vector<LineFacts> lines = {};        ///< one for each line; the catalog sets these and the rest
-    bool by_totals = false;                   ///< see OrderView
+    bool by_totals = false, prepays = false;  ///< see OrderView
     std::string tax_area = {};                ///< see Tariff
     std::vector<std::int64_t> added_tax = {}; ///< see Quote
     /// From the frontend, for Stripe, which refuses a repeated request with another text.
     std::string delivery_label = {};
     std::int64_t pay_seconds = 0; ///< see OrderView
-    bool prepays = false;         ///< see OrderView
     std::optional<CounterFacts> counter = {};
     static constexpr auto fields() {
         using S = SaleFacts;

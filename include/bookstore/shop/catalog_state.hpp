@@ -59,6 +59,7 @@ enum CatalogTable : std::uint8_t {
     shortfalls_table,
     waiting_counts_table,
     supply_histories_table,
+    gift_cards_table,
 };
 
 /// A limit of the whole shop refuses requests when `used` reaches `max`. A `max` of 0 means no limit.
@@ -144,6 +145,8 @@ struct Catalog;
 ///       the unpaid waiting orders that a client has placed on one day; `id` has the day and Quota::client
 ///   supply_histories(id, after, copies, changes)
 ///       the latest orders and deliveries of each book that was ever on order
+///   gift_cards(card, hash, last4, balance)
+///       all that the shop has ever issued. `hash` is a part of the SHA-256 of the code.
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
@@ -239,7 +242,11 @@ public:
     /// Quoted with its `facts`, or the refusal that the sale would get. Its payments count only if it has
     /// any.
     CatalogOutcome quote(const SellAtCounter& sale) const;
-    NoteTime time_note() const; ///< the last one that was applied, or the default value
+    const GiftCard* find_card(const CardCode& code) const;
+    /// At most `limit` gift cards above `after`, by number; all, or those whose code ends in `last4`.
+    std::vector<GiftCard> gift_cards(CardNumber after, std::string_view last4, std::size_t limit) const;
+    std::int64_t outstanding() const; ///< the sum of their balances; reads all cards
+    NoteTime time_note() const;       ///< the last one that was applied, or the default value
 
     const Settings* settings() const; ///< null until the first save
     Staff staff() const;

@@ -33,9 +33,11 @@ struct ChangeTerms {
     Author author = {};
     Questions confirmed{}; ///< the shop does not ask these
     ShopDay day{};
+    std::string till = {}; ///< that has the money; empty: TillFacts::main
     static constexpr auto fields() {
         return list(&ChangeTerms::key, &ChangeTerms::at, field(&ChangeTerms::author, {.since = 6}),
-                    field(&ChangeTerms::confirmed, {.since = 14}), field(&ChangeTerms::day, {.since = 14}));
+                    field(&ChangeTerms::confirmed, {.since = 14}), field(&ChangeTerms::day, {.since = 14}),
+                    field(&ChangeTerms::till, {.since = 14}));
     }
 
     bool operator==(const ChangeTerms&) const = default;

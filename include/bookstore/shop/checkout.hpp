@@ -7,7 +7,7 @@
 #include <span>
 
 #include <bookstore/record/boxed.hpp>
-#include <bookstore/shop/account.hpp>
+#include <bookstore/shop/gift_cards.hpp>
 
 namespace bookstore::shop {
 
@@ -75,6 +75,7 @@ struct CheckoutTerms {
     std::uint64_t customer = 0;         ///< the id of the personal data in the order group; 0: there is none
     std::optional<SaleFacts> sale = {}; ///< from level 10 on
     PlacedUnder settings = {};
+    Boxed<CardShare> gift_card = {};
     static constexpr auto fields() {
         using T = CheckoutTerms;
         constexpr record::Rules hidden{.optional = true, .hidden = true};
@@ -83,9 +84,11 @@ struct CheckoutTerms {
             field("delivery", &T::delivery), field("shipping", &T::shipping, amount_rules),
             field("tax", &T::tax), field("currency", &T::currency), field("url", &T::url, hidden),
             field("customer", &T::customer, hidden), field("sale", &T::sale, optional_since(10)),
-            field("settings", &T::settings, PlacedUnder::rules));
+            field("settings", &T::settings, PlacedUnder::rules),
+            field("gift_card", &T::gift_card, optional_since(14)));
     }
     bool operator==(const CheckoutTerms&) const = default;
+    std::int64_t paid_by_card() const { return gift_card ? gift_card->amount : 0; }
 };
 
 /// The copies of line `i` that a reservation or a new order has from the stock.
@@ -212,6 +215,8 @@ struct Refund {
     // For a refund that is taken back, from level 13.
     std::int64_t original = 0; ///< the part that repeats no failed refund
     std::int64_t spare = 0;    ///< the part of that which has paid neither its own copies nor a debt
+    CardNumber card{};         ///< of the method gift_card
+    std::string last4 = {};
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
                     field("failed", &Refund::failed, {.optional = true}),
@@ -221,7 +226,9 @@ struct Refund {
                     field("gives_back", &Refund::gives_back, hidden_since(11)),
                     field("repeats", &Refund::repeats, hidden_since(13)),
                     field("original", &Refund::original, hidden_since(13)),
-                    field("spare", &Refund::spare, hidden_since(13)));
+                    field("spare", &Refund::spare, hidden_since(13)),
+                    field("card", &Refund::card, optional_since(14)),
+                    field("last4", &Refund::last4, optional_since(14)));
     }
     bool operator==(const Refund&) const = default;
 };
@@ -330,14 +337,15 @@ struct OrderView {
     std::int64_t returns_since_withdrawal = 0;
 
     // From level 11 on.
-    /// The charges are those of charges_by_totals(). An earlier order gets it when that changes no charge.
-    bool by_totals = false;
     std::int64_t unsent = 0; ///< of failed refunds, which were not sent again
     std::vector<Adjustment> adjustments = {};
     std::int64_t pay_seconds = 0; ///< of an order that has waited: the time to pay that it would have had
     std::string tax_area = {};    ///< see Taxation for these three
     std::vector<std::int64_t> added_tax = {};
     bool unrated = false;
+    /// The charges are those of charges_by_totals(). An earlier order gets it when that changes no charge.
+    bool by_totals = false;
+    bool at_counter = false;    ///< from level 13 on
     bool took_no_stock = false; ///< all its copies had to wait
 
     // From level 12 on.
@@ -349,8 +357,7 @@ struct OrderView {
     std::int64_t corrections = 0;          ///< its entries customer.changed
 
     // From level 13 on.
-    bool at_counter = false; ///< see CounterFacts for the next three
-    std::string clerk = {};
+    std::string clerk = {}; ///< see CounterFacts for these three
     std::optional<std::int64_t> tendered = {}, change = {};
     /// The refunds for returned copies that were left for later, and are not paid yet. Laid out like
     /// `charges`; empty: none. They count only as far as the shop has more money than it charges.
@@ -361,6 +368,11 @@ struct OrderView {
     std::optional<base::WallTime> withdrawal_settled_at = {};
     std::vector<std::string> tax_classes =
         {}; ///< of each line, if the staff has corrected any; empty: its book's
+
+    // From level 14 on.
+    /// The gift cards that were sold with it, and the money for them. They are no part of its account.
+    Boxed<std::vector<CardMovement>> gift_cards = {};
+    Boxed<std::vector<Payment>> gift_card_payments = {};
 
     static constexpr auto fields() {
         using O = OrderView;
@@ -412,7 +424,9 @@ struct OrderView {
             field("change", &O::change, optional_since(13)), field("owed", &O::owed, hidden_since(13)),
             field("withdrawal_settled_at", &O::withdrawal_settled_at, optional_since(13)),
             field("tax_classes", &O::tax_classes, hidden_since(13)),
-            field("unfunded", &O::unfunded, hidden_since(13)));
+            field("unfunded", &O::unfunded, hidden_since(13)),
+            field("gift_cards", &O::gift_cards, optional_since(14)),
+            field("gift_card_payments", &O::gift_card_payments, optional_since(14)));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;
@@ -450,9 +464,10 @@ struct OrderView {
     /// `wanted` with the item of each line, and with line_at(). Nothing if the order lacks one of them.
     std::optional<std::vector<ReturnedLine>> lines_for(const std::vector<ReturnedLine>& wanted) const;
 
-    std::int64_t kept_surplus() const; ///< the sum of Adjustment::surplus
-    std::int64_t received() const;     ///< the sum of the payments, less kept_surplus()
-    std::int64_t charged_back() const; ///< the sum of the lost disputes
+    std::int64_t kept_surplus() const;            ///< the sum of Adjustment::surplus
+    std::int64_t received() const;                ///< the sum of the payments, less kept_surplus()
+    std::int64_t charged_back() const;            ///< the sum of the lost disputes
+    std::int64_t held_for(CardNumber card) const; ///< the gift card's payments, less its refunds
     /// The money that the shop has received and still has.
     std::int64_t refundable() const { return received() - refunded.value_or(0) - charged_back(); }
 

@@ -40,23 +40,26 @@ struct NewCheckout {
     Quota quota = {};
     std::optional<SaleFacts> sale = {}; ///< the order gets an account
     bool anonymous = false;             ///< it needs no `customer`
+    std::uint32_t rest_min = 0;         ///< see CardShare::of()
     ShopDay day{};
     PlacedUnder settings = {}; ///< the outcome is NotReady unless the catalog has this version
     std::vector<AgreedCost> costs = {};
     Waits waits = {};
+    Boxed<CardCode> gift_card = {};
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
-        return list(field("payment", &C::method, {.level_of = record::level_in<payment_method::words>}),
-                    field("delivery", &C::delivery, {.min = 1, .max = 100}), field("tariff", &C::tariff, own),
-                    field("currency", &C::currency, own), field("url", &C::url, own),
-                    field(&C::customer, own),
-                    field("seconds", &C::seconds, {.min = 1, .max = seconds_max, .read_only = true}),
-                    field(&C::quota, own), field("sale", &C::sale, {.since = 10, .read_only = true}),
-                    field(&C::anonymous, {.since = 10}),
-                    field("settings", &C::settings, {.since = 10, .read_only = true}),
-                    field("costs", &C::costs, {.max = lines_rules.max, .since = 11}),
-                    field(&C::waits, optional_since(11)), field(&C::day, {.since = 14, .read_only = true}));
+        return list(
+            field("payment", &C::method, {.level_of = record::level_in<payment_method::words>}),
+            field("delivery", &C::delivery, {.min = 1, .max = 100}), field("tariff", &C::tariff, own),
+            field("currency", &C::currency, own), field("url", &C::url, own), field(&C::customer, own),
+            field("seconds", &C::seconds, {.min = 1, .max = seconds_max, .read_only = true}),
+            field(&C::quota, own), field("sale", &C::sale, {.since = 10, .read_only = true}),
+            field(&C::anonymous, {.since = 10}),
+            field("settings", &C::settings, {.since = 10, .read_only = true}),
+            field("costs", &C::costs, {.max = lines_rules.max, .since = 11}),
+            field(&C::waits, optional_since(11)), field(&C::day, {.since = 14, .read_only = true}),
+            field(&C::gift_card, optional_since(14)), field(&C::rest_min, {.since = 14, .read_only = true}));
     }
     bool operator==(const NewCheckout&) const = default;
 };
@@ -247,7 +250,7 @@ struct ChangeOrder {
     bool opens_account = false;
     std::optional<Payment> payment = {};
     std::optional<Dispute> dispute = {};
-    std::optional<Issuer> issuer = {};
+    Boxed<Issuer> issuer = {};
     std::vector<TaxRate> rates = {};
     std::uint64_t billing = 0; ///< see Invoice
     std::optional<Adjustment> adjustment = {};
@@ -259,6 +262,7 @@ struct ChangeOrder {
     bool customer_erased = false; ///< refuses an undo
     /// Whether a payment beyond the balance pays for copies whose refund was owed, and whose money has gone.
     std::optional<bool> for_returns = {};
+    CardCode gift_card = {}; ///< if `payment` has that method
     static constexpr auto fields() {
         using C = ChangeOrder;
         constexpr record::Rules read{.read_only = true}, own{.since = 10, .read_only = true};
@@ -274,7 +278,7 @@ struct ChangeOrder {
                     field("tariff", &C::tariff, own_11), field(&C::unrated, own_11),
                     field(&C::customer_erased, {.since = 12, .read_only = true}),
                     field("for_returns", &C::for_returns, optional_since(13)),
-                    field(&C::refunds, optional_since(14)));
+                    field(&C::refunds, optional_since(14)), field(&C::gift_card, optional_since(14)));
     }
     bool operator==(const ChangeOrder&) const = default;
 

@@ -638,7 +638,7 @@ using CatalogCommand =
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
                  SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, SwitchRules,
-                 ServeQueues, SellAtCounter, OrderFromSupplier, ReturnToSupplier>;
+                 ServeQueues, SellAtCounter, OrderFromSupplier, ReturnToSupplier, ChangeTill, ChangeGiftCard>;
 
 // ---- Commands of the order group ----
 

@@ -1,6 +1,7 @@
 #pragma once
 /// \file
-/// A sale at the counter, and its discounts (docs/design/checkout.md).
+/// A sale at the counter with its discounts, and the commands for tills and gift cards
+/// (docs/design/checkout.md).
 
 #include <bookstore/shop/change_terms.hpp>
 #include <bookstore/shop/checkout.hpp>
@@ -52,22 +53,36 @@ struct Tender {
     static constexpr std::int64_t count_max = 20; ///< of one sale
 
     std::string method;                      ///< a money_method
-    std::optional<std::int64_t> amount = {}; ///< nothing: the rest
+    std::optional<std::int64_t> amount = {}; ///< nothing: the rest, or as much of it as a gift card has
+    CardCode gift_card = {};
 
     static constexpr auto fields() {
         return list(field("method", &Tender::method),
-                    field("amount", &Tender::amount, {.min = 0, .optional = true}));
+                    field("amount", &Tender::amount, {.min = 0, .optional = true}),
+                    field(&Tender::gift_card, optional_since(14)));
     }
     bool operator==(const Tender&) const = default;
 
-    record::Problem problem() const { return problem_with_method(method); }
+    record::Problem problem() const { return problem_with_tender(method, !gift_card.empty()); }
+};
+
+/// A gift card that is sold, or topped up.
+struct CardSale {
+    static constexpr std::int64_t count_max = 20; ///< of one sale
+
+    CardCode code = {};
+    std::int64_t amount = 0;
+    static constexpr auto fields() {
+        return list(&CardSale::code, field("amount", &CardSale::amount, {.min = 1, .max = amount_max}));
+    }
+    bool operator==(const CardSale&) const = default;
 };
 
 /// Places an order, pays it and hands it over, or does none of that. Outcome: Sold, whose `entry` is the
 /// sale's last. A repetition gets AlreadySold, and the caller compares its request as for Reserve.
+/// Without lines it places no order, and its outcome is MoneyBooked.
 struct SellAtCounter {
     static constexpr std::uint64_t feature_level = 13;
-    static constexpr std::size_t request_fields = 5; ///< the first ones are the body of POST /v1/sales
 
     std::vector<SaleLine> lines;
     std::optional<Discount> discount = {}; ///< follows those of the lines
@@ -80,22 +95,62 @@ struct SellAtCounter {
     PlacedUnder settings = {};          ///< the outcome is NotReady unless the catalog has this version
     std::optional<Issuer> invoice = {}; ///< the order gets an invoice
     ChangeTerms terms = {};             ///< has a key
+    std::vector<CardSale> gift_cards = {};
 
     static constexpr auto fields() {
         using S = SellAtCounter;
         constexpr record::Rules amount{.min = 0, .optional = true}, own{.read_only = true};
         return list(
-            field("lines", &S::lines, lines_rules), field("discount", &S::discount, {.optional = true}),
+            field("lines", &S::lines, {.max = lines_rules.max, .optional = true}),
+            field("discount", &S::discount, {.optional = true}),
             field("payments", &S::payments, {.max = Tender::count_max, .optional = true}),
             field("tendered", &S::tendered, amount), field("expected_total", &S::expected_total, amount),
             field("tariff", &S::tariff, own), field("currency", &S::currency, own),
-            field("settings", &S::settings, own), field("invoice", &S::invoice, own), &S::terms);
+            field("settings", &S::settings, own), field("invoice", &S::invoice, own), &S::terms,
+            field("gift_cards", &S::gift_cards, {.max = CardSale::count_max, .since = 14, .optional = true}));
     }
     bool operator==(const SellAtCounter&) const = default;
 
     record::Problem problem() const;
+    std::int64_t price_of_cards() const;
     /// Whether it repeats the request that made `reservation`.
     bool has_made(const Reservation& reservation) const;
+};
+
+/// Moves cash, or with TillFacts::counted closes the till. Outcome: MoneyBooked.
+struct ChangeTill {
+    static constexpr std::uint64_t feature_level = 14;
+
+    TillFacts till;
+    std::string reason = {};
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        return list(field("till", &ChangeTill::till), field("reason", &ChangeTill::reason, {.max = 200}),
+                    &ChangeTill::terms);
+    }
+    bool operator==(const ChangeTill&) const = default;
+};
+
+/// With only `code` it makes a card, with only `card` it changes a balance, and with both it gives the card
+/// another code. Outcome: MoneyBooked.
+struct ChangeGiftCard {
+    static constexpr std::uint64_t feature_level = 14;
+
+    CardNumber card{};
+    CardCode code = {};
+    std::int64_t amount = 0;
+    std::string method = {}; ///< by which the amount is paid out
+    std::string reason = {};
+    bool opening = false; ///< the new card comes from a former system
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        using C = ChangeGiftCard;
+        return list(&C::card, &C::code, field("amount", &C::amount, delta_rules),
+                    field("method", &C::method, money_method::rules),
+                    field("reason", &C::reason, {.max = 200}), &C::opening, &C::terms);
+    }
+    bool operator==(const ChangeGiftCard&) const = default;
+    record::Problem problem() const;
 };
 
 } // namespace bookstore::shop

@@ -14,8 +14,9 @@ namespace bookstore::shop {
 inline constexpr std::uint64_t entry_number_max = (std::uint64_t{1} << 53) - 1;
 
 /// What an entry changes, besides stocks. A sale is a plain purchase; an order is one that exists already.
-/// The settings include the staff and the owner's pages.
-enum class Subject { stock, book, sale, reservation, order, payment, settings };
+/// The settings include the staff and the owner's pages. Money is that of a till or a gift card, without an
+/// order.
+enum class Subject { stock, book, sale, reservation, order, payment, settings, money };
 
 struct EntryType : Word {
     Subject subject;
@@ -71,6 +72,14 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"supplier.ordered", 13}, Subject::stock},
     {{"embargo.changed", 14}, Subject::order},
     {{"supplier.returned", 14}, Subject::stock},
+    {{"till.moved", 14}, Subject::money},
+    {{"till.closed", 14}, Subject::money},
+    {{"gift_card.sold", 14}, Subject::money},
+    {{"gift_card.issued", 14}, Subject::money},
+    {{"gift_card.paid_out", 14}, Subject::money},
+    {{"gift_card.corrected", 14}, Subject::money},
+    {{"gift_card.replaced", 14}, Subject::money},
+    {{"gift_card.opened", 14}, Subject::money},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -120,6 +129,14 @@ inline constexpr std::string_view withdrawal_settled = word(words, "withdrawal.s
 inline constexpr std::string_view supplier_ordered = word(words, "supplier.ordered");
 inline constexpr std::string_view embargo_changed = word(words, "embargo.changed");
 inline constexpr std::string_view supplier_returned = word(words, "supplier.returned");
+inline constexpr std::string_view till_moved = word(words, "till.moved");
+inline constexpr std::string_view till_closed = word(words, "till.closed");
+inline constexpr std::string_view gift_card_sold = word(words, "gift_card.sold");
+inline constexpr std::string_view gift_card_issued = word(words, "gift_card.issued");
+inline constexpr std::string_view gift_card_paid_out = word(words, "gift_card.paid_out");
+inline constexpr std::string_view gift_card_corrected = word(words, "gift_card.corrected");
+inline constexpr std::string_view gift_card_replaced = word(words, "gift_card.replaced");
+inline constexpr std::string_view gift_card_opened = word(words, "gift_card.opened");
 } // namespace entry_type
 
 struct StockDelta {
@@ -267,6 +284,27 @@ struct Purchasing {
     bool operator==(const Purchasing&) const = default;
 };
 
+/// The till of an entry's money. An entry without these facts belongs to the till `main`.
+struct TillFacts {
+    static constexpr std::string_view main = "main";
+    static constexpr std::size_t name_bytes_max = 40;
+
+    std::string name = {};
+    std::int64_t amount = 0;                             ///< of till.moved: the cash that comes in
+    bool bank = false;                                   ///< that cash is a transfer, and no expense
+    std::optional<std::int64_t> counted = {}, left = {}; ///< of till.closed
+    bool after_gap = false; ///< of shop.restored: the journal may lack cash of any till
+    static constexpr auto fields() {
+        using T = TillFacts;
+        constexpr record::Rules optional{.optional = true},
+            cash{.min = 0, .max = amount_max, .optional = true};
+        return list(field("name", &T::name, optional), field("amount", &T::amount, delta_rules),
+                    field("bank", &T::bank, optional), field("counted", &T::counted, cash),
+                    field("left", &T::left, cash), field("after_gap", &T::after_gap, optional));
+    }
+    bool operator==(const TillFacts&) const = default;
+};
+
 /// Values of EntryDetails::reason that the shop gives from level 13 on.
 namespace entry_reason {
 inline constexpr std::string_view owed = "owed";   ///< of order.returned: see Return::later
@@ -303,7 +341,7 @@ struct EntryDetails {
     /// The money that goes back; for refund.failed, that did not. With a `payment_id` and without a
     /// `refund_id`, Stripe has to be asked for it.
     std::int64_t refund = 0;
-    std::string refund_id;              ///< Refund::id, for order.refunded and refund.failed
+    BoxedText refund_id;                ///< Refund::id, for order.refunded and refund.failed
     std::vector<ReturnedLine> returned; ///< of order.returned
     BoxedText tracking, dispute;
     Boxed<Booking> booking;      ///< of every change to an order with an account
@@ -325,6 +363,8 @@ struct EntryDetails {
     Boxed<FormerCounts> former_counts;
     Boxed<SupplyChange> supply;
     Boxed<Purchasing> purchase;
+    Boxed<TillFacts> till;
+    Boxed<CardChange> gift_cards;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -361,7 +401,8 @@ struct EntryDetails {
             field("undone", &E::undone, optional_since(12)),
             field("former_counts", &E::former_counts, hidden_since(12)),
             field("supply", &E::supply, optional_since(13)),
-            field("purchase", &E::purchase, optional_since(14)));
+            field("purchase", &E::purchase, optional_since(14)), field("till", &E::till, optional_since(14)),
+            field("gift_cards", &E::gift_cards, optional_since(14)));
     }
     bool operator==(const EntryDetails&) const = default;
     std::span<const QueueDelta> queue_deltas() const {

@@ -325,7 +325,8 @@ struct UnknownImport {
 
 struct Quoted {
     Quote quote;
-    static constexpr auto fields() { return list(&Quoted::quote); }
+    std::vector<Payment> payments = {}; ///< of a sale that a gift card helps to pay: all, with their amounts
+    static constexpr auto fields() { return list(&Quoted::quote, field(&Quoted::payments, {.since = 14})); }
     bool operator==(const Quoted&) const = default;
 };
 struct Reserved {
@@ -413,11 +414,17 @@ struct Refused {
         test_order,
         charge_gone,
         not_settled,
+        unknown_card,
+        card_exists,
+        card_for_card,
+        too_many_cards,
+        card_full,
     };
     friend constexpr auto levels_of(Reason) {
-        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u, 10u, 10u, 10u,
-                          10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u, 12u, 12u, 12u, 12u, 12u, 12u,
-                          12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 13u, 14u, 14u, 14u, 14u};
+        return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u,
+                          10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u,
+                          12u, 12u, 12u, 12u, 12u, 12u, 12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u,
+                          13u, 13u, 13u, 13u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }
@@ -508,12 +515,38 @@ struct ReturnedToSupplier {
     bool operator==(const ReturnedToSupplier&) const = default;
 };
 
+/// The outcome of an entry whose subject is Subject::money.
+struct MoneyBooked {
+    static constexpr std::uint64_t feature_level = 14;
+
+    EntryNumber entry{};
+    std::vector<CardMovement> gift_cards = {};
+    std::vector<Payment> payments = {};
+    static constexpr auto fields() {
+        return list(&MoneyBooked::entry, &MoneyBooked::gift_cards, &MoneyBooked::payments);
+    }
+    bool operator==(const MoneyBooked&) const = default;
+};
+
+/// Nothing changed: the gift card lacks the money.
+struct CardBalance : GiftCard {
+    static constexpr std::uint64_t feature_level = 14;
+
+    static constexpr auto fields() { return GiftCard::fields(); }
+    bool operator==(const CardBalance&) const = default;
+    Refusal refusal() const {
+        return {409, "card-balance",
+                "The gift card that ends in " + last4 + " does not have that much; nothing was changed."};
+    }
+};
+
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
                  Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied, ImportRecord, UnknownImport,
-                 PageChanged, PageRefused, CountOutdated, NeedsConfirmation, ReturnedToSupplier>;
+                 PageChanged, PageRefused, CountOutdated, NeedsConfirmation, ReturnedToSupplier, MoneyBooked,
+                 CardBalance>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

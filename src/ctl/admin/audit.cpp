@@ -117,6 +117,9 @@ private:
                     static_cast<shop::EntryNumber>(parse_integer("Bookstore-Journal", head, 0, INT64_MAX));
                 into.journal_opening = journal->ends_with("opening");
             }
+            if (answer.header("Bookstore-Gift-Cards"))
+                contents.outstanding =
+                    static_cast<std::int64_t>(header_number(answer, "Bookstore-Gift-Cards"));
             into.recomputed = std::string(answer.header("Bookstore-Digest").value_or(""));
             into.unconfirmed = static_cast<std::int64_t>(header_number(answer, "Bookstore-Unconfirmed"));
             const auto page = parse<std::vector<SoldBook>>(answer);

@@ -118,6 +118,10 @@ public:
             return add("the journal ends at entry " + std::to_string(number(head)) + " in the catalog, at " +
                            std::to_string(number(journal.last())) + " in the order book",
                        false);
+        if (books.outstanding != journal.states().outstanding())
+            add("the gift cards have " + std::to_string(books.outstanding) + " in the catalog, but " +
+                    std::to_string(journal.states().outstanding()) + " by the journal",
+                true);
         if (catalog.journal_opening)
             return add("the journal does not have the stock of every book yet", false);
         StateAudit::Copies stock, orderable, waiting;

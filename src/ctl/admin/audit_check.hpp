@@ -23,6 +23,7 @@ struct Contents {
     std::vector<std::string> gaps;                  ///< "orders 7 to 9 are missing", the first ones
     std::optional<JournalAudit> journal;            ///< of an order replica, when the shop has a journal
     FirstTexts lost_customers{};
+    std::int64_t outstanding = 0; ///< of a catalog: the balances of its gift cards
 
     static constexpr std::size_t orders_max = 100'000; ///< in `entries`
     static constexpr std::size_t gaps_max = 11;        ///< one more than are shown

@@ -29,7 +29,7 @@ void PaymentComparison::add(const shop::Entry& entry) {
     const std::string use = is_stray ? "a stray payment" : "order " + decimal(entry.order);
     if (std::ranges::count(payment.uses, use) == 0) payment.uses.push_back(use);
     if (is_stray ? payment.shop.amount == 0 : entry.type == type::order_placed) {
-        payment.shop.amount = entry.total.value_or(0);
+        payment.shop.amount = entry.total.value_or(0) - (entry.checkout ? entry.checkout->paid_by_card() : 0);
         payment.shop.currency = entry.checkout ? entry.checkout->currency : entry.currency.text();
     }
     payment.order = entry.order;

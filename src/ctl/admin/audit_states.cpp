@@ -48,7 +48,8 @@ std::vector<std::int64_t> shelf_deltas(const shop::OrderView& before, const shop
 
 /// For the handover of a sale at the counter.
 std::string_view broken_counter_rule(const shop::OrderView& order) {
-    const std::int64_t cash = shop::cash_in(order.payments);
+    const std::int64_t cash =
+        shop::cash_in(order.payments) + shop::cash_in(order.gift_card_payments.value_or({}));
     if (order.received() != order.total) return "the payments do not add up to the total";
     return order.change.value_or(0) != order.tendered.value_or(cash) - cash || order.change.value_or(0) < 0
                ? "the change is not the tendered cash less the paid one"
@@ -179,6 +180,7 @@ std::vector<shop::StockDelta> StateAudit::add_entry(const shop::Entry& entry) {
     if (entry.type == type::reservation_released) close_reservation(entry);
     note_counts(entry);
     check_supply(entry);
+    if (entry.gift_cards) check_cards(entry, *entry.gift_cards);
     if (entry.invoice) add_invoice(entry, entry.invoice->number);
     if (entry.type != type::order_placed) {
         if (entry.order != shop::OrderNumber{}) add_change(entry);
@@ -229,6 +231,30 @@ void StateAudit::check_supply(const shop::Entry& entry) {
                 : std::ranges::count(came, shop::StockDelta{change.item, -change.delta}) == 0)
             faults_.add(entry_label(entry) + " does not fit the copies on order of item " +
                         std::to_string(number(change.item)));
+}
+
+void StateAudit::check_cards(const shop::Entry& entry, const shop::CardChange& change) {
+    for (const shop::CardMovement& moved : change.movements) {
+        const std::int64_t sum = std::exchange(balances_[moved.card], moved.balance) + moved.amount;
+        if (entry.type != shop::entry_type::gift_card_opened && (sum != moved.balance || sum < 0))
+            faults_.add(entry_label(entry) + " leaves " + std::to_string(moved.balance) + " on gift card " +
+                        std::to_string(number(moved.card)) + ", whose movements add up to " +
+                        std::to_string(sum));
+    }
+    std::int64_t money = 0;
+    for (const shop::Payment& payment : change.payments)
+        money += payment.amount.value_or(0);
+    if (entry.booking && entry.booking->method == shop::money_method::gift_card)
+        money += entry.total.value_or(entry.refund);
+    if (money != 0 && money != std::abs(change.amount()))
+        faults_.add(entry_label(entry) + " moves another amount on gift cards than its money");
+}
+
+std::int64_t StateAudit::outstanding() const {
+    std::int64_t sum = 0;
+    for (const auto& [card, balance] : balances_)
+        sum += balance;
+    return sum;
 }
 
 /// The journal's JSON does not tell a count from another change of the stock.

@@ -42,6 +42,7 @@ public:
     Copies reserved() const;
     /// Ordered copies that have not left the stock, or have come back to it.
     const Copies& put_back() const { return put_back_; }
+    std::int64_t outstanding() const; ///< the sum of the gift cards' balances
     std::size_t waiting_orders() const { return unexplained_.size() + early_.size(); }
 
 private:
@@ -60,6 +61,7 @@ private:
     bool settle(const Unexplained& order);
     void add_change(const shop::Entry& entry);
     void check_supply(const shop::Entry& entry);
+    void check_cards(const shop::Entry& entry, const shop::CardChange& change);
     void note_counts(const shop::Entry& entry);
     std::string_view broken_undo_rule(const Step& step, const Step& undoing, shop::EntryNumber entry,
                                       const shop::OrderView& after) const;
@@ -74,6 +76,7 @@ private:
     std::map<shop::ItemId, shop::EntryNumber> corrected_;          ///< the staff's last change of each stock
     std::set<std::pair<shop::EntryNumber, shop::ItemId>> counted_; ///< undoings that may follow a count
     std::set<shop::ItemId> untracked_;
+    std::map<shop::CardNumber, std::int64_t> balances_;
     Copies put_back_;
     FirstTexts faults_;
 };

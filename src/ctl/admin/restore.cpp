@@ -126,7 +126,9 @@ void print_restored(Context& context, boost::json::object result, const std::str
                     const std::string& owner_link) {
     if (!owner_link.empty()) result["owner_link"] = owner_link;
     if (context.json()) return context.print_json(result);
-    context.out << text;
+    context.out
+        << text
+        << "Gift cards have the balances of the backup: money that they have spent since is back on them.\n";
     if (!owner_link.empty())
         context.out
             << "All sign-ins have ended. When the shop serves, this link signs its owner in. It works "

@@ -3,6 +3,7 @@
 #include <boost/algorithm/string/split.hpp>
 
 #include <bookstore/base/limits.hpp>
+#include <bookstore/protocol/till_protocol.hpp>
 
 #include "ctl/shop/books.hpp"
 #include "ctl/shop/orders.hpp"
@@ -12,13 +13,15 @@ namespace {
 
 using boost::asio::awaitable;
 
+using roles::json::SoldCards;
+
 /// "10%" or "1.50". The shop checks the percentage.
 boost::json::object parse_discount(const std::string& text, int decimals) {
     if (text.ends_with('%')) return {{"percent", text.substr(0, text.size() - 1)}};
     return {{"amount", parse_money("discount", text, decimals)}};
 }
 
-/// "voucher:10.00,cash"
+/// "voucher:10.00,gift_card=CODE,cash"
 boost::json::array parse_tenders(const std::string& text, int decimals) {
     std::vector<std::string> parts;
     boost::split(parts, text, [](char c) { return c == ','; });
@@ -26,7 +29,9 @@ boost::json::array parse_tenders(const std::string& text, int decimals) {
     for (const std::string& part : parts) {
         const std::size_t colon = part.find(':');
         boost::json::object tender;
-        tender["method"] = part.substr(0, colon);
+        const std::string way = part.substr(0, colon);
+        tender["method"] = way.substr(0, way.find('='));
+        if (way.find('=') != std::string::npos) tender["code"] = way.substr(way.find('=') + 1);
         if (colon != std::string::npos)
             tender["amount"] = parse_money("pay", part.substr(colon + 1), decimals);
         tenders.push_back(std::move(tender));
@@ -34,10 +39,27 @@ boost::json::array parse_tenders(const std::string& text, int decimals) {
     return tenders;
 }
 
+/// "new:50.00,CODE:10.00"
+boost::json::array parse_sold_cards(Context& context, const std::string& text, int decimals) {
+    std::vector<std::string> parts;
+    boost::json::array cards;
+    for (const std::string& part : boost::split(parts, text, [](char c) { return c == ','; })) {
+        const std::size_t colon = part.find(':');
+        if (colon == std::string::npos)
+            throw UsageError("--gift-cards: allowed is CODE:AMOUNT or new:AMOUNT");
+        const std::int64_t money = parse_money("gift-cards", part.substr(colon + 1), decimals);
+        cards.push_back(
+            boost::json::object{{"code", card_code(context, part.substr(0, colon))}, {"amount", money}});
+    }
+    return cards;
+}
+
 awaitable<int> sell_at_counter(Context& context) {
     const Options& options = context.options;
     const bool is_dry = options.has("dry-run");
     if (!is_dry && !options.has("pay")) throw UsageError("counter: --pay is missing, e.g. --pay=cash");
+    if (options.arguments.empty() && !options.has("gift-cards"))
+        throw UsageError("counter: name an item, or --gift-cards");
     const int decimals = co_await fetch_decimals(context.shop);
     boost::json::array lines;
     for (const std::string& argument : options.arguments) {
@@ -54,17 +76,27 @@ awaitable<int> sell_at_counter(Context& context) {
     body["lines"] = std::move(lines);
     if (const auto text = options.setting("discount")) body["discount"] = parse_discount(*text, decimals);
     if (const auto text = options.setting("pay")) body["payments"] = parse_tenders(*text, decimals);
+    if (const auto text = options.setting("gift-cards"))
+        body["gift_cards"] = parse_sold_cards(context, *text, decimals);
     if (const auto text = options.setting("tendered"))
         body["tendered"] = parse_money("tendered", *text, decimals);
 
     auto request = request_to(http::Verb::post, is_dry ? "/v1/sales?dry_run=true" : "/v1/sales",
                               boost::json::serialize(body));
     add_confirmation(context, request);
+    add_till(context, request);
     const http::Response response = co_await send_with_key(context, std::move(request));
     if (is_dry && !context.json()) {
-        const std::int64_t total =
-            with_json(response, [](const boost::json::value& json) { return json.at("total").as_int64(); });
+        const std::int64_t total = with_json(response, [](const boost::json::value& json) {
+            return json.at(json.as_object().contains("sale_total") ? "sale_total" : "total").as_int64();
+        });
         context.out << "total " << amount(total, decimals) << "; nothing was sold\n";
+    } else if (options.arguments.empty() && !context.json()) {
+        const auto sold = parse<SoldCards>(response);
+        for (const shop::CardMovement& card : sold.gift_cards)
+            context.out << "gift card " << decimal(card.card) << " has " << amount(card.balance, decimals)
+                        << "\n";
+        if (sold.change) context.out << "change " << amount(*sold.change, decimals) << "\n";
     } else {
         print_order(context, response, decimals);
     }
@@ -72,7 +104,11 @@ awaitable<int> sell_at_counter(Context& context) {
 }
 
 constexpr CommandOption counter_options[] = {
-    {"pay", "METHOD[:AMOUNT],...", "cash, card, bank or voucher. One without an amount\npays the rest."},
+    {"pay", "METHOD[:AMOUNT],...",
+     "cash, card, bank, voucher or gift_card=CODE. One\nwithout an amount pays the rest; a gift card, what "
+     "it can."},
+    {"gift-cards", "CODE:AMOUNT,...", "Sells gift cards, or tops them up. `new` makes a code."},
+    till_option,
     {"tendered", "AMOUNT", "The cash that was handed over, for the change."},
     {"discount", "AMOUNT|N%", "On the whole sale."},
     {"dry-run", "", "Only shows the total."},
@@ -92,7 +128,6 @@ const Command counter_command{
         "All of it happens, or nothing. `undo` voids the sale.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = counter_options,
-    .arguments_min = 1,
     .arguments_max = base::limits::lines_per_order_max,
     .run = &sell_at_counter,
 };

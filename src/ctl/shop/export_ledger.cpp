@@ -122,7 +122,12 @@ std::string HledgerWriter::text_of(const roles::LedgerTransaction& transaction) 
 
     std::string text = hledger_word(transaction.day, "-");
     if (transaction.id > 0) text += " (" + std::to_string(transaction.id) + ')';
-    text += number(transaction.order) > 0 ? " order " + decimal(transaction.order) : " stray payment";
+    if (number(transaction.order) > 0)
+        text += " order " + decimal(transaction.order);
+    else
+        text += !transaction.payment_id.empty()         ? " stray payment"
+                : transaction.type.starts_with("till.") ? " till"
+                                                        : " gift card";
     text += " | " + hledger_word(transaction.type) + '\n';
     if (!transaction.payment_id.empty())
         text += "    ; payment: " + hledger_word(transaction.payment_id) + '\n';

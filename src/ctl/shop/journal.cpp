@@ -50,6 +50,13 @@ void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std:
                             ? "rates " + boost::join(change->to.rates, " and ")
                             : "country " + change->to.country);
     if (!entry.dispute.empty()) parts.push_back("dispute " + entry.dispute.text());
+    for (const shop::CardMovement& moved : entry.gift_cards.value_or(shop::CardChange()).movements)
+        parts.push_back("gift card " + decimal(moved.card) + (moved.amount < 0 ? " " : " +") +
+                        amount(moved.amount, decimals));
+    const shop::TillFacts till = entry.till.value_or(shop::TillFacts());
+    if (!till.name.empty()) parts.push_back("till " + till.name);
+    if (till.amount != 0) parts.push_back("cash " + amount(till.amount, decimals));
+    if (till.counted) parts.push_back("counted " + amount(*till.counted, decimals));
 }
 
 /// "41  2026-01-31 12:00:00 UTC  order.placed   order 12, total 4.00, item 7 -2"

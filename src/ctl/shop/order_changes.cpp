@@ -31,6 +31,7 @@ http::ClientRequest order_change(Context& context, Action action) {
                                                std::string(row.part.substr(0, row.part.find('{'))));
     });
     request.headers.emplace_back("Idempotency-Key", purchase_key(context));
+    add_till(context, request);
     return request;
 }
 
@@ -63,7 +64,7 @@ awaitable<int> change_and_print(Context& context, http::ClientRequest request, s
 /// The members of a body that options give as they are.
 boost::json::object option_members(const Options& options) {
     boost::json::object body;
-    for (const char* name : {"tracking", "reason", "method", "delivery", "date"})
+    for (const char* name : {"tracking", "reason", "method", "code", "delivery", "date"})
         if (const auto value = options.setting(name)) body[name] = *value;
     if (options.has("no-restock")) body["restock"] = false;
     if (options.has("refund-later")) body["refund"] = "later";
@@ -238,8 +239,11 @@ awaitable<int> adjust_charge(Context& context) {
     if (options.has("refund-now") ? tax_class || what == "write-off" : options.has("method"))
         throw UsageError("--refund-now: allowed with --amount; --method: allowed with --refund-now");
     if (options.has("refund-now")) body["refund"].emplace_object();
-    if (const auto method = options.setting("method")) body["refund"].as_object()["method"] = *method;
-    body.erase("method");
+    for (const char* name : {"method", "code"})
+        if (const auto value = options.setting(name); value && options.has("refund-now")) {
+            body["refund"].as_object()[name] = *value;
+            body.erase(name);
+        }
     if (tax_class) body["tax_class"] = *tax_class;
     if (line)
         body["line"] = parse_line_number(*line);
@@ -385,6 +389,8 @@ awaitable<int> issue_invoice(Context& context) {
     co_return 0;
 }
 
+constexpr CommandOption code_option{"code", "CODE", "The gift card, for --method=gift_card."};
+
 constexpr CommandOption sell_options[] = {
     {"delivery", "NAME", "One of the shop's deliveries, such as pickup or post."},
     {"special-order", "", "The order waits for the copies that the stock lacks, of any book."},
@@ -393,7 +399,9 @@ constexpr CommandOption sell_options[] = {
 
 constexpr CommandOption paid_options[] = {
     {"amount", "AMOUNT", "The money that came, with all decimals: what is owed."},
-    {"method", "METHOD", "bank, cash, voucher, or card for the shop's terminal: bank."},
+    {"method", "METHOD", "bank, cash, voucher, gift_card, or card for the\nshop's terminal: bank."},
+    code_option,
+    till_option,
     {"date", "DAY", "When it came, such as 2026-12-28: today."},
     {"for-returns", "yes|no",
      "If the shop asks: whether this brings the money for\nreturned copies again, or is an overpayment."},
@@ -418,13 +426,16 @@ constexpr CommandOption cancel_options[] = {
     {"no-restock", "", "The copies are missing, or cannot be sold again."},
     {"refund-later", "",
      "Money that you must send stays a debt, until you book it\nwith `return --money-only`."},
+    till_option,
 };
 
 constexpr CommandOption adjust_options[] = {
     {"amount", "AMOUNT",
      "The reduction, with all decimals. It is with or without\ntax, like the order's prices."},
     {"refund-now", "", "The reduction also goes back, with its tax, in the same step."},
-    {"method", "METHOD", "You pay that refund yourself: bank, cash, card or voucher."},
+    {"method", "METHOD", "You pay that refund yourself: bank, cash, card,\nvoucher or gift_card."},
+    code_option,
+    till_option,
     {"tax-class", "CLASS", "Gives the line this class's rate instead."},
     {"line", "LINE", "In place of ITEM: a line of the order, from 1."},
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
@@ -433,6 +444,7 @@ constexpr CommandOption adjust_options[] = {
 
 constexpr CommandOption undo_options[] = {
     {"void", "", "Allows the void of a sale at the counter whose tax was corrected."},
+    till_option,
     {"key", "K", "The same key again takes back no further step."},
 };
 
@@ -453,7 +465,10 @@ constexpr CommandOption return_options[] = {
     {"line", "LINE[:N],...", "In place of items: lines of the order, from 1."},
     {"undo-refund", "ID", "Takes back a refund that the staff entered."},
     {"no-restock", "", "The copies cannot be sold again."},
-    {"method", "METHOD", "You pay the refund yourself: bank, cash, card or voucher."},
+    {"method", "METHOD",
+     "You pay the refund yourself: bank, cash, card,\nvoucher, or gift_card for store credit."},
+    code_option,
+    till_option,
     {"money-only", "", "Refunds, and takes no copies back."},
     {"key", "K", "The same key again is the same return."},
 };
@@ -639,10 +654,11 @@ std::int64_t parse_money(const std::string& option, const std::string& text, int
 }
 
 std::vector<const Command*> order_commands() {
-    return {&orders_command, &counter_command, &sell_command,     &paid_command,    &ready_command,
-            &ship_command,   &cancel_command,  &return_command,   &adjust_command,  &undo_command,
-            &settle_command, &slip_command,    &receipt_command,  &invoice_command, &customer_command,
-            &erase_command,  &sales_command,   &payments_command, &mails_command};
+    return {&orders_command,    &counter_command, &sell_command,     &paid_command,    &ready_command,
+            &ship_command,      &cancel_command,  &return_command,   &adjust_command,  &undo_command,
+            &settle_command,    &slip_command,    &receipt_command,  &invoice_command, &customer_command,
+            &erase_command,     &sales_command,   &payments_command, &mails_command,   &till_command,
+            &gift_cards_command};
 }
 
 } // namespace bookstore::ctl

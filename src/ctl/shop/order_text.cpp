@@ -63,7 +63,10 @@ std::string bill_of(const ShownOrder& order, int decimals, const Style& style) {
             add("includes " + part.rate + " % tax", part.amount);
     }
     for (const shop::Payment& payment : order.payments)
-        add(boost::trim_copy("paid, " + payment.method + " " + payment.date), payment.amount.value_or(0));
+        add(boost::trim_copy("paid, " + payment.method + " " + payment.last4 + payment.date),
+            payment.amount.value_or(0));
+    for (const shop::CardMovement& card : order.gift_cards.value_or({}))
+        add("also sold: gift card " + printable(card.last4), card.amount);
     if (order.tendered) add("tendered", *order.tendered);
     if (order.change) add("change", *order.change);
     if (order.refunded.value_or(0) > 0) add("refunded", order.refunded.value_or(0));

@@ -9,7 +9,7 @@
 namespace bookstore::ctl {
 
 extern const Command orders_command, slip_command, receipt_command, sales_command, payments_command,
-    mails_command, counter_command;
+    mails_command, counter_command, till_command, gift_cards_command;
 /// Those and the commands that change an order, as the help lists them.
 std::vector<const Command*> order_commands();
 
@@ -35,6 +35,12 @@ std::string paper_type(const Context& context);
 boost::asio::awaitable<void> print_paper(Context& context, std::string target, std::string type);
 inline constexpr CommandOption paper_format_option{"format", "text|html",
                                                    "Plain text, or a page for a browser: text."};
+
+inline constexpr CommandOption till_option{"till", "NAME", "The till that has the money: main."};
+/// Adds the header for --till, if that is given. Throws UsageError.
+void add_till(const Context& context, http::ClientRequest& request);
+/// `code`, or for "new" a random one, which it tells the user.
+std::string card_code(Context& context, const std::string& code);
 
 inline constexpr CommandOption test_option{"test", "", "Also counts the orders of Stripe's test mode."};
 

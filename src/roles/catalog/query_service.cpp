@@ -364,6 +364,8 @@ http::Response resync_response(const ResyncPage& page, const shop::CatalogState&
     }
     auto response = http::json_response(body + "]");
     response.with("Bookstore-Unconfirmed", std::to_string(state.unconfirmed_count()));
+    if (const std::int64_t outstanding = state.outstanding(); outstanding > 0)
+        response.with("Bookstore-Gift-Cards", std::to_string(outstanding));
     if (const auto journal = state.journal(); journal.started)
         response.with("Bookstore-Journal",
                       std::to_string(number(journal.head.number)) + (journal.opening ? ", opening" : ""));

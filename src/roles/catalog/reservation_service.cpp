@@ -41,6 +41,7 @@ void ReservationService::start() {
     serve(transport, method::find_stray_payments, std::bind_front(&ReservationService::find_payments, this));
     serve(transport, method::quote, std::bind_front(&ReservationService::quote, this));
     serve(transport, method::quote_sale, std::bind_front(&ReservationService::quote_sale, this));
+    serve(transport, method::find_cards, std::bind_front(&ReservationService::find_cards, this));
     serve(transport, method::find_supplies, std::bind_front(&ReservationService::find_supplies, this));
     serve(transport, method::try_checkouts, std::bind_front(&ReservationService::try_checkouts, this));
     serve(transport, method::find_overdue, std::bind_front(&ReservationService::find_overdue, this));
@@ -98,6 +99,22 @@ Call<shop::CatalogOutcome> ReservationService::quote_sale(shop::SellAtCounter sa
                                                           base::TimePoint deadline) {
     CO_CHECK(co_await confirm_leadership(deadline));
     co_return replica_.state().quote(sale);
+}
+
+Call<CardPage> ReservationService::find_cards(FindCards wanted, base::TimePoint deadline) {
+    CO_CHECK(co_await confirm_leadership(deadline));
+    const shop::CatalogState& state = replica_.state();
+    CardPage page;
+    if (!wanted.code.empty()) {
+        if (const shop::GiftCard* card = state.find_card(wanted.code)) page.gift_cards.push_back(*card);
+        co_return page;
+    }
+    page = {state.gift_cards(wanted.after, wanted.last4, wanted.limit + 1), state.outstanding()};
+    if (page.gift_cards.size() > wanted.limit) {
+        page.gift_cards.pop_back();
+        page.next = page.gift_cards.back().card;
+    }
+    co_return page;
 }
 
 Call<ReorderPage> ReservationService::find_supplies(FindSupplies wanted, base::TimePoint deadline) {

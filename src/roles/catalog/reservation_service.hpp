@@ -34,6 +34,7 @@ private:
 
     Call<Encoded> try_checkouts(Encoded commands, base::TimePoint);
     Call<shop::CatalogOutcome> quote_sale(shop::SellAtCounter sale, base::TimePoint deadline);
+    Call<CardPage> find_cards(FindCards wanted, base::TimePoint deadline);
     Call<ReorderPage> find_supplies(FindSupplies wanted, base::TimePoint deadline);
     Call<Overdue> find_overdue(NoRequest, base::TimePoint deadline);
 

@@ -140,10 +140,10 @@ std::vector<http::Route> FrontendNode::routes() {
     Routes routes(context_.scheduler, std::bind_front(&ShopLevels::require, &selector_.levels),
                   [this] { return selector_.time_for_distance(); });
     purchase_routes(routes);
-    for (AddRoutes* add :
-         {book_routes, reservation_routes, checkout_routes, order_change_routes, order_list_routes,
-          customer_routes, settings_routes, staff_routes, paper_routes, mail_routes, image_routes,
-          page_routes, sale_routes, supply_routes, value_routes, lookup_routes})
+    for (AddRoutes* add : {book_routes, reservation_routes, checkout_routes, order_change_routes,
+                           order_list_routes, customer_routes, settings_routes, staff_routes, paper_routes,
+                           mail_routes, image_routes, page_routes, sale_routes, supply_routes, value_routes,
+                           lookup_routes, till_routes, gift_card_routes})
         add(routes, routes_);
     original_routes(routes, monitor_, cache_);
     pages_.add_routes(routes);

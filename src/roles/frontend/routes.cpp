@@ -47,6 +47,14 @@ void hide_key(http::Response& response) {
     response.body = boost::json::serialize(made);
 }
 
+http::Response csv_response(std::string csv, const std::string& name) {
+    http::Response response = http::text_response(std::move(csv));
+    response.content_type = "text/csv; charset=utf-8";
+    return std::move(response)
+        .with("Content-Disposition", "attachment; filename=\"" + name + ".csv\"")
+        .with("Cache-Control", "no-store");
+}
+
 http::Response staff_only(bool has_credential) {
     return has_credential ? http::credential_wrong() : http::credential_missing();
 }

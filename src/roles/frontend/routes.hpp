@@ -7,6 +7,7 @@
 
 #include "roles/frontend/books/read_handler.hpp"
 #include "roles/frontend/orders/cashier.hpp"
+#include "roles/frontend/orders/wrong_codes.hpp"
 #include "roles/frontend/settings/settings_cache.hpp"
 #include "roles/link/change_route.hpp"
 
@@ -23,13 +24,14 @@ struct RouteContext {
     const NodeContext& node = link.context();
     const cluster::Config& config = node.config;
     const ShopLevels& levels = selector.levels;
+    mutable WrongCodes wrong_codes = {};
 };
 
 /// Each adds the routes of the file with its name.
 using AddRoutes = void(Routes& routes, const RouteContext& context);
 AddRoutes book_routes, image_routes, reservation_routes, checkout_routes, order_change_routes,
     order_list_routes, customer_routes, paper_routes, mail_routes, settings_routes, staff_routes, page_routes,
-    sale_routes, supply_routes, value_routes, lookup_routes;
+    sale_routes, supply_routes, value_routes, lookup_routes, till_routes, gift_card_routes;
 /// POST /v1/orders with a body that names a reservation.
 http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context);
 
@@ -37,6 +39,24 @@ http::Handler reserved_order_handler(const Routes& routes, const RouteContext& c
 inline constexpr RouteRules for_customers{.access = http::Access::open, .level = base::feature_floor},
     for_staff{http::Access::administrator, for_customers.level},
     for_owners{http::Access::owner, for_customers.level};
+
+/// An order server may first have to build its `ledger.db`.
+inline constexpr base::Duration ledger_wait_max = base::seconds(60);
+
+inline base::TimePoint step_deadline(const RouteContext& context, base::TimePoint deadline) {
+    return std::min(deadline, context.node.scheduler.now() + context.config.http.request_time);
+}
+
+template <typename Request, typename Answer>
+Checking<Answer> ask_ledger(const RouteContext& context, Method<Request, std::optional<Answer>> method,
+                            Request wanted, base::TimePoint deadline) {
+    while (context.node.scheduler.now() < deadline) {
+        CO_TRY(answer, co_await context.link.ask(method, wanted, step_deadline(context, deadline)));
+        if (answer) co_return std::move(*answer);
+    }
+    co_return http::problem_from(base::Errc::not_ready,
+                                 "The order servers are still reading the journal; try again later.");
+}
 
 /// Of the routes that take copies without payment: a shop with a checkout keeps them for the staff.
 http::Access purchase_access(const cluster::Config& config);
@@ -56,6 +76,9 @@ void hide_key(http::Response& response);
 /// HTML, unless the request accepts plain text first.
 papers::Format paper_format(const http::Request& request);
 http::Response paper_response(const http::Request& request, papers::Printer& printer);
+
+/// `csv` as a download of the file `name`.csv.
+http::Response csv_response(std::string csv, const std::string& name);
 
 inline http::Response accepted() {
     return {202, "", {}, ""};

@@ -30,6 +30,7 @@ Checked<void> set_terms(const ChangeContext& context, http::Request& request, sh
     if (!parsed) return parsed.error();
     const NodeContext& node = context.link.context();
     shop::ChangeTerms& terms = terms_of(command) = std::move(*parsed);
+    terms.till.clear(); // a change to books moves no money
     if (!terms.key.empty()) terms.at = node.scheduler.wall_now();
     if (terms.expected && !conditional)
         return http::problem(412,

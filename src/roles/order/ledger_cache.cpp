@@ -8,6 +8,7 @@
 
 #include "roles/order/services.hpp"
 #include "roles/order/stock_value.hpp"
+#include "roles/order/tills.hpp"
 
 namespace bookstore::roles::order {
 
@@ -123,6 +124,18 @@ Call<std::optional<SupplierReturn>> LedgerCache::supplier_return(shop::EntryNumb
 
 Call<std::optional<Suppliers>> LedgerCache::suppliers(NoRequest, base::TimePoint deadline) {
     return read_tables<Suppliers>(&read_suppliers, deadline);
+}
+
+Call<std::optional<Tills>> LedgerCache::tills(ReadTills wanted, base::TimePoint deadline) {
+    return read_tables<Tills>(std::bind_front(&read_tills, std::move(wanted)), deadline);
+}
+
+Call<std::optional<ClosingPage>> LedgerCache::closings(ReadClosings wanted, base::TimePoint deadline) {
+    return read_tables<ClosingPage>(std::bind_front(&read_closings, std::move(wanted)), deadline);
+}
+
+Call<std::optional<CardHistory>> LedgerCache::card(ReadCard wanted, base::TimePoint deadline) {
+    return read_tables<CardHistory>(std::bind_front(&read_card, wanted), deadline);
 }
 
 Call<std::vector<shop::OrderNumber>> LedgerCache::orders(OrderIndex index, shop::OrderNumber after,

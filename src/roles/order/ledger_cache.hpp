@@ -22,10 +22,13 @@ public:
     Call<SalesPage> sales(ReadSales wanted, base::TimePoint deadline);
     Call<LedgerPage> ledger(ReadLedger wanted, base::TimePoint deadline);
     Call<InvoicePage> invoices(ReadInvoices wanted, base::TimePoint deadline);
-    // These three answer nothing while the store is still catching up.
+    // These six answer nothing while the store is still catching up.
     Call<std::optional<ValuePage>> values(ReadValues wanted, base::TimePoint deadline);
     Call<std::optional<SupplierReturn>> supplier_return(shop::EntryNumber entry, base::TimePoint deadline);
     Call<std::optional<Suppliers>> suppliers(NoRequest, base::TimePoint deadline);
+    Call<std::optional<Tills>> tills(ReadTills wanted, base::TimePoint deadline);
+    Call<std::optional<ClosingPage>> closings(ReadClosings wanted, base::TimePoint deadline);
+    Call<std::optional<CardHistory>> card(ReadCard wanted, base::TimePoint deadline);
     /// As LedgerStore::orders(), with all that this replica has applied.
     Call<std::vector<shop::OrderNumber>> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
                                                 bool falling, base::TimePoint deadline);

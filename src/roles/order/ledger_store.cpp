@@ -10,6 +10,7 @@
 
 #include "roles/order/journal_reader.hpp"
 #include "roles/order/stock_value.hpp"
+#include "roles/order/tills.hpp"
 
 namespace bookstore::roles::order {
 namespace {
@@ -126,10 +127,13 @@ public:
     explicit File(const std::string& path) : LedgerTables(path) {
         database.execute("open", ledger_schema);
         database.execute("open", value_schema);
+        database.execute("open", till_schema);
     }
 
     void post_order(std::int64_t id, const shop::Entry& entry, const shop::Order& row);
     void post_stray(const shop::Entry& entry);
+    /// See count_money().
+    void post_money(const shop::Entry& entry);
     /// Adds the sales that were posted since the last call to the stored sums.
     void update_sums(std::size_t kind);
     /// Stores the sum if it is missing, and counts the entries that this reads. Nothing: it is too large.
@@ -160,6 +164,7 @@ void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, co
     shop::note_repetition(before, entry, after);
     post(id, before, entry, after);
     value_order(*this, entry, before, after);
+    count_order(*this, entry, before, after);
     if (places && !entry.checkout && !entry.taxed) return; // its row says it all
     if (entry.invoice) post_invoice(entry, *entry.invoice, after);
     if (entry.booked_at() != entry.at) post_dated(entry, before, after);
@@ -263,6 +268,15 @@ void LedgerStore::File::post_stray(const shop::Entry& entry) {
         first = true;
     });
     post(static_cast<std::int64_t>(entry.number), {}, entry, {}, first);
+}
+
+void LedgerStore::File::post_money(const shop::Entry& entry) {
+    LedgerTransaction posted{.id = static_cast<std::int64_t>(entry.number), .at = entry.at};
+    for (shop::Posting& posting : count_money(*this, entry))
+        posted.postings.push_back({std::move(posting)});
+    if (posted.postings.empty()) return;
+    posted.type = entry.type;
+    insert(posted, {SalesParts(), SalesParts()});
 }
 
 void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
@@ -418,8 +432,9 @@ void LedgerStore::add(const std::vector<base::Row>& entries, const std::vector<s
         if (entry.subject() == shop::Subject::payment) file().post_stray(entry);
         // An order that a recovery has lost does not count, nor do its entries.
         const auto named = std::ranges::equal_range(orders, entry.order, {}, &shop::Order::number);
-        if (named.empty() || !post(static_cast<std::int64_t>(entry.number), entry, named.front()))
-            value_stock(file(), entry);
+        if (!named.empty() && post(static_cast<std::int64_t>(entry.number), entry, named.front())) continue;
+        value_stock(file(), entry);
+        file().post_money(entry);
     }
     for (const shop::Order& order : std::span(orders).first(entries.empty() ? orders.size() : 0)) {
         shop::Entry entry{{}, {}, order.at, std::string(shop::entry_type::order_placed), order.number};

@@ -46,7 +46,7 @@ public:
     LedgerPage ledger(const ReadLedger& wanted);
     /// Without their recipients.
     InvoicePage invoices(const ReadInvoices& wanted);
-    /// For the functions of stock_value.hpp.
+    /// For the functions of stock_value.hpp and tills.hpp.
     LedgerTables& tables();
 
     void close();

@@ -47,6 +47,9 @@ public:
         serve(transport, method::read_supplier_return,
               std::bind_front(&LedgerCache::supplier_return, &ledger_));
         serve(transport, method::read_suppliers, std::bind_front(&LedgerCache::suppliers, &ledger_));
+        serve(transport, method::read_tills, std::bind_front(&LedgerCache::tills, &ledger_));
+        serve(transport, method::read_closings, std::bind_front(&LedgerCache::closings, &ledger_));
+        serve(transport, method::read_card, std::bind_front(&LedgerCache::card, &ledger_));
         ledger_.start();
     }
     void stop() override { ledger_.stop(); }

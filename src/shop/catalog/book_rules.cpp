@@ -187,6 +187,10 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
 
 CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry) {
     if (entry.subject() == Subject::settings) return outcome_of_settings(entry);
+    if (entry.subject() == Subject::money) {
+        const CardChange cards = entry.gift_cards.value_or(CardChange());
+        return MoneyBooked{entry.number, cards.without_hashes(), cards.payments};
+    }
     if (entry.type == entry_type::supplier_returned) return ReturnedToSupplier{entry.number};
     if (entry.import) return Imported{{}, true, entry.import->id};
     StockChanged changed;

@@ -3,6 +3,8 @@
 /// \file
 /// The contents of a CatalogState, for the rules that change them.
 
+#include <set>
+
 #include <boost/mp11/algorithm.hpp>
 
 #include <bookstore/shop/quoted_key.hpp>
@@ -198,6 +200,11 @@ struct Catalog {
     record::Table<ShortBook> shortfalls{tables, {shortfalls_table, "shortfalls", 12}};
     record::Table<WaitingCount> waiting_counts{tables, {waiting_counts_table, "waiting_counts", 12}};
     record::Table<SupplyHistory> supply_histories{tables, {supply_histories_table, "supply_histories", 13}};
+    std::set<std::pair<std::string, CardNumber>> cards_by_hash;
+    record::Table<GiftCard> gift_cards{
+        tables, {gift_cards_table, "gift_cards", 14}, [this](const GiftCard& card) {
+            cards_by_hash.emplace(card.hash, card.card);
+        }};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
     ServeQueues touched;      ///< the books of open orders that the present command has changed
 };
@@ -287,6 +294,27 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry);
 
 /// For a repetition of the sale that has placed `number`. A recovery may have lost its later entries.
 void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number);
+
+CatalogOutcome change(Catalog& catalog, const ChangeTill& command, Entry entry);
+
+// ---- gift_card_rules.cpp ----
+
+const GiftCard* find_card(const Catalog& catalog, const CardCode& code);
+/// The refusal of a step that takes `amount` off a card which lacks it.
+std::optional<CatalogOutcome> refuse_debit(const Catalog& catalog, CardNumber card, std::int64_t amount);
+/// The same for the money that `credits` add to their cards, which may be new.
+std::optional<CatalogOutcome> refuse_credits(const Catalog& catalog, const std::vector<CardSale>& credits);
+CardMovement movement_of(const Catalog& catalog, CardNumber card, std::int64_t amount);
+CardChange change_for(const Catalog& catalog, const std::vector<CardSale>& credits);
+CatalogOutcome change(Catalog& catalog, const ChangeGiftCard& command, Entry entry);
+/// Debits the card of a checkout for the order that `placed` has made. `is_debited`: its reservation has done
+/// that, so the money only becomes a payment.
+void pay_new_order(Catalog& catalog, const Entry& placed, bool is_debited);
+
+void enact_cards(Catalog& catalog, const CardChange& change);
+void undo_cards(Catalog& catalog, const Entry& entry);
+/// Appends entries with all cards, for an order group that has missed some of theirs.
+void restate_cards(Catalog& catalog, base::WallTime at);
 
 // ---- supply_rules.cpp ----
 

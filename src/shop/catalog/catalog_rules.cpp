@@ -359,6 +359,7 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
     entry.at = terms.author.at == base::WallTime{} ? terms.at : terms.author.at;
     entry.by = terms.author.name;
     catalog.touched.day = terms.day;
+    if (!terms.till.empty()) entry.till = TillFacts{terms.till};
     if (terms.key.empty()) return catalog.journal.is_full() ? MemoryFull{} : change(catalog, command, entry);
     if (!is_idempotency_key(terms.key)) return InvalidCommand{};
     const std::string key = remembered_form(catalog, terms.key).value_or(terms.key);

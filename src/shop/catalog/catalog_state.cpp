@@ -230,6 +230,27 @@ std::vector<CatalogCommand> CatalogState::expiries(base::WallTime now, std::size
     return impl_->is_waiting() ? std::vector<CatalogCommand>() : impl_->holdings.expiries(now, limit);
 }
 
+const GiftCard* CatalogState::find_card(const CardCode& code) const {
+    return shop::find_card(*impl_, code);
+}
+
+std::vector<GiftCard> CatalogState::gift_cards(CardNumber after, std::string_view last4,
+                                               std::size_t limit) const {
+    std::vector<GiftCard> found;
+    for (const GiftCard& card : impl_->gift_cards.rows_from(CardNumber{number(after) + 1})) {
+        if (found.size() == limit) break;
+        if (last4.empty() || card.last4 == last4) found.push_back(card);
+    }
+    return found;
+}
+
+std::int64_t CatalogState::outstanding() const {
+    std::int64_t sum = 0;
+    for (const GiftCard& card : impl_->gift_cards.rows())
+        sum += card.balance;
+    return sum;
+}
+
 const Settings* CatalogState::settings() const {
     return impl_->settings();
 }

@@ -22,6 +22,31 @@ void take_copies(Entry& entry) {
         entry.stock.push_back({entry.lines[i].item, -taken_copies(entry, i)});
 }
 
+// ---- Gift cards ----
+
+/// Adds `sign` times the share of the checkout's gift card to that card.
+void move_share(const Catalog& catalog, Entry& entry, std::int64_t sign) {
+    if (!entry.checkout || !entry.checkout->gift_card) return;
+    const CardShare& share = *entry.checkout->gift_card;
+    entry.gift_cards =
+        CardChange{.movements = {movement_of(catalog, share.card, sign * share.amount)}, .unattended = true};
+}
+
+std::optional<CatalogOutcome> refuse_card(const Catalog& catalog, const NewCheckout& checkout) {
+    if (!checkout.gift_card) return std::nullopt;
+    if (catalog.rules_level() < 14 || !checkout.sale) return NotReady{};
+    if (checkout.sale->test) return Refused{Reason::test_order};
+    const GiftCard* card = find_card(catalog, *checkout.gift_card);
+    return card == nullptr ? Refused{Reason::unknown_card} : refuse_debit(catalog, card->card, 1);
+}
+
+/// Nothing if no card pays a part of `total`.
+Boxed<CardShare> card_share(const Catalog& catalog, const NewCheckout& checkout, std::int64_t total) {
+    const GiftCard* card = checkout.gift_card ? find_card(catalog, *checkout.gift_card) : nullptr;
+    CardShare share = card == nullptr ? CardShare() : CardShare::of(*card, total, checkout.rest_min);
+    return share.amount > 0 ? Boxed(std::move(share)) : std::nullopt;
+}
+
 // ---- Reservations ----
 
 /// Whether the caches were told about all books of the reservation.
@@ -46,6 +71,7 @@ void release(Catalog& catalog, const Reservation& reservation, std::string_view 
     for (std::size_t i = 0; i < reservation.lines.size(); ++i)
         put_back(catalog, entry, reservation.lines[i].item, taken_copies(reservation, i));
     queue_checkout(catalog, entry, reservation.lines, 1);
+    move_share(catalog, entry, 1);
     publish(catalog, entry);
 }
 
@@ -69,6 +95,7 @@ void place_order(Catalog& catalog, const Reservation& reservation, const std::st
     if (!reservation.is_open()) take_copies(entry);
     queue_checkout(catalog, entry, entry.lines, reservation.is_open() ? 0 : -1);
     publish(catalog, entry);
+    pay_new_order(catalog, entry, reservation.is_open());
     invoice_new_order(catalog, entry);
 }
 
@@ -165,15 +192,16 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     entry.total = quote.total;
     entry.expires_at = later_by(entry.at, command.checkout ? command.checkout->seconds : command.expires_in);
     if (const auto& wanted = command.checkout) {
-        const bool is_free = sale && quote.total == 0;
+        Boxed<CardShare> share = card_share(catalog, *wanted, quote.total);
+        const bool is_free = sale && quote.total == (share ? share->amount : 0); // nothing is left to pay
         const bool pays_late = is_early && wanted->method == payment_method::later;
         if (sale && pays_late && !is_free) sale->pay_seconds = wanted->seconds;
         if (pays_late) entry.expires_at = moved_deadline(entry.at, wanted->seconds, entry.at, embargo);
         if (is_free || (pays_late && waits)) entry.expires_at.reset();
         catalog.client = wanted->quota.client;
-        entry.checkout = CheckoutTerms{wanted->method,       wanted->delivery, quote.shipping,
-                                       std::move(quote.tax), wanted->currency, wanted->url,
-                                       wanted->customer,     std::move(sale),  wanted->settings};
+        entry.checkout = CheckoutTerms{
+            wanted->method, wanted->delivery, quote.shipping,  std::move(quote.tax), wanted->currency,
+            wanted->url,    wanted->customer, std::move(sale), wanted->settings,     std::move(share)};
         if (wanted->method == payment_method::later || is_free) {
             if (is_early && wanted->quota.client_max > 0 && catalog.rules_level() >= 12)
                 count_waiting_order(catalog, wanted->quota.client, entry.at);
@@ -183,8 +211,10 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     }
     take_copies(entry);
     queue_checkout(catalog, entry, entry.lines, -1);
+    if (entry.order == OrderNumber{}) move_share(catalog, entry, -1);
     publish(catalog, entry, true);
     catalog.client = 0;
+    if (entry.order != OrderNumber{}) pay_new_order(catalog, entry, false);
     invoice_new_order(catalog, entry);
     return entry.order == OrderNumber{} ? reservation_of(entry) : closed_by(reservation_of(entry), entry);
 }
@@ -228,7 +258,9 @@ bool can_order_late(const Catalog& catalog, const Reservation& reservation, base
         return book != nullptr && book->on_sale() >= line.on_shelf() &&
                (line.waiting == 0 || may_wait(*book, line.waiting, line.special));
     };
-    return now <= later_by(reservation.closed_at, ConfirmPayment::late_seconds_max) &&
+    const CardShare share = reservation.checkout.value_or(CheckoutTerms()).gift_card.value_or(CardShare());
+    return !refuse_debit(catalog, share.card, share.amount) &&
+           now <= later_by(reservation.closed_at, ConfirmPayment::late_seconds_max) &&
            std::ranges::all_of(
                lines_with_facts(reservation.lines, reservation.checkout.value_or(CheckoutTerms())), is_free);
 }
@@ -315,7 +347,8 @@ bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     if (!decides_checkouts(catalog) || !is_valid(command) || !command.checkout) return false;
     const NewCheckout& checkout = *command.checkout;
     if (checkout.customer != 0 || checkout.anonymous || catalog.is_key_of_reservation(command.key) ||
-        is_remembered(catalog, command.key) || refuse_by_settings(catalog, checkout))
+        is_remembered(catalog, command.key) || refuse_by_settings(catalog, checkout) ||
+        refuse_card(catalog, checkout))
         return false;
     const PricedLines priced = price_lines(catalog, command.lines, checkout.waits);
     const auto* lines = std::get_if<std::vector<SoldLine>>(&priced);
@@ -349,6 +382,7 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
     if (checkout != nullptr) {
+        if (auto refusal = refuse_card(catalog, *checkout)) return std::move(*refusal);
         if (const auto refusal = exceeded_quota(catalog, *checkout, priced, command.author.at))
             return *refusal;
         if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
@@ -428,8 +462,8 @@ CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment) {
     if (!(own && own->is_open()) && payment.seen < catalog.shop.dropped) return Outdated{};
     if (own && !own->is_open() && MUTANT("ignores-late-payment")) return Reserved{*own};
 
-    const bool fits =
-        own && own->checkout && payment.amount == own->total && payment.currency == own->checkout->currency;
+    const bool fits = own && own->checkout && payment.amount == own->total - own->checkout->paid_by_card() &&
+                      payment.currency == own->checkout->currency;
     if (own && fits && (own->is_open() || can_order_late(catalog, *own, payment.at))) {
         place_order(catalog, *own, payment.payment_id, nobody);
         return Reserved{*catalog.holdings.reservation(own->id)};

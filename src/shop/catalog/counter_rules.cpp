@@ -1,4 +1,5 @@
-// Prices a sale at the counter, and publishes its order (docs/design/checkout.md).
+// Prices a sale at the counter, and publishes its order. Also enters a till's movements and closings
+// (docs/design/checkout.md).
 #include "shop/catalog/order_decision.hpp"
 
 namespace bookstore::shop {
@@ -38,39 +39,91 @@ std::vector<StockDelta> counter_deltas(const Catalog& catalog, const SellAtCount
     return deltas;
 }
 
-/// The payments with their amounts, without those of 0. Nothing unless they add up to `total`.
-std::optional<std::vector<Payment>> payments_for(const SellAtCounter& sale, std::int64_t total) {
-    for (const Tender& one : sale.payments) {
-        if (one.amount > total) return std::nullopt;
-        total -= one.amount.value_or(0);
+bool uses_gift_card(const SellAtCounter& sale) {
+    return std::ranges::count(sale.payments, money_method::gift_card, &Tender::method) > 0;
+}
+
+using Payments = std::vector<Payment>;
+using Tendered = std::variant<Payments, CatalogOutcome>;
+
+/// The payments of the sale's gift cards, which pay at most the `goods`. A card without an amount pays what
+/// it can of `rest`, and lowers that.
+Tendered card_payments(const Catalog& catalog, const SellAtCounter& sale, std::int64_t goods,
+                       std::int64_t& rest) {
+    std::vector<Tender> tenders = sale.payments;
+    std::erase_if(tenders, [](const Tender& one) { return one.gift_card.empty(); });
+    std::ranges::stable_partition(tenders, [](const Tender& one) { return one.amount.has_value(); });
+    std::map<CardNumber, std::int64_t> spent;
+    Payments payments;
+    for (const Tender& one : tenders) {
+        const GiftCard* card = find_card(catalog, one.gift_card);
+        if (card == nullptr) return Refused{Reason::unknown_card};
+        const std::int64_t amount =
+            one.amount.value_or(std::min({card->balance - spent[card->card], goods, rest}));
+        if (amount > goods) return Refused{Reason::card_for_card};
+        if (auto refusal = refuse_debit(catalog, card->card, spent[card->card] += amount))
+            return std::move(*refusal);
+        goods -= amount;
+        rest -= one.amount ? 0 : amount;
+        payments.push_back(
+            {.amount = amount, .method = one.method, .card = card->card, .last4 = card->last4});
     }
-    std::vector<Payment> payments;
-    for (const Tender& one : sale.payments)
-        if (const std::int64_t amount = one.amount ? *one.amount : std::exchange(total, 0); amount > 0)
-            payments.push_back({amount, one.method});
-    return total == 0 ? std::optional(std::move(payments)) : std::nullopt;
+    const auto pays_rest = [](const Tender& one) { return !one.amount && one.gift_card.empty(); };
+    if (rest == 0 || tenders.back().amount || std::ranges::any_of(sale.payments, pays_rest)) return payments;
+    if (goods == 0) return Refused{Reason::card_for_card};
+    return refuse_debit(catalog, payments.back().card, INT64_MAX).value_or(Refused{Reason::payments_differ});
 }
 
-std::optional<Reason> obstacle_to_payments(const Catalog& catalog, const SellAtCounter& sale,
-                                           std::int64_t total) {
+/// The payments for the `goods` and the cards that are sold, with their amounts. Those of gift cards come
+/// first, and those of 0 are left out.
+Tendered payments_for(const Catalog& catalog, const SellAtCounter& sale, std::int64_t goods) {
+    std::int64_t rest = goods + sale.price_of_cards();
+    for (const Tender& one : sale.payments) {
+        if (one.amount > rest) return Refused{Reason::payments_differ};
+        rest -= one.amount.value_or(0);
+    }
+    Tendered tendered = uses_gift_card(sale) ? card_payments(catalog, sale, goods, rest) : Payments();
+    auto* payments = std::get_if<Payments>(&tendered);
+    if (payments == nullptr) return tendered;
     for (const Tender& one : sale.payments)
-        if (!takes_method(catalog, one.method)) return Reason::method_off;
-    const auto payments = payments_for(sale, total);
-    if (!payments) return Reason::payments_differ;
+        if (one.gift_card.empty())
+            payments->push_back({one.amount ? *one.amount : std::exchange(rest, 0), one.method});
+    std::erase_if(*payments, [](const Payment& one) { return one.amount == 0; });
+    if (rest != 0) return Refused{Reason::payments_differ};
+    return tendered;
+}
+
+/// The same, if the settings and the tendered cash allow them.
+Tendered checked_payments(const Catalog& catalog, const SellAtCounter& sale, std::int64_t goods) {
+    for (const Tender& one : sale.payments)
+        if (!takes_method(catalog, one.method)) return Refused{Reason::method_off};
+    Tendered tendered = payments_for(catalog, sale, goods);
+    const auto* payments = std::get_if<Payments>(&tendered);
     const bool has_cash = std::ranges::count(sale.payments, money_method::cash, &Tender::method) > 0;
-    return refuse_if(sale.tendered && (!has_cash || *sale.tendered < cash_in(*payments)),
-                     Reason::too_little_cash);
+    if (payments != nullptr && sale.tendered && (!has_cash || *sale.tendered < cash_in(*payments)))
+        return Refused{Reason::too_little_cash};
+    return tendered;
 }
 
-} // namespace
-
-bool SellAtCounter::has_made(const Reservation& reservation) const {
-    return reservation.request == request_hash(*this);
+/// Takes the `price` of the cards that are sold out of the first `payments` that no gift card makes.
+Payments take_price_of_cards(Payments& payments, std::int64_t price) {
+    Payments taken;
+    for (Payment& one : payments) {
+        const std::int64_t part = one.card == CardNumber{} ? std::min(one.amount.value_or(0), price) : 0;
+        if (part > 0) taken.push_back({part, one.method});
+        one.amount = one.amount.value_or(0) - part;
+        price -= part;
+    }
+    std::erase_if(payments, [](const Payment& one) { return one.amount == 0; });
+    return taken;
 }
 
-CatalogOutcome preview(const Catalog& catalog, const SellAtCounter& sale) {
-    if (!decides_checkouts(catalog) || sale.settings.version != catalog.settings_version()) return NotReady{};
-    if (record::check(sale)) return InvalidCommand{};
+/// The quote of the sale's lines, or the refusal.
+CatalogOutcome quote_goods(const Catalog& catalog, const SellAtCounter& sale) {
+    if (sale.lines.empty())
+        return sale.discount && sale.discount->amount > 0
+                   ? CatalogOutcome(Refused{Reason::discount_above_price})
+                   : Quoted{};
     PricedLines lines = counter_lines(catalog, sale);
     if (auto* refusal = std::get_if<CatalogOutcome>(&lines)) return std::move(*refusal);
     OutOfStock missing;
@@ -83,12 +136,31 @@ CatalogOutcome preview(const Catalog& catalog, const SellAtCounter& sale) {
     Quote quote = quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(lines)), sale.tariff, &facts);
     note_embargoes(catalog, quote.lines, facts, day_of(sale.terms));
     quote.facts = std::move(facts);
-    if (sale.expected_total.value_or(quote.total) != quote.total)
-        return TotalChanged{std::move(quote.lines), quote.total};
-    if (const auto reason =
-            sale.payments.empty() ? std::nullopt : obstacle_to_payments(catalog, sale, quote.total))
-        return Refused{*reason};
     return Quoted{std::move(quote)};
+}
+
+} // namespace
+
+bool SellAtCounter::has_made(const Reservation& reservation) const {
+    return reservation.request == request_hash(*this);
+}
+
+CatalogOutcome preview(const Catalog& catalog, const SellAtCounter& sale) {
+    if (!decides_checkouts(catalog) || sale.settings.version != catalog.settings_version()) return NotReady{};
+    if (record::check(sale)) return InvalidCommand{};
+    if (catalog.rules_level() < 14 && (!sale.gift_cards.empty() || uses_gift_card(sale))) return NotReady{};
+    CatalogOutcome priced = quote_goods(catalog, sale);
+    auto* quoted = std::get_if<Quoted>(&priced);
+    if (quoted == nullptr) return priced;
+    const std::int64_t total = quoted->quote.total + sale.price_of_cards();
+    if (sale.expected_total.value_or(total) != total)
+        return TotalChanged{std::move(quoted->quote.lines), total};
+    if (auto refusal = refuse_credits(catalog, sale.gift_cards)) return std::move(*refusal);
+    if (sale.payments.empty()) return priced;
+    Tendered tendered = checked_payments(catalog, sale, quoted->quote.total);
+    if (auto* refusal = std::get_if<CatalogOutcome>(&tendered)) return std::move(*refusal);
+    if (uses_gift_card(sale)) quoted->payments = std::get<Payments>(std::move(tendered));
+    return priced;
 }
 
 CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) {
@@ -96,16 +168,26 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     auto* quoted = std::get_if<Quoted>(&priced);
     if (quoted == nullptr) return priced;
     Quote& quote = quoted->quote;
-    if (const auto reason = obstacle_to_payments(catalog, sale, quote.total)) return Refused{*reason};
+    Tendered tendered = checked_payments(catalog, sale, quote.total);
+    if (auto* refusal = std::get_if<CatalogOutcome>(&tendered)) return std::move(*refusal);
     NeedsConfirmation asked{.embargo = note_embargoes(catalog, quote.lines, quote.facts, day_of(sale.terms))};
     if (!asked.embargo.empty()) asked.ask(Question::embargo, sale.terms.confirmed);
     if (!asked.questions.empty()) return asked;
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
 
-    const auto payments = payments_for(sale, quote.total).value_or(std::vector<Payment>());
+    auto& payments = std::get<Payments>(tendered);
     CounterFacts counter{entry.by, sale.tendered};
     if (sale.tendered) counter.change = *sale.tendered - cash_in(payments);
+    // The cards are in the entry that has the key, so a recovery keeps both or neither.
+    if (!sale.gift_cards.empty())
+        entry.gift_cards.emplace(change_for(catalog, sale.gift_cards)).payments =
+            take_price_of_cards(payments, sale.price_of_cards());
+    if (sale.lines.empty()) {
+        entry.type = entry_type::gift_card_sold;
+        publish(catalog, entry);
+        return outcome_of(catalog, entry);
+    }
     CheckoutTerms& terms = entry.checkout.emplace();
     terms.method = payment_method::later;
     terms.tax = std::move(quote.tax);
@@ -128,6 +210,7 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     Entry further; // without the key, which belongs to the order
     further.at = entry.at;
     further.by = entry.by;
+    further.till = entry.till;
     OrderView completed = OrderDecision(catalog, std::move(order), std::move(further), false)
                               .complete_sale(payments, sale.invoice);
     const EntryNumber last = catalog.journal.head().number;
@@ -140,7 +223,12 @@ void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number
     if (!order.at_counter || !order.is_open() || order.version != order.payments.size() + 1 ||
         record::check(sale))
         return;
-    auto payments = payments_for(sale, order.total).value_or(std::vector<Payment>());
+    Tendered tendered = payments_for(catalog, sale, order.total);
+    Payments payments;
+    if (auto* all = std::get_if<Payments>(&tendered)) payments = std::move(*all);
+    take_price_of_cards(payments, sale.price_of_cards());
+    if (uses_gift_card(sale) && order.received() == order.total)
+        payments = order.payments; // the balance has fallen
     const auto is_same = [](const Payment& a, const Payment& b) {
         return a.amount == b.amount && a.method == b.method;
     };
@@ -150,11 +238,13 @@ void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number
     Entry further;
     further.at = sale.terms.author.at;
     further.by = sale.terms.author.name;
+    if (!sale.terms.till.empty()) further.till = TillFacts{sale.terms.till};
     OrderDecision(catalog, std::move(order), std::move(further), false).complete_sale(payments, sale.invoice);
 }
 
 OrderView OrderDecision::complete_sale(const std::vector<Payment>& payments,
                                        const std::optional<Issuer>& issuer) {
+    by_staff_ = true;
     for (const Payment& payment : payments)
         pay(payment);
     step_ = StaffStep{std::string(step_kind::shipment)};
@@ -168,13 +258,30 @@ CatalogOutcome OrderDecision::void_sale(const StaffStep& handover) {
     for (const OrderLine& line : order_.lines)
         if (!line.untracked && catalog_.counted(line.item).entry > handover.entry)
             return Refused{Reason::counted_since};
+    const std::vector<CardMovement> cards = order_.gift_cards.value_or({});
+    for (const CardMovement& sold : cards)
+        if (auto refusal = refuse_debit(catalog_, sold.card, sold.amount)) return std::move(*refusal);
     Entry made = entry(entry_type::order_undone);
     describe_undoing(catalog_, made, order_, handover);
     std::string former = describe_reopening(made);
     commit(std::move(made), {.former = std::move(former)});
     while (!order_.payments.empty())
         undo_payment();
-    return cancel(std::string(entry_reason::voided), true, 0, false);
+    Boxed<CardChange> voided;
+    if (!cards.empty()) voided.emplace().payments = order_.gift_card_payments.value_or({});
+    for (const CardMovement& sold : cards)
+        voided->movements.push_back(movement_of(catalog_, sold.card, -sold.amount));
+    return cancel(std::string(entry_reason::voided), true, 0, false, std::move(voided));
+}
+
+CatalogOutcome change(Catalog& catalog, const ChangeTill& command, Entry entry) {
+    if (!decides_checkouts(catalog) || catalog.rules_level() < 14) return NotReady{};
+    if (record::check(command) || command.till.left > command.till.counted) return InvalidCommand{};
+    entry.type = command.till.counted ? entry_type::till_closed : entry_type::till_moved;
+    entry.till = command.till;
+    entry.reason = command.reason;
+    publish(catalog, entry);
+    return outcome_of(catalog, entry);
 }
 
 } // namespace bookstore::shop

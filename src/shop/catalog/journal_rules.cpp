@@ -136,6 +136,7 @@ void enact(Catalog& catalog, Entry& entry) {
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, sold_key(catalog, entry));
     if (entry.purchase) enact_purchase(catalog, entry);
+    if (entry.gift_cards) enact_cards(catalog, *entry.gift_cards);
     note_handover(catalog, entry);
     note_queues(catalog, entry, 1);
     enact_settings(catalog, entry);
@@ -146,6 +147,7 @@ void enact(Catalog& catalog, Entry& entry) {
 /// and enters the journal when the book is opened again.
 void undo(Catalog& catalog, const Entry& entry) {
     take_back_import(catalog, entry);
+    undo_cards(catalog, entry);
     if (entry.former_counts)
         for (const CountedBook& former : entry.former_counts->books)
             catalog.counted_books.put(former);
@@ -153,7 +155,7 @@ void undo(Catalog& catalog, const Entry& entry) {
         undo_holdings(catalog, entry);
     } else if (entry.subject() == Subject::settings) {
         undo_settings(catalog, entry);
-    } else {
+    } else if (entry.subject() != Subject::money) {
         if (entry.type == entry_type::stock_opened || entry.stock.empty()) return;
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, -change.delta, entry.subject() == Subject::sale);
@@ -372,9 +374,11 @@ CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume) {
     entry.kept = resume.after.number;
     resume_staff(catalog, entry);
     if (!explained) restate_settings(catalog, entry);
+    if (!explained && catalog.rules_level() >= 14) entry.till = TillFacts{.after_gap = true};
     catalog.journal.append(entry);
     if (!explained) {
         restate_pages(catalog, resume.at);
+        restate_cards(catalog, resume.at);
         open_all_again(shop);
     }
     open_page(catalog, resume.at);

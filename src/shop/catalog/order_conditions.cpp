@@ -12,7 +12,12 @@ std::optional<Reason> refuse_if(bool condition, Reason reason) {
     return condition ? std::optional(reason) : std::nullopt;
 }
 
+bool has_card_payment(const OrderView& order) {
+    return std::ranges::count(order.payments, money_method::gift_card, &Payment::method) > 0;
+}
+
 bool takes_method(const Catalog& catalog, std::string_view method) {
+    if (method == money_method::gift_card) return true;
     return catalog.settings() != nullptr ? catalog.settings()->lets_staff_take(method)
                                          : Settings().lets_staff_take(method);
 }
@@ -52,6 +57,13 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
     case undo_payment:
         if (order.payments.empty() || order.payments.back().method == money_method::stripe)
             return Reason::no_payment;
+        if (const Payment& last = order.payments.back(); last.card != CardNumber{}) {
+            // An order that Stripe has paid counts as paid, so it keeps the share of its checkout's card.
+            if (!order.payment_id.empty() && order.payments.size() == 2 &&
+                order.payments.front().amount < order.total)
+                return Reason::no_payment;
+            if (last.amount > order.held_for(last.card)) return Reason::payment_refunded;
+        }
         // A later payment has superseded the step that kept the surplus, so that step cannot be undone first.
         if (order.kept_surplus() > 0 && order.payments.back().amount > shop_debt(order))
             return Reason::surplus_kept;

@@ -18,6 +18,7 @@ using OrderAction = ChangeOrder::Action;
 /// The last refund is kept for a cancellation.
 bool has_room_for_refund(const OrderView& order);
 std::optional<Reason> refuse_if(bool condition, Reason reason);
+bool has_card_payment(const OrderView& order); ///< by a gift card
 /// Whether the settings let the staff take money in this way.
 bool takes_method(const Catalog& catalog, std::string_view method);
 
@@ -57,6 +58,9 @@ public:
     /// Pays a new order at the counter, and hands it over.
     OrderView complete_sale(const std::vector<Payment>& payments, const std::optional<Issuer>& issuer);
 
+    /// See pay_new_order().
+    void pay_share(const CardShare& share, bool is_debited);
+
 private:
     CatalogOutcome done() const { return outcome_; }
 
@@ -72,10 +76,19 @@ private:
     /// For a shipment or a "ready". It has no questions if the order may leave.
     NeedsConfirmation questions_of_handover(const ChangeTerms& terms) const;
 
+    // ---- gift_card_rules.cpp ----
+
+    /// Checks the gift card that the command pays or credits, and enters it into `payment`.
+    std::optional<CatalogOutcome> take_card(const ChangeOrder& command, Payment& payment);
+    /// Does nothing without a card.
+    void move_card(Entry& made, CardNumber card, std::int64_t amount) const;
+    /// The refusal to take back refunds whose gift card has spent them.
+    std::optional<CatalogOutcome> refuse_removal(const std::vector<Refund>& refunds) const;
+
     // ---- order_rules.cpp ----
 
     CatalogOutcome with_credit_note(const auto& action);
-    CatalogOutcome act(const ChangeOrder& command);
+    CatalogOutcome act(const ChangeOrder& command, const Payment& payment);
     /// An order that becomes unpaid near or after its deadline gets a day, so that the staff can correct it.
     std::optional<base::WallTime> later_deadline() const;
     /// Completes an entry that opens the order again, and returns its Booking::former.
@@ -83,7 +96,8 @@ private:
     /// Changes nothing when copies are missing.
     OutOfStock reopen();
     CatalogOutcome track(std::string_view type, const std::string& tracking);
-    CatalogOutcome cancel(const std::string& reason, bool restock, std::int64_t refund, bool later);
+    CatalogOutcome cancel(const std::string& reason, bool restock, std::int64_t refund, bool later,
+                          Boxed<CardChange> voided = {});
     /// Enters the copies of a return into `made`.
     std::optional<Reason> take_copies_back(const Return& wanted, Entry& made) const;
     /// With a `method` the staff has paid the money back, so Stripe is not asked.
@@ -147,9 +161,9 @@ private:
     OrderView complete(Entry& made, Booking& booking);
     /// Publishes the entry. Below level 11, its credit note follows at once.
     CatalogOutcome commit(Entry made, Booking booking = {});
-    /// Each method by which the refund of `made` goes back has an entry. `only_stripe`: the rest stays a
-    /// debt.
-    CatalogOutcome commit_refund(Entry made, Booking booking, bool only_stripe = false);
+    /// Each method by which the refund of `made` goes back has an entry. `only_automatic`: money that neither
+    /// Stripe nor a gift card gets stays a debt.
+    CatalogOutcome commit_refund(Entry made, Booking booking, bool only_automatic = false);
     void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing);
     void credit(Invoice note);
     /// After a credit note for the whole invoice.
@@ -174,6 +188,8 @@ private:
     std::optional<StaffStep> step_; ///< that the next entry begins
     Charges returned_;              ///< see purposes_after()
     std::optional<SplitRefund> split_;
+    CardCode credited_;     ///< gets a refund with the method gift_card
+    bool by_staff_ = false; ///< see CardChange::unattended
     OrderChanged outcome_;
 };
 

@@ -38,7 +38,7 @@ void OrderDecision::book_charges(const Entry& made, Booking& booking, OrderView&
     const std::int64_t for_copies =
         by_purposes() ? refund_for_copies(before, after, cause, returned_, catalog_.rules_level()) : 0;
     const std::int64_t taken_back =
-        made.type == entry_type::refund_undone ? not_due_again(order_, made.refund_id) : 0;
+        made.type == entry_type::refund_undone ? not_due_again(order_, made.refund_id.text()) : 0;
     after.unsent = unsent_after(before, after, for_copies - taken_back);
     booking.unsent = after.unsent - order_.unsent;
     const bool notes_refund = catalog_.rules_level() >= 13 && after.refunds.size() > order_.refunds.size();
@@ -130,13 +130,17 @@ CatalogOutcome OrderDecision::commit(Entry made, Booking booking) {
     return done();
 }
 
-CatalogOutcome OrderDecision::commit_refund(Entry made, Booking booking, bool only_stripe) {
-    if (only_stripe && order_.payment_id.empty()) made.refund = 0;
+CatalogOutcome OrderDecision::commit_refund(Entry made, Booking booking, bool only_automatic) {
+    if (only_automatic && order_.payment_id.empty() && !has_card_payment(order_)) made.refund = 0;
+    if (booking.method == money_method::gift_card)
+        made.gift_cards = change_for(catalog_, {{credited_, made.refund}});
     if (!by_totals_ || made.refund == 0 || !booking.method.empty())
         return commit(std::move(made), std::move(booking));
     std::vector<Payment> ways = ways_back(order_, std::exchange(made.refund, 0));
-    if (only_stripe)
-        std::erase_if(ways, [](const Payment& way) { return way.method != money_method::stripe; });
+    if (only_automatic)
+        std::erase_if(ways, [](const Payment& way) {
+            return way.method != money_method::stripe && way.card == CardNumber{};
+        });
     if (step_) std::ranges::transform(ways, std::back_inserter(step_->methods), &Payment::method);
     if (ways.empty()) ways.emplace_back();
     if (ways.size() > 1 && catalog_.rules_level() >= 13) split_ = SplitRefund{order_, made};
@@ -144,6 +148,7 @@ CatalogOutcome OrderDecision::commit_refund(Entry made, Booking booking, bool on
         made.refund = way.amount.value_or(0);
         if (split_) split_->whole.refund += made.refund;
         if (way.method != money_method::stripe) booking.method = way.method;
+        move_card(made, way.card, made.refund);
         commit(std::exchange(made, entry(entry_type::order_returned)), std::exchange(booking, {}));
         if (!has_room_for_refund(order_)) break;
     }

@@ -11,6 +11,9 @@ std::pair<Entry, Booking> OrderDecision::payment_entry(Payment payment) const {
     Entry made = entry(entry_type::order_paid);
     made.total = order_.has_account() ? payment.amount.value_or(std::max<std::int64_t>(balance_of(order_), 0))
                                       : order_.total;
+    if (payment.card != CardNumber{} && !payment.amount)
+        made.total = std::min(made.total.value_or(0), movement_of(catalog_, payment.card, 0).balance);
+    move_card(made, payment.card, -made.total.value_or(0));
     Booking booking{.method = payment.method.empty() ? std::string(money_method::bank) : payment.method};
     if (has_rules_11_) {
         payment.amount = made.total;
@@ -32,7 +35,13 @@ CatalogOutcome OrderDecision::pay(Payment payment, std::optional<bool> for_retur
     if (payment.method == money_method::stripe) return InvalidCommand{};
     if (payment.amount > order_.total + amount_max - order_.received())
         return Refused{Reason::too_many_records};
-    payment = {payment.amount, payment.method, payment.date, payment.at}; // the shop sets the rest
+    // The shop sets the rest.
+    payment = {.amount = payment.amount,
+               .method = payment.method,
+               .date = payment.date,
+               .at = payment.at,
+               .card = payment.card,
+               .last4 = payment.last4};
     const bool was_cancelled = order_.is_cancelled();
     const bool may_reopen = was_cancelled && order_.lapsed && order_.issued().size() < Invoice::count_max;
     // Money for owed returns has tax, and an overpayment has none. The shop asks unless the surplus equals
@@ -56,6 +65,7 @@ CatalogOutcome OrderDecision::pay(Payment payment, std::optional<bool> for_retur
 CatalogOutcome OrderDecision::undo_payment() {
     Entry made = entry(entry_type::order_unpaid);
     made.total = order_.payments.back().amount;
+    move_card(made, order_.payments.back().card, made.total.value_or(0));
     Charges charges = order_.charges;
     if (made.total > -balance_of(order_)) {
         std::ranges::transform(charges, prices_of_rest(order_), charges.begin(), std::ranges::min);
@@ -131,12 +141,14 @@ CatalogOutcome OrderDecision::undo_refund(const std::string& id) {
     if (known == order_.refunds.end()) return Refused{Reason::no_refund};
     if (known->method.empty() || known->method == money_method::stripe)
         return Refused{Reason::refund_at_stripe};
+    if (auto refusal = refuse_removal({*known})) return std::move(*refusal);
     return remove_refund(*known, "");
 }
 
 CatalogOutcome OrderDecision::remove_refund(const Refund& refund, std::string_view reason) {
     Entry made = refund_entry(entry_type::refund_undone, refund.id, refund.amount);
     made.reason = reason;
+    move_card(made, refund.card, -refund.amount);
     return commit(std::move(made), {.method = refund.method,
                                     .gives_back = refund.gives_back,
                                     .original = refund.original,

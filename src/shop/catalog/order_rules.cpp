@@ -51,7 +51,7 @@ CatalogOutcome OrderDecision::with_credit_note(const auto& action) {
 }
 
 CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
-    const Payment payment = command.payment.value_or(Payment());
+    Payment payment = command.payment.value_or(Payment());
     const bool needs_level_11 =
         command.action >= OrderAction::adjust || command.refunds_later || !payment.date.empty();
     if (needs_level_11 && order_.has_account() && !has_rules_11_) return NotReady{};
@@ -69,6 +69,8 @@ CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
     if (order_.is_test() && catalog_.rules_level() >= 14 &&
         (command.action == OrderAction::pay || !payment.method.empty()))
         return Refused{Reason::test_order};
+    if (auto refusal = take_card(command, payment)) return std::move(*refusal);
+    by_staff_ = command.action != OrderAction::expire && command.action != OrderAction::withdraw;
     const bool hands_over = command.action == OrderAction::ship || command.action == OrderAction::ready;
     if ((hands_over || !command.returned.restock) && loses_copies(catalog_, order_))
         return hands_over ? CatalogOutcome(Refused{Reason::waiting}) : NotReady{};
@@ -77,10 +79,10 @@ CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
             return asked;
     if (const std::string_view kind = kind_of_step(command); !kind.empty() && catalog_.rules_level() >= 12)
         step_ = StaffStep{std::string(kind)};
-    issuer_ = command.issuer;
+    issuer_ = command.issuer.unboxed();
     billing_ = command.billing;
     shipped_at_ = command.shipped_at;
-    return with_credit_note([&] { return act(command); });
+    return with_credit_note([&] { return act(command, payment); });
 }
 
 CatalogOutcome OrderDecision::serve(const StoredBook& book) {
@@ -105,10 +107,10 @@ CatalogOutcome OrderDecision::invoice(const Issuer& issuer, std::uint64_t billin
     return done();
 }
 
-CatalogOutcome OrderDecision::act(const ChangeOrder& command) {
+CatalogOutcome OrderDecision::act(const ChangeOrder& command, const Payment& payment) {
     switch (command.action) {
     case OrderAction::pay:
-        return pay(command.payment.value_or(Payment()), command.for_returns);
+        return pay(payment, command.for_returns);
     case OrderAction::undo_payment:
         return undo_payment();
     case OrderAction::ship:
@@ -124,13 +126,15 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command) {
     case OrderAction::cancel:
         return cancel(command.text, command.returned.restock || !order_.has_account(), order_.refundable(),
                       command.refunds_later);
-    case OrderAction::expire: // nobody is there to pay a part payment back
+    case OrderAction::expire: // nobody is there to pay a part payment back, but a gift card gets its own
         if (!order_.is_unpaid() || !order_.pay_by || terms_.at < *order_.pay_by)
             return cancel_without_money(done());
         if (loses_copies(catalog_, order_)) return done();
-        return order_.is_open() ? cancel("unpaid", true, 0, false) : Refused{Reason::not_open};
+        return order_.is_open() ? cancel("unpaid", true, has_card_payment(order_) ? order_.refundable() : 0,
+                                         has_card_payment(order_))
+                                : Refused{Reason::not_open};
     case OrderAction::take_back:
-        return take_back(command.returned, command.payment.value_or(Payment()).method);
+        return take_back(command.returned, payment.method);
     case OrderAction::note_refund:
         return command.refund && !command.refund->id.empty()
                    ? cancel_without_money(note_refund(*command.refund))
@@ -148,7 +152,7 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command) {
     case OrderAction::adjust:
         if (!command.adjustment || (command.refunds && command.adjustment->write_off))
             return InvalidCommand{};
-        if (command.refunds) return adjust(*command.adjustment, command.payment.value_or(Payment()).method);
+        if (command.refunds) return adjust(*command.adjustment, payment.method);
         return adjust(*command.adjustment);
     case OrderAction::undo_refund:
         return undo_refund(command.text);
@@ -211,9 +215,10 @@ CatalogOutcome OrderDecision::track(std::string_view type, const std::string& tr
     return commit(std::move(made), {.former = order_.tracking});
 }
 
-CatalogOutcome OrderDecision::cancel(const std::string& reason, bool restock, std::int64_t refund,
-                                     bool later) {
+CatalogOutcome OrderDecision::cancel(const std::string& reason, bool restock, std::int64_t refund, bool later,
+                                     Boxed<CardChange> voided) {
     Entry made = entry(entry_type::order_cancelled);
+    made.gift_cards = std::move(voided);
     made.reason = reason;
     made.refund = std::max<std::int64_t>(refund, 0);
     for (const OrderLine& line : order_.lines)
@@ -328,6 +333,7 @@ CatalogOutcome OrderDecision::undo() {
     const StaffStep step = *last_step(order_);
     if (order_.at_counter && step.kind == step_kind::shipment) return void_sale(step);
     if (needs_count(catalog_, order_, step)) return Refused{Reason::count_first};
+    if (auto refusal = refuse_removal(refunds_of(order_, step))) return std::move(*refusal);
     Entry made = entry(entry_type::order_undone);
     if (!describe_undoing(catalog_, made, order_, step)) return Refused{Reason::copies_gone};
     for (const Refund& refund : refunds_of(order_, step))

@@ -333,10 +333,10 @@ Purposes purposes_after(const OrderView& before, const OrderView& after, const E
     const std::int64_t refund = granted_refunds(after) - granted_refunds(before);
     if (refund > 0 && entry.returned.empty() && sum_of(returned) > 0) undo_deduction(purposes, before);
     if (refund < 0) {
-        if (!has_only_repaid_debts(before, purposes, entry.refund_id))
+        if (!has_only_repaid_debts(before, purposes, entry.refund_id.text()))
             purposes.kept_for_tax.clear(); // the refund may have caused that debt
-        hand_on_purposes(purposes, before, entry.refund_id);
-        release_refund(purposes, after, entry.refund_id, -refund);
+        hand_on_purposes(purposes, before, entry.refund_id.text());
+        release_refund(purposes, after, entry.refund_id.text(), -refund);
         if (sum_of(charges_by_purposes(after, purposes)) > 0) purposes.waived_tax = 0;
     }
     // A customer who has not paid owes nothing for returned copies.

@@ -111,9 +111,10 @@ std::string subaccount(const OrderView& order, const std::string& rate) {
 }
 
 /// Adds the order's position, whose amounts add up to 0.
-void add_position(Accounts& accounts, const OrderView& order, const std::string& method, std::int64_t sign) {
+void add_position(Accounts& accounts, const OrderView& order, const std::string& money_account,
+                  std::int64_t sign) {
     const std::int64_t balance = balance_of(order), money = order.refundable();
-    accounts["assets:" + method] += sign * (money + order.kept_surplus());
+    accounts[money_account] += sign * (money + order.kept_surplus());
     accounts["income:surplus"] -= sign * order.kept_surplus();
     if (order.prepays) {
         // A dispute may take more than the shop had left.
@@ -133,6 +134,26 @@ void add_position(Accounts& accounts, const OrderView& order, const std::string&
     }
     accounts["assets:receivable"] += sign * balance;
     accounts["expenses:disputes"] += sign * (charged - money - balance);
+}
+
+std::string money_account(const OrderView& order, const Entry& entry) {
+    const std::string method = method_of(order, entry);
+    if (method != money_method::gift_card) return "assets:" + method;
+    // Without a movement, the order's checkout has taken the money off the card.
+    return entry.gift_cards ? "liabilities:gift-cards" : "liabilities:prepayments";
+}
+
+/// Adds the movements of gift cards that are neither a payment nor a refund of an order.
+void add_cards(Accounts& accounts, const Entry& entry, const CardChange& change) {
+    if (entry.order != OrderNumber{} && change.payments.empty()) return;
+    const std::int64_t amount = change.amount();
+    accounts["liabilities:gift-cards"] -= amount;
+    for (const Payment& payment : change.payments)
+        accounts["assets:" + payment.method] += (amount < 0 ? -1 : 1) * payment.amount.value_or(0);
+    if (!change.payments.empty()) return;
+    accounts[change.opening                       ? "equity:opening"
+             : entry.reservation != EntryNumber{} ? "liabilities:prepayments"
+                                                  : "expenses:gift-cards"] += amount;
 }
 
 Accounts stray_accounts(const Entry& entry, bool first) {
@@ -259,10 +280,11 @@ std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool f
     } else if (entry.order != OrderNumber{}) {
         OrderView after = order;
         advance(after, entry);
-        const std::string method = method_of(order, entry);
-        if (entry.type != entry_type::order_placed) add_position(accounts, order, method, -1);
-        add_position(accounts, after, method, 1);
+        const std::string account = money_account(order, entry);
+        if (entry.type != entry_type::order_placed) add_position(accounts, order, account, -1);
+        add_position(accounts, after, account, 1);
     }
+    if (entry.gift_cards) add_cards(accounts, entry, *entry.gift_cards);
     std::vector<Posting> found;
     for (const auto& [account, amount] : accounts)
         if (amount != 0) found.push_back({account, amount});

@@ -49,9 +49,12 @@ std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund) {
     std::map<std::string, std::int64_t> held = money_by_method(order);
     std::vector<Payment> ways;
     for (const Payment& payment : order.payments | std::views::reverse) {
-        const std::int64_t part = std::min(std::exchange(held[payment.method], 0), refund);
+        const bool is_card = payment.card != CardNumber{};
+        if (is_card && std::ranges::count(ways, payment.card, &Payment::card) > 0) continue;
+        const std::int64_t part =
+            std::min(is_card ? order.held_for(payment.card) : std::exchange(held[payment.method], 0), refund);
         if (part <= 0) continue;
-        ways.push_back({part, payment.method});
+        ways.push_back({.amount = part, .method = payment.method, .card = payment.card});
         refund -= part;
     }
     return ways;

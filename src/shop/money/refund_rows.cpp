@@ -34,7 +34,7 @@ std::string change_name(const OrderView& before, const Entry& entry, const Order
     if (entry.type == entry_type::order_paid || entry.type == entry_type::order_unpaid)
         return "payment " + std::to_string(std::max(before.payments.size(), after.payments.size()));
     if (entry.disputed) return "dispute " + entry.disputed->id;
-    return entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
+    return entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id.text();
 }
 
 /// Raises the refunds `wanted`, so that no row takes back more than `free`. The rows that gain refunds make

@@ -70,6 +70,17 @@ function show_returns({query, is_owner}: Visit) {
     return rare(({ReturnsPage, ReturnSlip}) => number ? <ReturnSlip key={number} number={number} /> : <ReturnsPage is_owner={is_owner} />);
 }
 
+function show_till({query, is_owner}: Visit) {
+    const closing = Number(query.get('closing'));
+    return rare(({ClosingPaper, TillPage}) => closing ? <ClosingPaper name={query.get('till')!} closing={closing} /> : <TillPage is_owner={is_owner} />);
+}
+
+function show_cards({query, shop, is_owner}: Visit) {
+    const card = Number(query.get('cards')), last4 = query.get('print');
+    return shop && rare(({CardPage, CardPaper, CardsPage}) => !card ? <CardsPage is_owner={is_owner} />
+        : last4 ? <CardPaper card={card} last4={last4} back={query.get('back')} /> : <CardPage key={card} card={card} shop={shop} is_owner={is_owner} />);
+}
+
 /** In the order of the menu. */
 export const pages: Page[] = [
     {parameter: '', menu: {label: t.today.title, icon: 'M4 11l8-7 8 7v9h-5v-6H9v6H4z'}, show: show_today},
@@ -80,6 +91,8 @@ export const pages: Page[] = [
     {parameter: 'payments', under: 'orders', show: ({shop}) => shop && rare(({PaymentsPage}) => <PaymentsPage />)},
     {parameter: 'counter', menu: {label: t.counter.menu, icon: 'M5 8h14l1 12H4zM9 11V7a3 3 0 0 1 6 0v4'},
         show: ({shop}) => shop && <CounterPage shop={shop} />},
+    {parameter: 'till', menu: {label: t.counter.till_menu, icon: 'M3 14h18v6H3zM6 14V9h12v5M9 9V4h6v5M11 17h2'}, show: show_till},
+    {parameter: 'cards', under: 'till', show: show_cards},
     {parameter: 'books', menu: {label: t.books, icon: 'M5 19V6a2 2 0 0 1 2-2h12v13H7a2 2 0 0 0 0 4h12M9 8h6'}, show: show_books},
     {parameter: 'q', under: 'books', show: show_books},
     {parameter: 'unlisted', under: 'books', show: show_books},

@@ -1,6 +1,8 @@
 /** The pages that a first visit does not load. They share one script, because each further one compresses less well.
  *  The daily pages for a scanner are not among them, because a scan is refused while a script loads. */
 export {BookPage, NewBookPage} from './books/book';
+export {CardPage, CardPaper, CardsPage} from './money/gift_cards';
+export {ClosingPaper, TillPage} from './money/till';
 export {CoversPage} from './books/images';
 export {InvoicesPage} from './money/invoices';
 export {MarginsPage} from './money/margins';

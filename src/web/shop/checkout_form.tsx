@@ -9,6 +9,7 @@ import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {locale, price} from '../common/settings';
 import {about, address_fields, billing_fields, choices, countries_of, days_text, delivery_name, fields_of, has_checkout, is_optional, label_of, load_choices, mistake_in, offers_of, offers_withdrawal, part_of, payments_for, with_choices} from './choices';
+import {GiftCardEntry, card_problem} from './gift_card';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
 import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, useCannotSell, waits} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
@@ -18,7 +19,7 @@ import {t} from './texts';
 function change(field: keyof Form, value: string) {
     form.value = {...form.value, [field]: value};
     // The outcome was that of another total.
-    if (['delivery', 'country', 'state', 'postal_code'].includes(field) && ordering.value.state === 'refused') ordering.value = {state: 'idle'};
+    if (['delivery', 'country', 'state', 'postal_code', 'gift_card'].includes(field) && ordering.value.state === 'refused') ordering.value = {state: 'idle'};
 }
 
 const autocomplete: Record<string, string> = {
@@ -166,10 +167,11 @@ export function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refu
             {now.state === 'refused' && now.is_certain && <p><strong>{t.not_ordered}</strong></p>}
             {problem.short
                 ? lines.filter(line => left(line.item) < line.quantity).map(line => <p key={line.item}>{t.short_of(full_title(line), left(line.item))}</p>)
-                : <p>{problem.type === 'urn:bookstored:unknown-item' ? t.remove_unlisted : problem.detail}</p>}
+                : <p>{problem.type === 'urn:bookstored:unknown-item' ? t.remove_unlisted : card_problem(problem) ?? problem.detail}</p>}
             <p class="buttons">
                 {problem.short && available.some(line => line.quantity > 0) && <button type="button" class="button compact" onClick={take_available}>{t.take_available}</button>}
-                <a class="button compact" href="?cart">{t.change_cart}</a>
+                {card_problem(problem) ? <button type="button" class="button compact" onClick={() => change('gift_card', '')}>{t.gift_card.remove}</button>
+                    : <a class="button compact" href="?cart">{t.change_cart}</a>}
             </p>
         </Notice>
     );
@@ -190,7 +192,7 @@ function Outcome({quote}: {quote: Quote | undefined}) {
         'urn:bookstored:stripe-away': t.stripe_away,
         'urn:bookstored:payment-refused': t.payment_refused,
     };
-    return <Notice kind="warn"><p><strong>{now.is_certain ? t.not_ordered : t.not_accepted}</strong></p><p>{reasons[now.problem.type] ?? now.problem.detail}</p></Notice>;
+    return <Notice kind="warn"><p><strong>{now.is_certain ? t.not_ordered : t.not_accepted}</strong></p><p>{reasons[now.problem.type] ?? card_problem(now.problem) ?? now.problem.detail}</p></Notice>;
 }
 
 /** The fields of the address that decide the tax. */
@@ -200,9 +202,9 @@ const tax_fields = (filled: Form, offered: CheckoutChoices) => offered.tax_by_ad
 function useQuote(filled: Form, offered: CheckoutChoices, is_wanted: boolean) {
     const {delivery, country} = filled;
     const place = Object.fromEntries(tax_fields(filled, offered).filter(field => !mistake_in(field, filled)).map(field => [field, tidy(filled[field] ?? '')]));
-    const {key, lines} = cart.use();
-    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), delivery, ...country && {country}, ...place};
-    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify(place)}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
+    const {key, lines} = cart.use(), card = filled.gift_card && {gift_card: filled.gift_card, payment: filled.payment};
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), delivery, ...country && {country}, ...place, ...card};
+    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify([place, card])}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
 }
 
 function CheckoutForm({offered}: {offered: CheckoutChoices}) {
@@ -229,7 +231,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
         if (wrong) document.getElementById(wrong)!.focus();
         else if (quote) place_order(filled, quote);
     };
-    const total = quote?.total && !lacks_tax ? price(quote.total) : undefined;
+    const due = quote?.due ?? quote?.total, total = due && !lacks_tax ? price(due) : undefined;
     return (
         <div class="checkout wide">
             {/* Without a submit button, Enter in a field does not order. */}
@@ -245,6 +247,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                     {filled.country !== '' && <Address {...part} />}
                     <Billing {...part} />
                     <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} /></fieldset>
+                    <GiftCardEntry code={filled.gift_card} change={code => change('gift_card', code)} />
                     <div class="entries"><TextField field="note" {...part} /></div>
                 </fieldset>
             </form>

@@ -70,6 +70,7 @@ function body_of({form: filled, quote}: Attempt) {
         delivery: filled.delivery,
         payment: filled.payment,
         expected_total: quote.total,
+        gift_card: quote.gift_card?.amount ? filled.gift_card : undefined,
         customer: {name, email, phone, note, billing, ...filled.country && {address: {...address, country: filled.country}}},
     };
 }
@@ -87,7 +88,7 @@ async function send(sent: Attempt) {
     const {key} = sent;
     const is_pending = () => attempt.value?.key === key; // else another tab has had the answer
     // A limit for strangers may last for days, unlike other reasons for 429.
-    const is_final = ({temporary, problem}: Refusal) => !temporary || problem.type === 'urn:bookstored:too-many';
+    const is_final = ({temporary, problem}: Refusal) => !temporary || problem.type.startsWith('urn:bookstored:too-many');
     const {answer, refusal} = await send_once({until: sent.since + repeat_ms, is_final, send: async attempts => {
         if (!is_pending()) return null;
         ordering.value = {state: 'sent', attempts};

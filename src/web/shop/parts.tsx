@@ -91,6 +91,8 @@ interface Amounts extends Currency {
     lines: (Line & WaitingLine & {returned?: number})[];
     total: number;
     reduced_total?: number;
+    gift_card?: {last4: string; amount: number}; ///< of a quote or a checkout
+    payments?: {last4?: string; amount?: number}[];
     delivery?: string;
     delivery_label?: string;
     shipping?: number;
@@ -108,7 +110,7 @@ interface Amounts extends Currency {
 /** The lines and sums of a quote, a checkout or an order. */
 export function Bill(amounts: Amounts) {
     const {lines, total, delivery, shipping = 0, tax = [], status, paid = 0, refunded = 0, balance = 0, before = [], is_stale = false} = amounts;
-    const price = prices_in(amounts), reduced = amounts.reduced_total, added = added_tax(amounts, t.tax);
+    const price = prices_in(amounts), reduced = amounts.reduced_total, added = added_tax(amounts, t.tax), card = amounts.gift_card;
     const row = (label: string, amount: string, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd class="number">{amount}</dd></div>;
     return (
         <div class="bill" aria-busy={is_stale}>
@@ -136,7 +138,9 @@ export function Bill(amounts: Amounts) {
                 {!amounts.is_subtotal && [added && row(added.label, price(added.amount)), row(t.total, price(total), 'sum')]}
                 {reduced === undefined && !added && tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
                 {reduced !== undefined && [row(reduced > total ? t.further_tax : t.reductions, price(reduced - total)), row(t.reduced, price(reduced), 'balance')]}
+                {card && [row(t.gift_card.name(card.last4), price(-card.amount)), row(t.owing, price(total - card.amount), 'balance')]}
                 {paid > 0 && (paid !== total || refunded > 0) && row(t.states.paid, price(paid))}
+                {amounts.payments?.map(({last4, amount = 0}) => last4 && row(t.gift_card.name(last4), price(amount), 'soft small'))}
                 {refunded > 0 && row(t.refund, price(-refunded), 'refunded')}
                 {balance !== 0 && balance !== total && row(balance > 0 ? t.owing : t.owed, price(Math.abs(balance)), 'balance')}
             </dl>

@@ -493,23 +493,23 @@ void move_money(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
         state.payments.pop_back();
         state.staff_money[method] -= *entry.total;
     } else if (entry.type == refund_undone) {
-        require(state.staff_refunds.erase(entry.refund_id) == 1 &&
-                    state.refunds[entry.refund_id] == entry.refund,
+        require(state.staff_refunds.erase(entry.refund_id.text()) == 1 &&
+                    state.refunds[entry.refund_id.text()] == entry.refund,
                 entry, "takes back no refund of the staff");
-        state.refunds.erase(entry.refund_id);
+        state.refunds.erase(entry.refund_id.text());
         state.staff_money[method] += entry.refund;
         state.ever_refunded -= entry.refund;
     } else if (entry.type == refund_failed || entry.type == refund_covered) {
-        const std::int64_t rest = state.refunds[entry.refund_id] -= entry.refund;
+        const std::int64_t rest = state.refunds[entry.refund_id.text()] -= entry.refund;
         require(rest == 0 || (rest > 0 && entry.type == refund_covered), entry, "differs from its refund");
         state.has_failed_refund = state.has_failed_refund || entry.type == refund_failed;
-        if (rest == 0) state.refunds.erase(entry.refund_id);
+        if (rest == 0) state.refunds.erase(entry.refund_id.text());
     } else if (entry.refund > 0) {
         require(entry.payment_id == order.placed->payment_id ||
                     (entry.payment_id.empty() && state.staff_money.contains(method)),
                 entry, "refunds another payment");
         const std::string id =
-            entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
+            entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id.text();
         require(state.refunds.emplace(id, entry.refund).second, entry, "counts a refund again");
         state.refund_ids.insert(id);
         state.ever_refunded += entry.refund;

@@ -27,6 +27,7 @@ ctl::ReplicaFacts catalog_facts(test::StateDisk& disk) {
     ctl::ReplicaFacts facts;
     facts.journal_head = catalog.journal().head.number;
     ctl::Contents& contents = facts.contents.emplace();
+    contents.outstanding = catalog.outstanding();
     for (const shop::StoredBook* book : catalog.all(shop::ItemId{0}, catalog.size())) {
         contents.entries[number(book->id)] = record::to_json(book->book());
         contents.copies[number(book->id)] = book->sold;

@@ -53,6 +53,9 @@ public:
             shows(book, 200, members(R"({"/stock":$})", till_.stock[item]));
         }
         co_await check_value();
+        if (context_.scenario.upgrade) co_return;
+        const SentChange cards = co_await read("/v1/gift-cards");
+        shows(cards, 200, members(R"({"/outstanding":$})", -till_.accounts["liabilities:gift-cards"]));
     }
 
 private:
@@ -74,6 +77,7 @@ private:
 
     awaitable<void> random_work() {
         const std::int64_t percent = random_number(0, 99);
+        if (percent < 20 && !context_.scenario.upgrade) return use_till_or_card();
         if (percent < 60) return sell();
         if (percent < 67) return serve_web_order();
         if (percent < 70) return give_deposit_back();
@@ -315,6 +319,141 @@ private:
                               members(R"({"/flags/0":null})"));
     }
 
+    // ---- Its own till, and the gift card that all clerks and their web customers share ----
+
+    awaitable<void> use_till_or_card() {
+        const std::int64_t percent = random_number(0, 99);
+        if (percent < 20) return top_up();
+        if (percent < 55) return pay_by_card();
+        if (percent < 70) return order_by_card();
+        if (percent < 85) return move_and_close();
+        return issue_card();
+    }
+
+    std::string till_path() const { return "/v1/tills/till" + to_string(number_); }
+
+    /// Its money belongs to the clerk's own till. One in four is sent twice.
+    awaitable<SentChange> change_at_till(std::string path, json::object body) {
+        till_name_ = "till" + to_string(number_);
+        const SentChange sent = co_await change(path, std::move(body));
+        if (sent.status == 201 && one_in(context_.random, 4)) {
+            const SentChange again = co_await send(request_with_key(path, sent));
+            shows(again, 201);
+        }
+        till_name_.clear();
+        if (sent.status == 201) ++context_.seen.corrections;
+        co_return sent;
+    }
+
+    void note_money(std::int64_t cash, std::int64_t on_cards) {
+        drawer_ += cash;
+        till_.accounts["assets:cash"] += cash;
+        till_.accounts["liabilities:gift-cards"] -= on_cards;
+    }
+
+    awaitable<void> find_drawer() {
+        return find_elsewhere(till_path(), members(R"({"/expected":$})", drawer_));
+    }
+
+    awaitable<void> top_up() {
+        const std::int64_t amount = random_number(50, 400);
+        const SentChange sold = co_await change_at_till(
+            "/v1/sales",
+            members(
+                R"({"gift_cards":[{"code":"SHAREDBYALLCLERKS","amount":$}],"payments":[{"method":"cash"}]})",
+                amount));
+        if (shows(sold, 201)) note_money(amount, amount);
+        knows_card_ = true;
+        co_await find_drawer();
+    }
+
+    awaitable<void> pay_by_card() {
+        if (!knows_card_ || till_.stock[item_] == 0) co_return;
+        const std::int64_t amount = random_number(50, 400);
+        const SentChange sale = co_await change_at_till(
+            "/v1/sales",
+            members(R"({"lines":[{"item":$,"cost":500}],"payments":[)"
+                    R"({"method":"gift_card","code":"SHAREDBYALLCLERKS","amount":$},{"method":"cash"}]})",
+                    item_, amount));
+        if (sale.status == 409) {
+            if (shows(sale, 409, members(R"({"/type":"urn:bookstored:card-balance"})")))
+                expect(sale.answer.at("balance").as_int64() < amount, "a card with enough money is refused");
+            co_return;
+        }
+        if (!shows(sale, 201)) co_return;
+        bool is_void = false;
+        if (one_in(context_.random, 4)) {
+            const std::string path = "/v1/orders/" + json::serialize(sale.answer.at("order")) + "/undo";
+            const SentChange voided = co_await change_at_till(path, members("{}"));
+            is_void = shows(voided, 200);
+        }
+        if (!is_void) {
+            --till_.stock[item_];
+            note_money(sale.answer.at("total").as_int64() - amount, -amount);
+        }
+        co_await find_drawer();
+    }
+
+    /// The card pays what it can, and the customer brings the rest.
+    awaitable<void> order_by_card() {
+        if (!knows_card_ || till_.stock[item_] == 0 || context_.seen.clocks_jump) co_return;
+        const SentChange made = co_await change(
+            "/v1/checkouts",
+            members(
+                R"({"lines":[{"item":$}],"delivery":"pickup","payment":"later","gift_card":"SHAREDBYALLCLERKS",)"
+                R"("customer":{"name":"A Reader","email":"reader@mail.example"}})",
+                item_));
+        if (made.status == 409 && shows(made, 409, members(R"({"/type":"urn:bookstored:card-balance"})")))
+            co_return;
+        if (!shows(made, 201) || !made.answer.contains("order")) co_return;
+        const std::string path = "/v1/orders/" + json::serialize(made.answer.at("order"));
+        const SentChange order = co_await read(path);
+        if (!shows(order, 200)) co_return;
+        const std::int64_t rest = order.answer.at("balance").as_int64();
+        if (rest > 0) {
+            const SentChange paid =
+                co_await change_at_till(path + "/payment", members(R"({"method":"cash"})"));
+            shows(paid, 200);
+        }
+        --till_.stock[item_];
+        note_money(rest, rest - order.answer.at("total").as_int64());
+        co_await change_order(path, "/shipment", members("{}"), 200, members(R"({"/status":"completed"})"));
+    }
+
+    awaitable<void> move_and_close() {
+        const std::int64_t put_in = random_number(1, 900);
+        const SentChange moved = co_await change_at_till(
+            till_path() + "/movements", members(R"({"amount":$,"reason":"Change","bank":true})", put_in));
+        if (shows(moved, 201)) note_money(put_in, 0);
+        co_await find_drawer();
+        const std::int64_t counted = std::max<std::int64_t>(drawer_ + random_number(-5, 5), 0);
+        const std::int64_t left = random_number(0, counted);
+        const SentChange closed = co_await change_at_till(
+            till_path() + "/closings", members(R"({"counted":$,"left":$})", counted, left));
+        shows(closed, 201, members(R"({"/closing":$,"/expected":$})", ++closings_, drawer_));
+        if (closings_ > 1) till_.accounts["assets:cash"] += left - drawer_;
+        drawer_ = left;
+        co_await find_drawer();
+    }
+
+    /// A present gets a new code, and is paid out in part.
+    awaitable<void> issue_card() {
+        const SentChange made = co_await change_at_till(
+            "/v1/gift-cards", members(R"({"code":"PRESENT$X$","amount":300})", number_, keys_));
+        if (!shows(made, 201)) co_return;
+        note_money(0, 300);
+        const std::string path = "/v1/gift-cards/" + json::serialize(made.answer.at("card"));
+        co_await find_elsewhere(path, members(R"({"/balance":300})"));
+        const SentChange replaced = co_await change_at_till(
+            path + "/replacement", members(R"({"code":"NEW$X$CODE"})", number_, keys_));
+        shows(replaced, 201);
+        co_await find_elsewhere(path, members(R"({"/last4":"CODE"})"));
+        const SentChange paid =
+            co_await change_at_till(path + "/movements", members(R"({"amount":-200,"method":"cash"})"));
+        if (shows(paid, 201)) note_money(-200, -200);
+        co_await find_elsewhere(path, members(R"({"/balance":100})"));
+    }
+
     // ---- Stock and supplies ----
 
     std::string book_path() const { return "/v1/books/" + to_string(item_); }
@@ -465,10 +604,11 @@ private:
         co_await find_elsewhere(std::move(path), std::move(wanted));
     }
 
-    static http::Request request_with_key(std::string path, const SentChange& sent,
-                                          http::Verb verb = http::Verb::post) {
+    http::Request request_with_key(std::string path, const SentChange& sent,
+                                   http::Verb verb = http::Verb::post) const {
         http::Request keyed = make_request(verb, std::move(path), {}, json::serialize(sent.body));
         keyed.headers.emplace_back("Idempotency-Key", sent.key);
+        if (!till_name_.empty()) keyed.headers.emplace_back("Bookstore-Till", till_name_);
         return keyed;
     }
 
@@ -509,6 +649,9 @@ private:
     std::map<std::uint64_t, std::int64_t> list_costs_;
     std::int64_t on_order_ = 0; ///< of its own book
     bool has_price_ = false;    ///< the same
+    std::string till_name_;     ///< of the request under way; empty: the main till
+    std::int64_t drawer_ = 0, closings_ = 0;
+    bool knows_card_ = false;
 };
 
 /// GCC 12 warns if the frame of a public coroutine has a Clerk. Without `stopped`, the clerk closes the till.
@@ -528,7 +671,21 @@ awaitable<void> close_till(ClientContext& context) {
     return employ_clerk(context, 0, nullptr);
 }
 
+/// Promise 15. The clerks' notes show that each request has moved a card once.
+static void check_gift_cards(const Entries& entries, const Observations& seen) {
+    std::map<shop::CardNumber, std::int64_t> balances;
+    for (const auto& [number, entry] : entries) {
+        if (!entry.gift_cards) continue;
+        for (const shop::CardMovement& moved : entry.gift_cards->movements) {
+            require(moved.balance >= 0, entry, "overdraws a gift card");
+            require((balances[moved.card] += moved.amount) == moved.balance || seen.may_forget(), entry,
+                    "gives a gift card another balance than the sum of its movements");
+        }
+    }
+}
+
 void check_sales(const Entries& entries, const Observations& seen) {
+    check_gift_cards(entries, seen);
     std::set<std::string> keys;
     for (auto next = entries.begin(); next != entries.end();) {
         const shop::Entry& placed = (next++)->second;

@@ -21,7 +21,7 @@ boost::asio::awaitable<void> run_clerk(ClientContext& context, std::uint64_t num
 /// Compares the ledger and the shelves with the clerks' notes, once they have stopped.
 boost::asio::awaitable<void> close_till(ClientContext& context);
 
-/// A sale happens whole, and once for its key. Throws sim::Failure.
+/// A sale happens whole, and once for its key. No gift card is overdrawn. Throws sim::Failure.
 void check_sales(const Entries& entries, const Observations& seen);
 
 } // namespace bookstore::shopsim

@@ -96,7 +96,7 @@ TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
         complaint({"lend"}) ==
         "'lend': not a command; allowed are search, lookup, buy, order, orders, counter, sell, paid, ready, "
         "ship, cancel, return, adjust, undo, settle, slip, receipt, invoice, "
-        "customer, erase, sales, payments, mails, import, export, set, price, "
+        "customer, erase, sales, payments, mails, till, gift-cards, import, export, set, price, "
         "unlist, restock, count, reorder, supplier-return, stock, margins, images, journal, setup, settings, "
         "staff, init, host, "
         "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "

@@ -5,6 +5,23 @@
 namespace bookstore::shop::counter_test {
 namespace {
 
+TEST_CASE("a shop has at most 100,000 gift cards, and still tops them up", "[shop][counter]") {
+    test::CheckoutShop shop;
+    shop.state.apply(SwitchRules{.level_12 = true, .is_last_page = true, .level_13 = true, .level_14 = true});
+    const auto sell = [&](int first, int cards) {
+        SellAtCounter sale{.lines = {}, .payments = {{"cash"}}, .currency = "EUR"};
+        for (int i = first; i < first + cards; ++i)
+            sale.gift_cards.push_back({CardCode::of("SERIAL" + std::to_string(i)), 1});
+        sale.terms = {.key = std::to_string(first) + "+" + std::to_string(cards), .at = test::noon};
+        return shop.state.apply(sale);
+    };
+    for (int first = 0; first < 100'000; first += 20)
+        REQUIRE(std::holds_alternative<MoneyBooked>(sell(first, 20)));
+    CHECK(sell(100'000, 1) == CatalogOutcome(Refused{Refused::Reason::too_many_cards}));
+    CHECK(std::holds_alternative<MoneyBooked>(sell(0, 1)));
+    CHECK(shop.state.outstanding() == 100'001);
+}
+
 TEST_CASE("a repetition completes a sale of which a recovery has kept a part", "[shop][counter]") {
     const SwitchRules rules{.level_12 = true, .is_last_page = true, .level_13 = true};
     SellAtCounter sale{.lines = {{ItemId{2}}}, .payments = {{"card", 50}, {"cash"}}, .currency = "EUR"};

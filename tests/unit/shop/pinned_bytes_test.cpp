@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 38 && std::variant_size_v<CatalogOutcome> == 36 &&
+static_assert(std::variant_size_v<CatalogCommand> == 40 && std::variant_size_v<CatalogOutcome> == 38 &&
                   std::variant_size_v<OrderCommand> == 12 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
@@ -82,6 +82,23 @@ TEST_CASE("purchase prices keep their bytes, and need level 14", "[shop][pinned]
     CHECK(hex_of(record::encode(entry)) == "00000000000000000000000000002c09010101040a01017301");
 }
 
+TEST_CASE("tills and gift cards keep their bytes, and need level 14", "[shop][pinned]") {
+    const auto pin = [](const CatalogCommand& command, std::string_view bytes) {
+        CHECK(hex_of(encode(command)) == bytes);
+        CHECK(level_of_catalog_command(encode(command)) == 14);
+    };
+    pin(ChangeTill{{.name = "t", .amount = -1, .bank = true}, "r"}, "2701740101000000017200");
+    pin(ChangeTill{{.name = "t", .counted = 2, .left = 1}}, "270174000001040102000000");
+    pin(ChangeGiftCard{.code = CardCode::of("abc-def"), .amount = 3, .opening = true},
+        "280020303238623361343632353934396339333336636164623138626638373238356504434445460600000100");
+    pin(ChangeGiftCard{.card = CardNumber{1}, .amount = -3, .method = "cash"}, "28010000050463617368000000");
+    Entry entry;
+    entry.till = TillFacts{.name = "t"};
+    entry.gift_cards = CardChange{{{{CardNumber{1}, "h", "CDEF", 5}, 3}}};
+    CHECK(hex_of(record::encode(entry)) ==
+          "00000000000000000000000000002d080101740000000000002e11010101016804434445460a060000000000");
+}
+
 TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
     const auto pin = [](const CatalogOutcome& outcome, std::string_view hex) {
         check_pinned(outcome, decode_catalog_outcome, hex);
@@ -97,6 +114,8 @@ TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
     pin(UpdateRefused{pinned_book()}, "08ac02074772c3b6c39f65026473c4130e29");
     pin(IdTaken{}, "09");
     pin(InvalidCommand{}, "0a");
+    pin(MoneyBooked{EntryNumber{7}, {{{CardNumber{1}, "", "CDEF", 5}, 3}}}, "250701010004434445460a0600");
+    pin(CardBalance{{CardNumber{1}, "", "CDEF", 5}}, "26010004434445460a");
     pin(NotReady{}, "0b");
     pin(MemoryFull{}, "0c");
     pin(TotalChanged{pinned_lines()}, "0e02ac02074772c3b6c39f6504c4130101520600");

@@ -13,24 +13,6 @@
 namespace bookstore::roles::frontend {
 namespace {
 
-/// An order server may first have to build its `ledger.db`.
-constexpr base::Duration ledger_wait_max = base::seconds(60);
-
-base::TimePoint step_deadline(const RouteContext& context, base::TimePoint deadline) {
-    return std::min(deadline, context.node.scheduler.now() + context.config.http.request_time);
-}
-
-template <typename Request, typename Answer>
-Checking<Answer> ask_ledger(const RouteContext& context, Method<Request, std::optional<Answer>> method,
-                            Request wanted, base::TimePoint deadline) {
-    while (context.node.scheduler.now() < deadline) {
-        CO_TRY(answer, co_await context.link.ask(method, wanted, step_deadline(context, deadline)));
-        if (answer) co_return std::move(*answer);
-    }
-    co_return http::problem_from(base::Errc::not_ready,
-                                 "The order servers are still reading the journal; try again later.");
-}
-
 /// Names days in the shop's time zone. Looking each of many rows up would take longer than all the rest.
 class DayNames {
 public:
@@ -183,11 +165,7 @@ Handling answer_values(const RouteContext& context, base::TimePoint deadline, Va
             csv.append(csv_cells(report.rows[i], decimals)).append(",").append(report.currency) += "\r\n";
         }
     }
-    http::Response response = http::text_response(std::move(csv));
-    response.content_type = "text/csv; charset=utf-8";
-    co_return std::move(response)
-        .with("Content-Disposition", "attachment; filename=\"" + head.file + ".csv\"")
-        .with("Cache-Control", "no-store");
+    co_return csv_response(std::move(csv), head.file);
 }
 
 Handling report_stock(const RouteContext& context, http::Request& request, StockRequest wanted) {

@@ -3,7 +3,8 @@
 /// \file
 /// The JSON documents of reservations and checkouts in docs/openapi.json.
 
-#include <bookstore/protocol/json.hpp>
+#include <bookstore/protocol/order_actions.hpp>
+#include <bookstore/protocol/till_protocol.hpp>
 
 namespace bookstore::roles::json {
 
@@ -47,8 +48,15 @@ template <typename Line>
 struct Cart {
     std::vector<Line> lines;
     bool special_order = false; ///< shop::Waits::special
+    std::string gift_card = {}; ///< its code
 
-    record::Problem problem() const { return shop::problem_with(copies()); }
+    record::Problem problem() const {
+        const record::Problem found = shop::problem_with(copies());
+        return found || gift_card.empty() ? found : shop::problem_with_code(gift_card);
+    }
+    record::Boxed<shop::CardCode> card() const {
+        return gift_card.empty() ? std::nullopt : std::optional(shop::CardCode::of(gift_card));
+    }
     std::vector<shop::Line> copies() const { return {lines.begin(), lines.end()}; }
     shop::Waits waits() const {
         shop::Waits all{{}, special_order};
@@ -61,13 +69,16 @@ struct Cart {
 /// POST /v1/quotes.
 struct NewQuote : Cart<WantedLine> {
     std::string delivery = {}, country = {}, state = {}, postal_code = {};
+    std::string payment = {}; ///< of the rest that a gift card leaves; empty: Stripe, if the shop offers it
     static constexpr auto fields() {
         return list(field("lines", &NewQuote::lines, shop::lines_rules),
                     field("delivery", &NewQuote::delivery, {.max = 100, .optional = true}),
                     field("country", &NewQuote::country, {.min = 2, .max = 2, .optional = true}),
                     field("state", &NewQuote::state, {.max = 200, .optional = true}),
                     field("postal_code", &NewQuote::postal_code, {.max = 20, .optional = true}),
-                    field("special_order", &NewQuote::special_order, {.optional = true}));
+                    field("special_order", &NewQuote::special_order, {.optional = true}),
+                    field("gift_card", &NewQuote::gift_card, {.optional = true}),
+                    field("payment", &NewQuote::payment, {.max = 100, .optional = true}));
     }
 };
 
@@ -82,9 +93,13 @@ struct QuotedLine : shop::SoldLine {
 
 struct ShownQuote : shop::Quote {
     std::vector<QuotedLine> shown_lines = {};
+    std::optional<shop::CardShare> gift_card = {};
+    std::optional<std::int64_t> due = {}; ///< after the gift card
     static constexpr auto fields() {
         return list(field("lines", &ShownQuote::shown_lines, shop::lines_rules)) +
-               record::slice<1>(Quote::fields());
+               record::slice<1>(Quote::fields()) +
+               list(field("gift_card", &ShownQuote::gift_card, {.optional = true}),
+                    field("due", &ShownQuote::due, {.optional = true}));
     }
 };
 
@@ -108,7 +123,8 @@ struct NewCheckout : Cart<CheckoutLine> {
                     field("payment", &C::payment, name),
                     field("expected_total", &C::expected_total, {.min = 0, .optional = true}),
                     field("customer", &C::customer, {.optional = true}),
-                    field("special_order", &C::special_order, {.optional = true}));
+                    field("special_order", &C::special_order, {.optional = true}),
+                    field("gift_card", &C::gift_card, {.optional = true}));
     }
 
     std::vector<shop::AgreedCost> costs() const {
@@ -119,20 +135,50 @@ struct NewCheckout : Cart<CheckoutLine> {
     }
 };
 
+struct NewTender {
+    std::string method;
+    std::optional<std::int64_t> amount = {};
+    std::string code = {};
+    static constexpr auto fields() {
+        return list(field("method", &NewTender::method, {.min = 1}),
+                    field("amount", &NewTender::amount, {.min = 0, .optional = true}),
+                    field("code", &NewTender::code, {.optional = true}));
+    }
+    record::Problem problem() const { return problem_with_way(method, code); }
+};
+
 /// POST /v1/sales.
 struct NewSale : shop::SellAtCounter {
-    static constexpr auto fields() { return record::slice<0, request_fields>(SellAtCounter::fields()); }
+    std::vector<NewTender> tenders = {};
+    std::vector<SoldCard> cards = {};
+    static constexpr auto fields() {
+        return record::slice<0, 2>(SellAtCounter::fields()) +
+               list(
+                   field("payments", &NewSale::tenders, {.max = shop::Tender::count_max, .optional = true})) +
+               record::slice<3, 2>(SellAtCounter::fields()) +
+               list(field("gift_cards", &NewSale::cards,
+                          {.max = shop::CardSale::count_max, .optional = true}));
+    }
+    /// The command gets only the hashes of the codes.
+    void tidy() {
+        for (const NewTender& one : tenders)
+            payments.push_back({one.method, one.amount, shop::CardCode::of(one.code)});
+        for (const SoldCard& one : cards)
+            gift_cards.push_back({shop::CardCode::of(one.code), one.amount});
+    }
 };
 
 /// The answer to POST /v1/sales?dry_run=true.
 struct PricedSale {
     std::vector<shop::OrderLine> lines;
     std::vector<shop::TaxPart> tax;
-    std::int64_t total = 0;
+    std::int64_t total = 0, sale_total = 0;
+    std::vector<shop::Payment> payments = {}; ///< see shop::Quoted
 
     static constexpr auto fields() {
         return list(field("lines", &PricedSale::lines), field("tax", &PricedSale::tax),
-                    field("total", &PricedSale::total));
+                    field("total", &PricedSale::total), field("sale_total", &PricedSale::sale_total),
+                    field("payments", &PricedSale::payments, {.optional = true}));
     }
 };
 
@@ -145,13 +191,15 @@ struct ShownCheckout : shop::CheckoutTerms {
     std::vector<shop::OrderLine> lines;
     std::int64_t total = 0;
     std::vector<std::int64_t> added_tax = {};
+    std::optional<std::int64_t> due = {}; ///< after a gift card
     static constexpr auto fields() {
         using C = ShownCheckout;
         constexpr record::Rules optional{.optional = true};
         return list(field("checkout", &C::id), field("key", &C::key, optional), field("status", &C::status),
                     field("order", &C::order, optional), field("payment_url", &C::payment_url, optional),
                     field("expires_at", &C::expires_at, optional), field("lines", &C::lines),
-                    field("total", &C::total), field("added_tax", &C::added_tax, optional)) +
+                    field("total", &C::total), field("added_tax", &C::added_tax, optional),
+                    field("gift_card", &C::gift_card, optional), field("due", &C::due, optional)) +
                record::slice<0, record::original_count<CheckoutTerms>>(CheckoutTerms::fields());
     }
 };

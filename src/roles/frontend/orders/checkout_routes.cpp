@@ -38,6 +38,7 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
                               checkout.total};
     shown.lines = shop::lines_with_facts(checkout.lines, shown);
     if (shown.sale) shown.added_tax = shown.sale->added_tax;
+    if (shown.gift_card) shown.due = shown.total - shown.paid_by_card();
     if (checkout.is_open()) {
         shown.payment_url = checkout.payment_url;
         shown.expires_at = checkout.expires_at;
@@ -65,6 +66,11 @@ Checked<void> check_waits(const RouteContext& context, const http::Request& requ
     if (waits.special && !is_staff(context.config, request))
         return http::problem(400, "only the staff may place a special_order");
     return {};
+}
+
+/// See shop::CardShare::of().
+std::uint32_t rest_min_for(const cluster::Config& config, bool by_stripe) {
+    return by_stripe ? static_cast<std::uint32_t>(outside::stripe::minimum_charge(config.currency)) : 0;
 }
 
 /// The reply under one version of the settings.
@@ -99,8 +105,22 @@ Attempting quote_under(const RouteContext& context, const shop::Settings& settin
     if (!tariff.value) co_return http::problem(400, tariff.problem);
     QuoteRequest wanted{body.copies(), *tariff.value, settings.version, body.waits()};
     CO_TRY(priced, co_await context.link.quote(std::move(wanted), request.deadline));
-    if (const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome)) co_return shown_quote(quoted->quote);
-    co_return Attempt(change_response(priced.outcome, 0), priced.other_settings);
+    const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome);
+    if (quoted == nullptr) co_return Attempt(change_response(priced.outcome, 0), priced.other_settings);
+    json::ShownQuote shown = shown_quote(quoted->quote);
+    if (body.gift_card.empty()) co_return shown;
+    const std::vector<std::string> payments = usable_payments(context.config, settings);
+    if (!body.payment.empty() && body.payment != shop::payment_method::later &&
+        std::ranges::count(payments, body.payment) == 0)
+        co_return http::problem(400, "payment must be one of " + boost::join(payments, ", "));
+    const bool by_stripe = body.payment != shop::payment_method::later &&
+                           std::ranges::count(payments, shop::payment_method::stripe) > 0;
+    CO_TRY(card, co_await look_up_card(context, request, body.gift_card));
+    if (by_stripe && is_test_mode(context.config))
+        co_return refusal_response(shop::Refused{shop::Refused::Reason::test_order}.refusal());
+    shown.gift_card = shop::CardShare::of(card, shown.total, rest_min_for(context.config, by_stripe));
+    shown.due = shown.total - shown.gift_card->amount;
+    co_return shown;
 }
 
 Handling answer_quote(const RouteContext& context, http::Request& request, json::NewQuote body) {
@@ -180,6 +200,8 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
         checkout.sale->delivery_label = line->label;
     checkout.costs = wanted.costs();
     checkout.waits = wanted.waits();
+    checkout.gift_card = wanted.card();
+    if (checkout.gift_card) checkout.rest_min = rest_min_for(config, !later);
     checkout.settings.version = settings.version;
     if (!settings.is_saved()) checkout.settings.seller = static_cast<const shop::Seller&>(settings);
     if (client != 0)
@@ -225,8 +247,8 @@ Handling open_checkout(const RouteContext& context, shop::Reservation made, std:
     outside::stripe::Labels labels;
     if (made.is_open()) {
         const std::string& locale = context.settings.last()->settings.locale;
-        labels = {papers::delivery_name(made.checkout->delivery, locale),
-                  papers::text_in(locale, "shop.tax")};
+        labels = {papers::delivery_name(made.checkout->delivery, locale), papers::text_in(locale, "shop.tax"),
+                  papers::text_in(locale, "papers.rest_after_card")};
     }
     const auto checkout =
         co_await context.cashier.open(std::move(made), std::move(email), deadline, std::move(labels));
@@ -285,7 +307,8 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
                       .delivery = wanted.delivery.empty() ? made.delivery : wanted.delivery,
                       .anonymous = !wanted.customer,
                       .costs = wanted.costs(),
-                      .waits = wanted.waits()};
+                      .waits = wanted.waits(),
+                      .gift_card = wanted.card()};
     if (!asked.has_made(earlier)) co_return refusal_response(shop::KeyReused().refusal());
     co_return co_await reopen_checkout(context, std::move(earlier), std::move(customer), !wanted.customer,
                                        deadline);
@@ -400,6 +423,10 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
         refusal = http::problem(
             429, "One checkout can have at most " + std::to_string(settings.copies_max) + " copies.",
             "too-many");
+    if (!refusal && !body->gift_card.empty()) {
+        const auto card = co_await look_up_card(context, request, body->gift_card);
+        if (!card) refusal = card.error();
+    }
     shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)),
                                  body->customer.value_or(shop::Customer()), caller.now,
                                  trusted ? 0 : settings.mails_per_address_max};

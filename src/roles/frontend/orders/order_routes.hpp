@@ -13,6 +13,12 @@ inline shop::Destination destination_of(const shop::Customer& customer) {
     const shop::Address address = customer.address.value_or(shop::Address());
     return {address.country, address.state, address.postal_code};
 }
+/// The gift card with this code. Limits the codes that strangers can try.
+Checking<shop::GiftCard> look_up_card(const RouteContext& context, const http::Request& request,
+                                      std::string code);
+/// Proposes a command about a till or gift cards, whose terms have a key. Every answer names that key.
+Checking<shop::MoneyBooked> book_money(const RouteContext& context, shop::CatalogCommand command,
+                                       std::string key, base::TimePoint deadline);
 /// Adds the members that frontends derive. A person gets no key, which would outlive their removal.
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
                     const http::Request& request);

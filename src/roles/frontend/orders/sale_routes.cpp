@@ -19,7 +19,8 @@ Handling price_sale(const RouteContext& context, shop::SellAtCounter sale, base:
     shop::CheckoutTerms terms;
     terms.sale.emplace().lines = quoted->quote.facts;
     json::PricedSale priced{shop::lines_with_facts(quoted->quote.lines, terms), quoted->quote.tax,
-                            quoted->quote.total};
+                            quoted->quote.total, quoted->quote.total + sale.price_of_cards(),
+                            quoted->payments};
     for (std::size_t i = 0; i < priced.lines.size(); ++i)
         priced.lines[i].line = static_cast<std::int64_t>(i) + 1;
     co_return priced;
@@ -45,6 +46,14 @@ Checking<shop::OrderView> make_sale(const RouteContext& context, shop::SellAtCou
     co_return std::move(read->order).value_or(shop::OrderView());
 }
 
+Handling sell_cards(const RouteContext& context, shop::SellAtCounter sale, base::TimePoint deadline) {
+    shop::CatalogCommand command = sale;
+    CO_TRY(booked, co_await book_money(context, std::move(command), sale.terms.key, deadline));
+    json::SoldCards sold{booked.gift_cards, booked.payments, sale.price_of_cards(), sale.tendered};
+    if (sale.tendered) sold.change = *sale.tendered - shop::cash_in(sold.payments);
+    co_return Reply(sold, 201).with("Idempotency-Key", sale.terms.key);
+}
+
 Handling sell_at_counter(const RouteContext& context, http::Request& request, json::NewSale body,
                          SaleOptions options, Confirmation answers, shop::ChangeTerms terms) {
     if (terms.expected) co_return http::problem(400, "A sale takes neither If-Match nor If-None-Match.");
@@ -60,7 +69,11 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
     sale.terms = keyed_terms(context.node, request, std::move(terms));
     sale.terms.confirmed = answers.confirmed;
     sale.terms.day = context.link.today(settings.time_zone);
+    if (context.link.feature_level() < base::feature_level)
+        if (const auto level = context.link.missing_level(shop::encode(sale)))
+            co_return context.levels.refusal(*level);
     if (options.dry_run) co_return co_await price_sale(context, std::move(sale), request.deadline);
+    if (sale.lines.empty()) co_return co_await sell_cards(context, std::move(sale), request.deadline);
 
     if (settings.always_invoices()) sale.invoice = issuer_of(settings, sale.terms.at);
     const std::string key = sale.terms.key;

@@ -6,14 +6,15 @@ import {is_collected} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {price} from '../../common/settings';
-import {CounterField, GiveBack, ParkedSale, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form} from './counter_paying';
+import {CardForm, SoldCards} from './counter_cards';
+import {CounterField, GiveBack, ParkedSale, ParkButton, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form, sold_cards} from './counter_paying';
 import {GoodsButtons, NewGoods, useButtons} from './goods';
 import {count_text, parse_order_number, parse_price, price_text} from '../shared/numbers';
 import {Trouble, sum, useFresh} from '../shared/order_parts';
 import {PageHead, focus_scanner} from '../shared/parts';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, book_of, is_mistyped} from '../scanning/scans';
-import {staff_request} from '../shared/session';
+import {staff_request, till} from '../shared/session';
 import {Shop} from '../shared/shop';
 import {Shortage, Unlisted, holders_max, is_refused} from './shortage';
 import {t} from '../shared/texts';
@@ -75,7 +76,7 @@ function ReturnField() {
 function follow_key(event: KeyboardEvent) {
     const {key, target} = event, is_idle = key === 'Enter' && target instanceof HTMLInputElement && target.matches('[data-scanner]') && target.value === '';
     const selectors = is_idle ? ['.new-goods:not(.titled) input, .new-goods.titled [name=cost]', '.scanned [data-question], .counter [aria-invalid=true]', '[name=received]']
-        : key === 'F2' ? ['.scanned [name=price]'] : key === 'F4' ? ['[name=discount]'] : [];
+        : key === 'F2' ? ['.scanned [name=price]'] : key === 'F4' ? ['[name=discount]'] : key === 'F6' ? ['[name=card-amount]'] : [];
     if (!selectors.some(focus_field)) return;
     event.preventDefault();
     event.stopPropagation();
@@ -88,8 +89,9 @@ function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {sh
     const known = scanned.filter(book_of).reverse().map(line => ({line, book: book_of(line)!, ...sale_line(line, book_of(line)!)}));
     const copies_of = ({id}: Book) => sum(known.map(({line, book}) => book.id === id ? line.copies : 0));
     const {discount, problem: bad_discount} = parse_discount(form['discount']);
-    const is_typed = !bad_discount && known.every(one => !one.price_problem && !one.discount_problem), sale = {lines: known.map(one => one.sent), discount};
-    const priced = useFresh(is_typed && known.length > 0 ? JSON.stringify([sale, known.map(({book}) => book.version)]) : null,
+    const is_typed = !bad_discount && known.every(one => !one.price_problem && !one.discount_problem), cards = sold_cards(form), has_items = known.length + cards.length > 0;
+    const sale = {lines: known.map(one => one.sent), discount, ...cards.length > 0 && {gift_cards: cards}};
+    const priced = useFresh(is_typed && has_items ? JSON.stringify([sale, known.map(({book}) => book.version)]) : null,
         options => staff_request<PricedSale>('v1/sales?dry_run=true', {...options, method: 'POST', body: sale}));
     useEffect(() => { // the answer contradicts the list
         if (priced.refused || priced.value?.lines.some(line => known.some(({book}) => book.id === line.item && book.cost !== (line.list_cost ?? line.cost)))) void list.renew();
@@ -103,7 +105,7 @@ function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {sh
     const is_short = (book: Book) => !priced.current && is_refused(book, copies_of(book));
     const holders = (book: Book) => form[`other-${book.id}`] || !open.current ? [] : open.value!.orders.filter(order => is_collected(order, shop) && held_copies([order], book) > 0);
     const has_question = scanned.some(line => line.books && !book_of(line)) || known.some(({book}) => is_short(book) || holders(book).length > 0);
-    const is_ready = priced.current && !has_question && known.length === scanned.length && !scanned.some(is_mistyped) && (open.current || open.trouble || Boolean(open.refused));
+    const is_ready = priced.current && !has_question && known.length === scanned.length && !scanned.some(is_mistyped) && (is_empty || open.current || open.trouble || Boolean(open.refused));
     const question = (line: Line, book: Book) => {
         if (is_short(book)) return book.listed === false ? <Unlisted list={list} book={book} /> : <Shortage list={list} line={line} book={book} copies={copies_of(book)} />;
         return holders(book).length > 0 && <PutAsideQuestion line={line} book={book} orders={holders(book)} />;
@@ -113,15 +115,17 @@ function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {sh
         <div class="columns counter">
             <div class="stack">
                 <ScannedBooks list={list} details={details} adding={line => <NewGoods line={line} classes={tax_classes} />} />
-                {known.length > 0 && is_typed && !known.some(({book}) => is_short(book)) && <Trouble {...priced} />}
-                <Receipt has_next={!is_empty} is_priced={priced.current} />
+                <SoldCards />
+                {has_items && is_typed && !known.some(({book}) => is_short(book)) && <Trouble {...priced} />}
+                <Receipt has_next={!is_empty || has_items} is_priced={priced.current} />
                 <GiveBack />
                 <ParkedSale />
-                <ClearButton list={list} />
+                {(!is_empty || Object.keys(form).length > 0) && <div class="buttons"><ParkButton /><ClearButton list={list} /></div>}
                 <GoodsButtons buttons={buttons} classes={tax_classes} />
+                <CardForm />
                 <ReturnField />
             </div>
-            <Paying sale={sale} scanned={scanned} priced={known.length > 0 && is_typed ? priced.value : undefined} is_ready={is_ready} has_question={has_question} offered={staff_payments} />
+            <Paying sale={sale} scanned={scanned} priced={has_items && is_typed ? priced.value : undefined} is_ready={is_ready} has_question={has_question} offered={staff_payments} />
         </div>
     );
 }
@@ -131,7 +135,10 @@ export function CounterPage({shop}: {shop: Shop}) {
     const terms = shop.checkout ?? {staff_payments: settings?.staff_payments, tax_classes: [...new Set(settings?.taxes.map(tax => tax.class))]};
     return (
         <>
-            <PageHead title={words.title} hint={words.hint}>{shop.checkout && <a class="button" href="?order=new">{t.orders.entering.title}</a>}</PageHead>
+            <PageHead title={words.title} hint={words.hint}>
+                <a class="button" href="?till">{words.till_menu} · {till.use()}</a>
+                {shop.checkout && <a class="button" href="?order=new">{t.orders.entering.title}</a>}
+            </PageHead>
             <Counter shop={shop} terms={terms} buttons={buttons} />
         </>
     );

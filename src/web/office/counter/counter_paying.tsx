@@ -1,18 +1,20 @@
 /** The end of a sale at the counter: its total, its tenders, and the one request that makes it. */
 import type {ComponentProps} from 'preact';
 import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
-import type {Order} from '../../common/api';
+import type {GiftCard, Order} from '../../common/api';
 import {added_tax} from '../../common/order';
 import {Notice} from '../../common/parts';
+import {Refusal} from '../../common/request';
 import {link} from '../../common/route';
 import {price, rate_text} from '../../common/settings';
 import {signal} from '../../common/signal';
 import {ended} from '../shared/actions';
+import {PrintCards, card_name, is_code, plain_code} from '../shared/gift_cards';
 import {parse_price, price_text} from '../shared/numbers';
-import {OrderProblem, method_label, sum} from '../shared/order_parts';
+import {OrderProblem, method_label, sum, useFresh} from '../shared/order_parts';
 import {Field, focus_scanner} from '../shared/parts';
 import {Line, Tender, book_of, scan_lists} from '../scanning/scans';
-import {Change, Key, Outcome, make, new_key, personal} from '../shared/session';
+import {Change, Key, Outcome, make, new_key, personal, staff_request} from '../shared/session';
 import {confirmed, questions_of} from '../shared/questions';
 import {t} from '../shared/texts';
 
@@ -20,12 +22,29 @@ const words = t.counter;
 export const list = scan_lists.counter;
 /** The shop's limit for one sale. */
 const tenders_max = 20;
-const method_keys: Record<string, string> = {cash: 'F8', card: 'F9', voucher: 'F10'};
+const parked_max = 10;
+const method_keys: Record<string, string> = {cash: 'F8', card: 'F9', voucher: 'F10', gift_card: 'F7'};
 
 /** The answer to a dry run. */
-export type PricedSale = Pick<Order, 'lines' | 'tax' | 'total'>;
+export type PricedSale = Pick<Order, 'lines' | 'tax' | 'total' | 'payments'> & {sale_total?: number};
+/** What a card that has paid still has. */
+function CardLeft({card}: {card: number}) {
+    const found = useFresh(`card left ${card}`, options => staff_request<{gift_cards: GiftCard[]}>(`v1/gift-cards?after=${card - 1}&limit=1`, options)).value?.gift_cards[0];
+    return found ? <p><a href={link({cards: card})}>{words.card_has(card_name(found), price(found.balance))}</a></p> : null;
+}
+
+/** A sale of gift cards alone is no order. */
+type MadeSale = Partial<Order>;
 
 export const set_form = (name: string, text: string) => list.change({form: {...list.state.value.form, [name]: text}});
+
+interface SoldCard { code: string; amount: number }
+/** They are a part of the form, so they are parked, sent and cleared with it. */
+export const sold_cards = (form: Record<string, string> = {}) => JSON.parse(form['cards'] ?? '[]') as SoldCard[];
+export const set_sold_cards = (cards: SoldCard[]) => set_form('cards', JSON.stringify(cards));
+/** Of the gift card that the clerk has scanned or typed. */
+export const card_code = signal('');
+const has_items = ({lines, form}: {lines: Line[]; form?: Record<string, string>}) => lines.length + sold_cards(form).length > 0;
 
 /** False if the page has no such element. */
 export function focus_field(selector: string) {
@@ -58,13 +77,14 @@ interface Sale { body: object; key: Key; path?: string }
 
 const pending = personal<Sale | null>('office-sale', null, (value): value is Sale => value instanceof Object && 'body' in value);
 let is_sending = false;
-const latest = signal<Outcome<Order> | null>(null);
+const latest = signal<Outcome<MadeSale> | null>(null);
 
 async function finish(sale: Sale, sent_before: boolean): Promise<void> {
     pending.value = sale;
     latest.value = null;
     is_sending = true;
-    const change: Change = {method: 'POST', path: sale.path ?? 'v1/sales', body: sale.body}, outcome = await make<Order>(change, sale.key, 'order', sent_before);
+    const change: Change = {method: 'POST', path: sale.path ?? 'v1/sales', body: sale.body}, expected = 'gift_cards' in sale.body ? 'gift_cards' : 'order';
+    const outcome = await make<MadeSale>(change, sale.key, expected, sent_before);
     const is_asked = questions_of(outcome.problem).length > 0, next = is_asked && await confirmed(change, outcome.problem!);
     if (next && pending.value?.key.key === sale.key.key) { // else another tab has answered
         const key = new_key();
@@ -76,7 +96,7 @@ async function finish(sale: Sale, sent_before: boolean): Promise<void> {
     const {sent, key, parked = []} = list.state.value;
     if (sent && key?.key === sale.key.key) { // else the sale is another tab's
         const refused = outcome.problem && {lines: sent.lines, form: sent.form, tenders: sent.tenders, key: outcome.open_key};
-        list.change({sent: undefined, key: undefined, ...refused && list.lines.length > 0 ? {parked: [...parked, refused]} : refused});
+        list.change({sent: undefined, key: undefined, ...refused && has_items(list.state.value) ? {parked: [...parked, refused]} : refused});
     }
     latest.value = is_asked ? null : outcome;
     ++ended.value;
@@ -91,26 +111,33 @@ export function resume_sale() {
 function send(body: object) {
     const {lines, form, tenders, key: open_key} = list.state.value, key = open_key ?? new_key();
     list.change({lines: [], form: undefined, tenders: undefined, sent: {lines, note: '', form, tenders, body}, key}); // further scans belong to the next customer
+    card_code.value = '';
     void finish({body, key}, open_key !== undefined);
 }
 
-/** A sale that is refused after the next customer's first scan waits here. The button exchanges it for the one in the list. */
+/** Parks the sale in the list, and takes up the parked one with this index, if there is one. */
+function exchange(index: number) {
+    const {lines, form, tenders, key, sent, parked = []} = list.state.value, next = parked[index], others = parked.filter(one => one !== next);
+    if (sent) return; // its answer needs the key
+    list.change({lines: next?.lines ?? [], form: next?.form, tenders: next?.tenders, key: next?.key, parked: has_items({lines, form}) ? [...others, {lines, form, tenders, key}] : others});
+    card_code.value = '';
+    list.resume();
+    focus_scanner();
+}
+
+export function ParkButton() {
+    const state = list.state.use();
+    return has_items(state) && (state.parked?.length ?? 0) < parked_max && <button type="button" class="button" onClick={() => exchange(-1)}>{words.park}</button>;
+}
+
+/** The sales that the clerk has parked, and any that was refused after the next customer's first scan. */
 export function ParkedSale() {
-    const [first, ...others] = list.state.use().parked ?? [];
-    if (!first) return null;
-    const exchange = () => {
-        const {lines, form, tenders, key, sent} = list.state.value;
-        if (sent) return; // its answer needs the key
-        list.change({lines: first.lines, form: first.form, tenders: first.tenders, key: first.key, parked: lines.length > 0 ? [...others, {lines, form, tenders, key}] : others});
-        list.resume();
-        focus_scanner();
-    };
-    return (
-        <Notice kind="warn">
-            <p>{words.parked(first.lines.map(line => book_of(line)?.title ?? line.code).join(', '))}</p>
-            <button type="button" class="button" onClick={exchange}>{words.show_parked}</button>
+    return (list.state.use().parked ?? []).map(({lines, form}, index) => (
+        <Notice key={index} kind="warn">
+            <p>{words.parked([...lines.map(line => book_of(line)?.title ?? line.code), ...sold_cards(form).map(({code}) => card_name({last4: code.slice(-4)}))].join(', '))}</p>
+            <button type="button" class="button" onClick={() => exchange(index)}>{words.show_parked}</button>
         </Notice>
-    );
+    ));
 }
 
 /** The part payments of a sale that was given up. The shop has recorded none of them. */
@@ -127,17 +154,21 @@ export function GiveBack() {
 /** The latest sale. `has_next`: the list has the next customer's books. `is_priced`: the stock has them. */
 export function Receipt({has_next, is_priced}: {has_next: boolean; is_priced: boolean}) {
     const outcome = latest.use(), is_sent = pending.use() !== null;
-    useEffect(() => () => { if (!latest.value?.problem) latest.value = null; }, []);
+    useEffect(() => () => { if (!latest.value?.problem && !latest.value?.answer.gift_cards) latest.value = null; }, []); // cards may still have to be printed
     if (is_sent) return <Notice kind="info">{t.saving} {has_next && words.not_sold}</Notice>;
     if (!outcome || outcome.problem) return is_priced && outcome?.problem.short ? null : <OrderProblem problem={outcome?.problem} />;
-    const {order, total, change, payments = []} = outcome.answer, methods = [...new Set(payments.map(({method = ''}) => method_label(method)))];
+    const {order, total = 0, change, payments = [], gift_cards = [], gift_card_payments = []} = outcome.answer;
+    const methods = [...new Set([...gift_card_payments, ...payments].map(({method = ''}) => method_label(method)))];
     return (
         <Notice kind="info">
             {change !== undefined && <p class="figure number">{words.change(price(change))}</p>}
-            <p>{words.sold(price(total), methods.join(', ') || '–')} <a href={link({order})}>{t.orders.order(order)}</a></p>
+            <p>{words.sold(price(total + sum(gift_cards.map(({amount}) => amount))), methods.join(', ') || '–')} {order && <a href={link({order})}>{t.orders.order(order)}</a>}</p>
+            {gift_cards.map(card => <p key={card.card}><a href={link({cards: card.card})}>{words.card_has(card_name(card), price(card.balance))}</a></p>)}
+            {[...new Set(payments.map(({card}) => card))].map(card => card && <CardLeft key={`${order} ${card}`} card={card} />)}
             <div class="buttons">
-                <a class="button" href={link({order, print: 'receipt', from: 'counter'})}>{t.papers.receipt}</a>
-                <a class="button quiet" href={link({order, action: 'undo'})}>{t.orders.undoing.sale.button}</a>
+                <PrintCards cards={gift_cards} />
+                {order && <a class="button" href={link({order, print: 'receipt', from: 'counter'})}>{t.papers.receipt}</a>}
+                {order && <a class="button quiet" href={link({order, action: 'undo'})}>{t.orders.undoing.sale.button}</a>}
             </div>
             {has_next && <p><strong>{words.not_sold}</strong></p>}
         </Notice>
@@ -150,7 +181,7 @@ function Total({priced, is_empty}: {priced?: PricedSale; is_empty: boolean}) {
     return (
         <>
             <p class="soft">{bill.total}</p>
-            <p class="figure number">{is_empty || priced ? price(priced?.total ?? 0) : '–'}</p>
+            <p class="figure number">{is_empty || priced ? price(priced?.sale_total ?? priced?.total ?? 0) : '–'}</p>
             {added && <p class="soft small">{price(priced.total - added.amount)} + {added.label} {price(added.amount)}</p>}
             {!added && priced?.tax?.map(({rate, amount}) => amount > 0 && <p key={rate} class="soft small">{bill.tax(rate_text(rate))}: {price(amount)}</p>)}
             {saved > 0 && <p class="soft small">{words.saved(price(saved))}</p>}
@@ -161,21 +192,49 @@ function Total({priced, is_empty}: {priced?: PricedSale; is_empty: boolean}) {
 /** `is_ready`: `priced` is the price of `scanned`, and no line has a question. `offered` are the shop's methods. */
 interface PayingProps { sale: object; scanned: Line[]; priced?: PricedSale; is_ready: boolean; has_question: boolean; offered?: string[] }
 
+/** Asks the shop how much the card pays after the other `tenders`. `rest` is a method for whatever it leaves. */
+async function card_tender(sale: object, tenders: Tender[], card: {code: string; amount?: number}, rest: string): Promise<Tender> {
+    const method = 'gift_card', body = {...sale, payments: [...tenders, {method, ...card}, {method: rest}]};
+    const {payments = []} = await staff_request<PricedSale>('v1/sales?dry_run=true', {method: 'POST', body});
+    const by_cards = (all: {method?: string; amount?: number}[]) => sum(all.map(one => one.method === method ? one.amount ?? 0 : 0));
+    return {method, code: card.code, amount: by_cards(payments) - by_cards(tenders)};
+}
+
 /** An amount below the rest becomes one of several tenders. Without an amount, another method pays the rest. */
 export function Paying({sale, scanned, priced, is_ready, has_question, offered = ['cash', 'card']}: PayingProps) {
     const {form = {}, tenders = []} = list.state.use(), [was_early, setEarly] = useState(false), [refusal, setRefusal] = useState<string>();
-    const usual = Object.keys(method_keys).filter(method => offered.includes(method)), methods = usual.some(method => method !== 'voucher') ? usual : ['bank', ...usual];
+    const usual = Object.keys(method_keys).filter(method => offered.includes(method)), methods = [...usual.some(method => method !== 'voucher') ? [] : ['bank'], ...usual, 'gift_card'];
+    const code = card_code.use(), [card_problem, setCardProblem] = useState<string | null>(null); // null: no code is asked for
     const typed = form['received']?.trim(), received = typed ? parse_price(typed) : undefined, is_unreadable = Boolean(typed) && received === undefined;
-    const due = priced && priced.total - sum(tenders.map(({amount}) => amount)), is_overpaid = due !== undefined && due < 0;
+    const total = priced && (priced.sale_total ?? priced.total), due = total === undefined ? undefined : total - sum(tenders.map(({amount}) => amount)), is_overpaid = due !== undefined && due < 0;
     const can_pay = pending.use() === null && is_ready && !is_overpaid && !is_unreadable;
     useEffect(() => setEarly(false), [scanned.length === 0]);
     useEffect(() => setRefusal(undefined), [typed, due]);
+    useEffect(() => setCardProblem(null), [due]);
+    useLayoutEffect(() => { if (card_problem !== null) focus_field('[name=paying-code]'); }, [card_problem]);
+    const pay_by_card = async () => {
+        const before = list.state.value, given = card_code.value;
+        if (!is_code(given)) return card_problem === null || given ? setCardProblem(given ? words.bad_code : '') : void focus_field('[name=paying-code]');
+        if (tenders.length + 1 >= tenders_max) return setRefusal(words.pay_the_rest);
+        try {
+            const card = await card_tender(sale, tenders, {code: plain_code(given), amount: received}, methods[0]!);
+            if (list.state.value !== before) return setEarly(true);
+            if (card.amount === 0) return setCardProblem(words.card_pays_nothing);
+            if (card.amount === due) return send({...sale, payments: [...tenders, card], expected_total: total});
+            card_code.value = '';
+            list.change({tenders: [...tenders, card], form: {...form, received: ''}});
+            focus_field('[name=received]');
+        } catch (failure) {
+            setCardProblem((failure instanceof Refusal && t.orders.problems[failure.problem.type.replace('urn:bookstored:', '')]) || t.refused);
+        }
+    };
     const pay = (method: string) => {
         const drawn = list.state.value;
         focus_scanner(); // commits a number of copies that is still being typed
-        const is_current = list.lines === scanned && drawn.form?.['discount'] === form['discount'] && drawn.form?.['received'] === form['received'];
+        const is_current = list.lines === scanned && drawn.form?.['discount'] === form['discount'] && drawn.form?.['received'] === form['received'] && drawn.form?.['cards'] === form['cards'];
         if (!can_pay || pending.value || drawn.sent || !is_current || (drawn.tenders?.length ?? 0) !== tenders.length) return setEarly(true);
         setEarly(false);
+        if (method === 'gift_card' && (received ?? 0) <= due!) return void pay_by_card();
         if (received === undefined && due! > 0 && tenders.at(-1)?.method === method) { // its key may have been pressed twice
             setRefusal(t.required);
             return void focus_field('[name=received]');
@@ -187,7 +246,7 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
         }
         if (received !== undefined && received > due! && method !== 'cash') return setRefusal(words.only_cash(price(due!)));
         const tendered = method === 'cash' && received !== undefined ? received + sum(tenders.map(one => one.method === 'cash' ? one.amount : 0)) : undefined;
-        send({...sale, payments: [...tenders, {method}], tendered, expected_total: priced!.total});
+        send({...sale, payments: [...tenders, {method}], tendered, expected_total: total});
     };
     useLayoutEffect(() => {
         const listener = (event: KeyboardEvent) => {
@@ -200,14 +259,14 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
     });
     const tender = (one: Tender, at: number) => (
         <li key={at}>
-            <span>{method_label(one.method)}</span><span class="number">{price(one.amount)}</span>
+            <span>{one.code ? card_name({last4: one.code.slice(-4)}) : method_label(one.method)}</span><span class="number">{price(one.amount)}</span>
             <button type="button" class="remove" aria-label={`${t.remove}: ${method_label(one.method)}`} onClick={() => list.change({tenders: tenders.filter(other => other !== one)})}>×</button>
         </li>
     );
     return (
         <section class="card padded summary">
             <div role="status">
-                <Total priced={priced} is_empty={scanned.length === 0} />
+                <Total priced={priced} is_empty={!has_items({lines: scanned, form})} />
                 {has_question && <p class="small invalid">{words.open_lines}</p>}
                 {was_early && can_pay && <p class="small invalid">{words.too_early}</p>}
             </div>
@@ -216,6 +275,8 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
             <CounterField name="received" label={words.received} value={form['received'] ?? ''} inputMode="decimal" hint={words.received_hint}
                 problem={is_unreadable ? t.bad_price(typed!, price_text(1250)) : refusal} change={text => set_form('received', text)}
                 done={() => typed && methods.includes('cash') ? pay('cash') : focus_scanner()} />
+            {card_problem !== null && <CounterField name="paying-code" data-code label={words.card_code} value={code} problem={card_problem || undefined}
+                change={text => { card_code.value = text; }} done={() => pay('gift_card')} />}
             {tenders.length > 0 && <ul class="tenders">{tenders.map(tender)}</ul>}
             {tenders.length > 0 && due !== undefined && <p class={is_overpaid ? 'due invalid' : 'due'} role="status">{is_overpaid ? words.overpaid : words.due(price(due))}</p>}
             {received !== undefined && due !== undefined && received > due && !is_overpaid && <p class="due">{words.change(price(received - due))}</p>}

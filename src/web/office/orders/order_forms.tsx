@@ -8,6 +8,7 @@ import {full_title} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {prices_in, rate_text} from '../../common/settings';
 import type {Action} from '../shared/actions';
+import {is_code, new_code, plain_code} from '../shared/gift_cards';
 import {count_text, parse_isbn, parse_price, price_text} from '../shared/numbers';
 import order_routes from './order_actions.json';
 import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, sum, useChecked} from '../shared/order_parts';
@@ -34,7 +35,7 @@ export const unclear_payment = 'urn:bookstored:unclear-payment';
 const texts = t.orders.forms;
 
 const length_problem = (member: string, text: string) => is_too_long(member, tidy(text)) ? t.too_long : undefined;
-const way_back = (order: Order) => order.payment_id ? texts.back_to_card : texts.back_by_hand;
+const way_back = (order: Order) => order.payment_id ? texts.back_to_card : order.payments?.some(({card}) => card) ? texts.back_to_gift_card : texts.back_by_hand;
 /** The labels of the ways in which the staff may take and send money. */
 const staff_methods = ({checkout}: Shop) => Object.fromEntries((checkout?.staff_payments ?? ['bank', 'cash', 'card']).map(method => [method, method_label(method)]));
 
@@ -94,22 +95,26 @@ function Pay({order, shop, collected, refusal, send, ...rest}: FormProps) {
     const [method, setMethod] = useState([...collected ? ['cash', 'card'] : [], 'bank', 'card'].find(usual => usual in methods) ?? 'cash');
     const [day, setDay] = useState(today), date = day && day !== today() ? day : undefined;
     const is_untouched = !order.paid && !order.adjustments && !order.lines.some(line => line.returned); // a cancelled order has no balance to suggest
-    const {amount, field, unreadable} = useAmount(order, is_untouched ? balance || order.total : balance);
+    const {amount, is_typed, field, unreadable} = useAmount(order, is_untouched ? balance || order.total : balance);
     const [purpose, setPurpose] = useState(''), asks = purpose !== '' || refusal === unclear_payment;
     useEffect(() => {
         if (!asks || purpose || rest.locked) return;
         document.querySelector<HTMLElement>('[name=purpose]')?.focus({preventScroll: true});
         document.querySelector('.action .notice')?.scrollIntoView({block: 'center'}); // the button is right below
     }, [asks, rest.locked]);
-    const {checked, submit} = useChecked(Boolean(amount), () => send({amount, method, date, ...purpose && {for_returns: purpose === 'returns'}}));
+    const [code, setCode] = useState(''), by_card = method === 'gift_card';
+    // A gift card pays what it can, unless the staff has typed an amount.
+    const money = by_card ? {amount: is_typed ? amount : undefined, code: plain_code(code)} : {amount, date};
+    const {checked, submit} = useChecked(Boolean(amount) && (!by_card || is_code(code)), () => send({...money, method, ...purpose && {for_returns: purpose === 'returns'}}));
     const hint = order.status === 'cancelled' ? (order.actions?.includes('pay') ? texts.reopens : texts.stays_cancelled)
         : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
     return (
         <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} blocked={asks && !purpose} submit={submit}>
-            <Choice name="method" label={t.orders.facts.payment} options={methods} value={method} change={setMethod} locked={rest.locked} />
+            <Choice name="method" label={t.orders.facts.payment} options={{...methods, gift_card: method_label('gift_card')}} value={method} change={setMethod} locked={rest.locked} />
+            {by_card && <Field name="code" data-scanner label={t.counter.card_code} value={code} change={setCode} problem={checked && !is_code(code) ? t.counter.bad_code : undefined} locked={rest.locked} />}
             <Field name="amount" label={t.orders.bill.amount} {...field} hint={hint} locked={rest.locked}
                 problem={!checked || amount ? undefined : amount === 0 ? t.required : unreadable} />
-            <div class="labelled">
+            <div class="labelled" hidden={by_card}>
                 <label for="date">{texts.paid_on}</label>
                 <input id="date" name="date" class="field" type="date" required min={day_of(order.at)} max={today()} value={day} readOnly={rest.locked} onInput={event => setDay(event.currentTarget.value)} />
             </div>
@@ -162,7 +167,7 @@ function Cancel({order, send, ...rest}: FormProps) {
     const {reason, field} = useReason('cancel', rest.locked), {refundable = 0} = order;
     const [restock, setRestock] = useState(true);
     const [is_repaid, setRepaid] = useState(false);
-    const can_wait = refundable > 0 && (!order.payment_id || Boolean(order.payments?.some(({method}) => method !== 'stripe')));
+    const can_wait = refundable > 0 && (order.payments?.some(({method, card}) => method !== 'stripe' && !card) ?? !order.payment_id);
     const submit = () => send({reason, ...!restock && {restock}, ...can_wait && !is_repaid && {refund: 'later'}});
     return (
         <Confirm {...rest} dangerous title={texts.cancel} button={texts.cancel_button} submit={submit}>
@@ -186,11 +191,15 @@ function refundable_tenders(order: Order) {
 function useRefundMethod({order, shop}: Pick<FormProps, 'order' | 'shop'>) {
     const offered = staff_methods(shop), paid = [...new Set(order.payments?.map(one => one.method ?? ''))], is_mixed = order.at_counter && paid.length > 1;
     const [method, setMethod] = useState(is_mixed ? undefined : '');
+    const [code, setCode] = useState(''), is_credit = method === 'gift_card', is_bad = is_credit && code.trim() !== '' && !is_code(code);
     return {
-        method: method || undefined, is_chosen: method !== undefined, hint: method ? texts.back_by_hand : way_back(order),
+        /** Call it once for each request: store credit without a code makes a new card. */
+        members: () => ({method: method || undefined, ...is_credit && {code: plain_code(code) || new_code()}}),
+        is_chosen: method !== undefined && !is_bad, hint: is_credit ? texts.credit_hint : method ? texts.back_by_hand : way_back(order),
         field: (checked: boolean, locked: boolean) => !is_plain(order) && !order.test && (
             <>
-                <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered}} value={method ?? 'none'} change={setMethod} locked={locked} />
+                <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered, gift_card: texts.store_credit}} value={method ?? 'none'} change={setMethod} locked={locked} />
+                {is_credit && <Field name="code" data-scanner label={t.counter.card_code} hint={t.counter.new_code} value={code} change={setCode} problem={checked && is_bad ? t.counter.bad_code : undefined} locked={locked} />}
                 {is_mixed && method === '' && <p class="soft">{texts.last_first(refundable_tenders(order))}</p>}
                 {checked && method === undefined && <Notice kind="warn">{texts.choose_method}</Notice>}
             </>
@@ -229,9 +238,9 @@ function Return({order, send, ...rest}: FormProps) {
     const is_unpaid = order.payment === 'unpaid', words = order.status === 'open' ? texts.remove : texts.take_back, has_money = Boolean(order.refundable), is_now = money === 'now';
     const way = useRefundMethod({order, ...rest}), query = `${chosen[0]?.name.line ? 'line' : 'lines'}=${chosen.map(({id, quantity}) => `${id}:${quantity}`).join()}`;
     const {refund, problem, is_emptied, shown, blocked, field} = useRefund(order, way.hint, count > 0 ? query : undefined);
-    const body = {lines, restock, ...is_now ? {refund, method: refund ? way.method : undefined} : {refund: money === 'owed' ? 'later' : 0}};
+    const body = () => ({lines, restock, ...is_now ? {refund, ...refund && way.members()} : {refund: money === 'owed' ? 'later' : 0}});
     const lacks_amount = is_emptied && has_money && !is_unpaid ? texts.lacks_amount : undefined;
-    const {checked, submit} = useChecked(!(is_now && (problem || lacks_amount || (refund && !way.is_chosen))) && count > 0 && !counts.includes(undefined), () => send(body));
+    const {checked, submit} = useChecked(!(is_now && (problem || lacks_amount || (refund && !way.is_chosen))) && count > 0 && !counts.includes(undefined), () => send(body()));
     const {now, owed, kept} = texts.return_money;
     return (
         <Confirm {...rest} title={words.title} button={is_now && shown ? words.with_refund(copies, shown) : words.button(copies)} blocked={is_now && blocked} submit={submit}>
@@ -260,8 +269,8 @@ function Refund({order, send, ...rest}: FormProps) {
     const wrong = amount === undefined ? unreadable : amount === 0 ? t.required : amount > most ? texts.refund_hint(price(most)) : undefined;
     const beyond_debt = asks && (debt.refund ?? 0) > owed ? texts.beyond_debt(price(owed)) : undefined;
     const {checked, submit} = useChecked(way.is_chosen && (part ? !wrong : purpose === 'debt' && !debt.problem && !beyond_debt && debt.refund !== 0), () => part
-        ? send({...part.name, amount: -amount!, refund: {method: way.method}}, 'order', '', {path: `v1/orders/${order.order}/${order_routes.adjust.path}`})
-        : send({lines: [], refund: debt.refund, method: way.method}));
+        ? send({...part.name, amount: -amount!, refund: way.members()}, 'order', '', {path: `v1/orders/${order.order}/${order_routes.adjust.path}`})
+        : send({lines: [], refund: debt.refund, ...way.members()}));
     const button = part ? !wrong && (is_net ? texts.refund_net_button : texts.refund_button)(price(amount!)) : purpose === 'debt' && debt.shown && texts.refund_button(debt.shown);
     return (
         <Confirm {...rest} title={asks ? texts.refund_for : title} button={button || title} blocked={!part && debt.blocked} submit={submit}>

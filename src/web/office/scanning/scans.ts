@@ -23,7 +23,8 @@ export interface Line {
     books?: Book[]; ///< those with this code; undefined until the shop has answered
 }
 
-export interface Tender { method: string; amount: number }
+/** A gift card has a `code`. It pays only when the sale is made. */
+export interface Tender { method: string; amount: number; code?: string }
 
 interface State {
     lines: Line[]; ///< the latest first
@@ -130,7 +131,7 @@ export class ScanList {
 
     clear() {
         const {tenders = [], give_back = []} = this.state.value;
-        this.change({lines: [], note: '', form: undefined, tenders: undefined, recount: undefined, give_back: [...give_back, ...tenders]});
+        this.change({lines: [], note: '', form: undefined, tenders: undefined, recount: undefined, give_back: [...give_back, ...tenders.filter(({code}) => !code)]});
     }
 
     change(change: Partial<State>) { this.state.value = {...this.state.value, ...change}; }

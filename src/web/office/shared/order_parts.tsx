@@ -10,6 +10,7 @@ import {link} from '../../common/route';
 import {Currency, prices_in, rate_text} from '../../common/settings';
 import {ended} from './actions';
 import {arrival_text, is_late} from './fields';
+import {PrintCards, card_name} from './gift_cards';
 import {count_text, parse_copies} from './numbers';
 import {Explained} from './parts';
 import {staff_request} from './session';
@@ -105,6 +106,8 @@ export const delivery_text = (order: Order, shop: Shop) => order.at_counter ? t.
 export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
     const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = order.reduced_total;
     const added = added_tax(order, bill.added_tax), surplus = sum(order.adjustments?.map(one => one.surplus ?? 0) ?? []);
+    const moved = (all: {card?: number; last4?: string; amount?: number}[] = [], sign = 1) => all.filter(one => one.card).map(one => ({...one, change: sign * one.amount!}));
+    const cards = [...moved(order.status === 'cancelled' ? [] : order.gift_cards), ...moved(order.payments, -1), ...moved(order.refunds)];
     const row = (label: string, amount: number, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd>{price(amount)}</dd></div>;
     return (
         <div class="bill">
@@ -137,6 +140,12 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
                 {surplus > 0 && row(bill.surplus, surplus)}
                 {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}
             </dl>
+            {cards.length > 0 && (
+                <div class="buttons">
+                    <PrintCards cards={[...order.gift_cards ?? [], ...order.refunds ?? []]} />
+                    {cards.map((one, at) => <a key={at} href={link({cards: one.card!})}>{card_name(one)} {one.change > 0 && '+'}{price(one.change)}</a>)}
+                </div>
+            )}
         </div>
     );
 }

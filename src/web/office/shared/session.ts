@@ -153,6 +153,9 @@ export async function persist<T>(attempt: (failures: number) => Promise<T>): Pro
     return answer as T;
 }
 
+/** The till that has the money of this browser's changes. */
+export const till = stored('office-till', 'main', value => typeof value === 'string');
+
 export interface Change {
     method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
     path: string;
@@ -172,7 +175,7 @@ export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, deta
 /** Makes the change once. The shop's answer has the member `expected`, or is empty if that is null; a page of a proxy is
  *  neither. The caller stores change and key first, and calls this again with `sent_before` after a reload. */
 export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
-    const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
+    const headers = {'Idempotency-Key': key.key, ...till.value !== 'main' && {'Bookstore-Till': till.value}, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
     const others = () => unanswered.value.filter(([one]) => one !== key.key);
     unanswered.value = [...others(), [key.key, user!]];
     const {answer, refusal, is_open} = await send_as_staff({until: dismissed.value.includes(key.key) ? 0 : key.since + retention_ms, sent_before, send: async () => {

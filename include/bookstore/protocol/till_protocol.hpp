@@ -1,0 +1,273 @@
+#pragma once
+
+/// \file
+/// The messages and documents about tills and gift cards. They need level 14 (docs/use/till.md).
+
+#include <bookstore/protocol/value_protocol.hpp>
+#include <bookstore/shop/journal.hpp>
+
+namespace bookstore::roles {
+
+/// Nothing for a name of a till. A name must fit into a header and a path.
+inline record::Problem problem_with_till(std::string_view name) {
+    constexpr std::string_view signs = "-_. ";
+    const auto is_allowed = [&](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+               signs.find(c) != std::string_view::npos;
+    };
+    if (!name.empty() && name.size() <= shop::TillFacts::name_bytes_max &&
+        signs.find(name.front()) == std::string_view::npos && name.back() != ' ' &&
+        std::ranges::all_of(name, is_allowed))
+        return std::nullopt;
+    return "must have 1 to 40 of A-Z, a-z, 0-9, hyphens, underscores, dots and inner blanks, and begin with "
+           "a letter or digit";
+}
+
+/// A till's money by one method. Gift cards that are sold or paid out are neither takings nor refunds.
+struct TillMethod {
+    std::string method;
+    std::int64_t takings = 0, refunds = 0, cards_sold = 0, cards_paid_out = 0;
+    static constexpr auto fields() {
+        using M = TillMethod;
+        return list(field("method", &M::method), field("takings", &M::takings), field("refunds", &M::refunds),
+                    field("gift_cards_sold", &M::cards_sold),
+                    field("gift_cards_paid_out", &M::cards_paid_out));
+    }
+};
+
+/// Also the body of POST /v1/tills/{name}/movements.
+struct TillMovement {
+    std::int64_t amount = 0;
+    std::string reason = {};
+    bool bank = false;
+    base::WallTime at{};
+    std::string by = {};
+    static constexpr auto fields() {
+        using M = TillMovement;
+        constexpr record::Rules own{.optional = true, .read_only = true};
+        return list(field("amount", &M::amount, {.min = -shop::amount_max, .max = shop::amount_max}),
+                    field("reason", &M::reason, {.max = 200, .optional = true}),
+                    field("bank", &M::bank, may_be_absent), field("at", &M::at, own),
+                    field("by", &M::by, own));
+    }
+    record::Problem problem() const { return amount == 0 ? "amount must not be 0" : record::Problem(); }
+};
+
+struct TillVoid {
+    shop::OrderNumber order{};
+    std::int64_t total = 0; ///< with the gift cards of the sale
+    base::WallTime at{};
+    std::string by = {};
+    static constexpr auto fields() {
+        return list(field("order", &TillVoid::order), field("total", &TillVoid::total),
+                    field("at", &TillVoid::at), field("by", &TillVoid::by, may_be_absent));
+    }
+};
+
+/// The time since a till's last closing.
+struct Till {
+    static constexpr std::size_t listed_max =
+        200; ///< movements, and voids: the latest ones. The sums have all.
+
+    std::string name;
+    bool is_open = false;   ///< false: its next closing only opens it
+    base::WallTime since{}; ///< of its last closing; 0: it has none
+    std::int64_t opening = 0, expected = 0;
+    std::vector<TillMethod> methods = {};
+    std::int64_t moved = 0, discounts = 0, voided = 0;
+    std::vector<TillMovement> movements = {};
+    std::vector<shop::InvoiceTax> tax = {}; ///< of the takings less the refunds
+    std::vector<TillVoid> voids = {};
+    static constexpr auto fields() {
+        using T = Till;
+        return list(field("name", &T::name), field("open", &T::is_open),
+                    field("since", &T::since, may_be_absent), field("opening", &T::opening),
+                    field("expected", &T::expected), field("methods", &T::methods), field("moved", &T::moved),
+                    field("discounts", &T::discounts), field("voided", &T::voided),
+                    field("movements", &T::movements), field("tax", &T::tax), field("voids", &T::voids));
+    }
+};
+
+/// GET /v1/tills, by name.
+struct Tills {
+    static constexpr std::size_t count_max = 100;
+
+    std::vector<Till> tills;
+    static constexpr auto fields() { return list(field("tills", &Tills::tills)); }
+};
+
+struct ReadTills {
+    std::string name = {}; ///< empty: all
+    static constexpr auto fields() { return list(&ReadTills::name); }
+};
+
+struct TillClosing : Till {
+    std::int64_t closing = 0; ///< 1, 2, 3, ... for each till
+    base::WallTime at{};
+    std::string by = {};
+    std::int64_t counted = 0, left = 0;
+    std::optional<std::int64_t> difference = {}; ///< nothing: the closing has only opened the till
+    static constexpr auto fields() {
+        using C = TillClosing;
+        return list(field("closing", &C::closing), field("at", &C::at), field("by", &C::by, may_be_absent),
+                    field("counted", &C::counted), field("difference", &C::difference, may_be_absent),
+                    field("left", &C::left)) +
+               Till::fields();
+    }
+};
+
+/// One closing by its number or its entry, or else a page.
+struct ReadClosings {
+    std::string name;
+    std::int64_t closing = 0;
+    shop::EntryNumber entry{};
+    std::int64_t after = 0;
+    bool newest = false; ///< falling numbers; `after` 0 is the start
+    static constexpr auto fields() {
+        using R = ReadClosings;
+        return list(&R::name, &R::closing, &R::entry, &R::after, &R::newest);
+    }
+};
+
+/// GET /v1/tills/{name}/closings.
+struct ClosingPage {
+    static constexpr std::size_t count_max = 50;
+
+    std::vector<TillClosing> closings;
+    std::optional<std::int64_t> next = {};
+    static constexpr auto fields() {
+        return list(field("closings", &ClosingPage::closings), field("next", &ClosingPage::next));
+    }
+};
+
+// ---- Gift cards ----
+
+/// One card by its code, or else a page. Linearizable.
+struct FindCards {
+    static constexpr std::size_t count_max = 1'000;
+
+    shop::CardCode code = {};
+    std::string last4 = {};
+    shop::CardNumber after{};
+    std::uint64_t limit = count_max;
+    static constexpr auto fields() {
+        return list(&FindCards::code, &FindCards::last4, &FindCards::after, &FindCards::limit);
+    }
+    bool decodable() const { return limit >= 1 && limit <= count_max; }
+};
+
+/// GET /v1/gift-cards.
+struct CardPage {
+    std::vector<shop::GiftCard> gift_cards;
+    std::int64_t outstanding = 0; ///< of all cards
+    std::optional<shop::CardNumber> next = {};
+    static constexpr auto fields() {
+        return list(field("gift_cards", &CardPage::gift_cards), field("outstanding", &CardPage::outstanding),
+                    field("next", &CardPage::next));
+    }
+};
+
+struct CardEvent {
+    shop::EntryNumber entry{};
+    base::WallTime at{};
+    std::string type; ///< of its entry
+    std::int64_t amount = 0, balance = 0;
+    shop::OrderNumber order{};
+    std::string reason = {}, by = {};
+    static constexpr auto fields() {
+        using E = CardEvent;
+        return list(field("entry", &E::entry), field("at", &E::at), field("type", &E::type),
+                    field("amount", &E::amount), field("balance", &E::balance),
+                    field("order", &E::order, may_be_absent), field("reason", &E::reason, may_be_absent),
+                    field("by", &E::by, may_be_absent));
+    }
+};
+
+struct ReadCard {
+    shop::CardNumber card{};
+    shop::EntryNumber after{};
+    static constexpr auto fields() { return list(&ReadCard::card, &ReadCard::after); }
+};
+
+/// GET /v1/gift-cards/{card}. Its number is 0 if there is no such card.
+struct CardHistory : shop::GiftCard {
+    static constexpr std::size_t movements_max = 1'000; ///< of a page
+
+    std::vector<CardEvent> movements = {};
+    std::optional<shop::EntryNumber> next = {};
+    static constexpr auto fields() {
+        return GiftCard::fields() +
+               list(field("movements", &CardHistory::movements), field("next", &CardHistory::next));
+    }
+};
+
+namespace json {
+
+/// POST /v1/tills/{name}/closings.
+struct NewClosing {
+    std::int64_t counted = 0;
+    std::optional<std::int64_t> left = {};
+    static constexpr auto fields() {
+        return list(field("counted", &NewClosing::counted, shop::amount_rules),
+                    field("left", &NewClosing::left, {.min = 0, .optional = true}));
+    }
+    record::Problem problem() const {
+        return left > counted ? "left must not be above counted" : record::Problem();
+    }
+};
+
+/// POST /v1/gift-card-lookups and /v1/gift-cards/{card}/replacement. No command may have the code itself.
+struct GivenCode {
+    std::string code;
+    static constexpr auto fields() { return list(field("code", &GivenCode::code)); }
+    record::Problem problem() const { return shop::problem_with_code(code); }
+};
+
+/// An element of `gift_cards` in POST /v1/sales.
+struct SoldCard : GivenCode {
+    std::int64_t amount = 0;
+    static constexpr auto fields() {
+        return GivenCode::fields() +
+               list(field("amount", &SoldCard::amount, {.min = 1, .max = shop::amount_max}));
+    }
+};
+
+/// The answer to POST /v1/sales without lines.
+struct SoldCards {
+    std::vector<shop::CardMovement> gift_cards;
+    std::vector<shop::Payment> payments;
+    std::int64_t sale_total = 0;
+    std::optional<std::int64_t> tendered = {}, change = {};
+    static constexpr auto fields() {
+        using S = SoldCards;
+        return list(field("gift_cards", &S::gift_cards), field("gift_card_payments", &S::payments),
+                    field("sale_total", &S::sale_total), field("tendered", &S::tendered, {.optional = true}),
+                    field("change", &S::change, {.optional = true}));
+    }
+};
+
+/// POST /v1/gift-cards.
+struct NewCard : SoldCard {
+    bool opening = false;
+    std::string reason = {};
+    static constexpr auto fields() {
+        return SoldCard::fields() + list(field("opening", &NewCard::opening, may_be_absent),
+                                         field("reason", &NewCard::reason, {.max = 200, .optional = true}));
+    }
+};
+
+/// POST /v1/gift-cards/{card}/movements.
+struct NewCardMovement {
+    std::int64_t amount = 0;
+    std::string method = {}, reason = {};
+    static constexpr auto fields() {
+        using M = NewCardMovement;
+        return list(field("amount", &M::amount, {.min = -shop::amount_max, .max = shop::amount_max}),
+                    field("method", &M::method, may_be_absent),
+                    field("reason", &M::reason, {.max = 200, .optional = true}));
+    }
+};
+
+} // namespace json
+
+} // namespace bookstore::roles

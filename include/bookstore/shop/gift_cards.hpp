@@ -1,0 +1,93 @@
+#pragma once
+
+/// \file
+/// Gift cards, and the changes of their balances (docs/use/gift-cards.md). No record has a card's code.
+
+#include <bookstore/shop/account.hpp>
+
+namespace bookstore::shop {
+
+/// The part of a code that the shop keeps.
+struct CardCode {
+    static constexpr std::size_t length_min = 6, length_max = 64;
+
+    std::string hash = {}, last4 = {};
+    static constexpr auto fields() { return list(&CardCode::hash, &CardCode::last4); }
+    bool operator==(const CardCode&) const = default;
+    bool empty() const { return hash.empty(); }
+
+    /// Empty unless `text` is a code. Case, blanks and hyphens do not count.
+    static CardCode of(std::string_view text);
+};
+
+/// Nothing if `text` is a code. The problem does not repeat the text.
+record::Problem problem_with_code(std::string_view text);
+/// Nothing for gift_card with a code, and for another method of the staff without one.
+record::Problem problem_with_tender(std::string_view method, bool has_code);
+/// Whether strangers may use the code. A serial number could be guessed.
+bool is_hard_to_guess(std::string_view code);
+
+struct GiftCard {
+    static constexpr std::size_t count_max = 100'000;
+
+    CardNumber card{};
+    std::string hash = {}, last4 = {};
+    std::int64_t balance = 0;
+    static constexpr auto fields() {
+        return list(field("card", &GiftCard::card, {.min = 1}),
+                    field("hash", &GiftCard::hash, {.optional = true, .hidden = true}),
+                    field("last4", &GiftCard::last4), field("balance", &GiftCard::balance, {.min = 0}));
+    }
+    bool operator==(const GiftCard&) const = default;
+};
+
+/// `balance` is that after the movement. It has `hash` only if the card gets its code with it.
+struct CardMovement : GiftCard {
+    std::int64_t amount = 0;
+    static constexpr auto fields() {
+        return GiftCard::fields() + list(field("amount", &CardMovement::amount));
+    }
+    bool operator==(const CardMovement&) const = default;
+};
+
+/// The change that an entry makes to gift cards.
+struct CardChange {
+    static constexpr std::int64_t movements_max = 500;
+
+    std::vector<CardMovement> movements = {}; ///< each card once
+    /// The money for cards that are sold. It goes back if their balances fall.
+    std::vector<Payment> payments = {};
+    bool opening = false;    ///< the balances come from outside the journal
+    bool unattended = false; ///< a customer or the shop itself has caused it, so it belongs to no till
+    std::string former_hash = {}, former_last4 = {}; ///< of gift_card.replaced
+    static constexpr auto fields() {
+        using C = CardChange;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("movements", &C::movements, {.min = 1, .max = movements_max}),
+                    field("payments", &C::payments, optional), field("opening", &C::opening, optional),
+                    field("unattended", &C::unattended, optional),
+                    field("former_hash", &C::former_hash, {.optional = true, .hidden = true}),
+                    field("former_last4", &C::former_last4, optional));
+    }
+    bool operator==(const CardChange&) const = default;
+
+    std::int64_t amount() const; ///< of all movements
+    std::vector<CardMovement> without_hashes() const;
+};
+
+/// The part of a checkout's total that a gift card pays.
+struct CardShare {
+    CardNumber card{};
+    std::string last4 = {};
+    std::int64_t amount = 0;
+    static constexpr auto fields() {
+        return list(field("card", &CardShare::card), field("last4", &CardShare::last4),
+                    field("amount", &CardShare::amount, {.min = 0}));
+    }
+    bool operator==(const CardShare&) const = default;
+
+    /// As much as the card can pay, if it leaves either nothing or at least `rest_min`.
+    static CardShare of(const GiftCard& card, std::int64_t total, std::int64_t rest_min);
+};
+
+} // namespace bookstore::shop

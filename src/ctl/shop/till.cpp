@@ -1,0 +1,294 @@
+// Tills and gift cards.
+
+#include <random>
+
+#include <bookstore/base/money.hpp>
+#include <bookstore/protocol/till_protocol.hpp>
+
+#include "ctl/shop/book_file.hpp"
+#include "ctl/shop/books.hpp"
+#include "ctl/shop/orders.hpp"
+#include "import/rows/text_records.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+using boost::asio::awaitable;
+
+/// "-12.00" or "12.00"
+std::int64_t parse_signed_money(const std::string& option, const std::string& text, int decimals) {
+    return text.starts_with('-') ? -parse_money(option, text.substr(1), decimals)
+                                 : parse_money(option, text, decimals);
+}
+
+awaitable<http::Response> post_money(Context& context, std::string path, const auto& body) {
+    auto request = request_to(http::Verb::post, std::move(path), record::to_json(body));
+    add_till(context, request);
+    return send_with_key(context, std::move(request));
+}
+
+/// Prints the answer as it is for --output=json, and otherwise `text`.
+int print_answer(Context& context, const http::Response& response, const std::string& text) {
+    context.out << (context.json() ? response.body + "\n" : text);
+    return 0;
+}
+
+// ---- Tills ----
+
+awaitable<int> show_tills(Context& context, std::string path, int decimals) {
+    const http::Response response = co_await fetch(context.shop, path);
+    TextTable table({{"till"}, {"last closing"}, {"opening", Align::right}, {"expected", Align::right}});
+    for (const roles::Till& till : context.options.arguments.empty()
+                                       ? parse<roles::Tills>(response).tills
+                                       : std::vector{parse<roles::Till>(response)})
+        table.add({printable(till.name), till.is_open ? utc_text(till.since) : "close it once to open it",
+                   amount(till.opening, decimals), amount(till.expected, decimals)});
+    co_return print_answer(context, response, table.text(context.style));
+}
+
+awaitable<int> work_on_till(Context& context) {
+    const Options& options = context.options;
+    const auto move = options.setting("move"), counted = options.setting("close"),
+               left = options.setting("left");
+    const auto actions = std::ranges::count(
+        std::array{options.has("move"), options.has("close"), options.has("closings"), options.has("paper")},
+        true);
+    if (actions > 1 || (left && !counted) || (!move && (options.has("bank") || options.has("reason"))))
+        throw UsageError("till: allowed is one of --move with --reason and --bank, --close with --left, "
+                         "--closings and --paper");
+    const std::string type = paper_type(context);
+    const std::string path =
+        "/v1/tills/" + http::percent_encode(options.arguments.empty() ? "main" : options.arguments.front());
+    const int decimals = co_await fetch_decimals(context.shop);
+    if (actions == 0)
+        co_return co_await show_tills(context, options.arguments.empty() ? std::string("/v1/tills") : path,
+                                      decimals);
+    if (options.has("closings")) {
+        const http::Response response = co_await fetch(context.shop, path + "/closings?format=csv");
+        print_csv(context, response.body);
+        co_return 0;
+    }
+    if (move) {
+        const roles::TillMovement moved{parse_signed_money("move", *move, decimals),
+                                        options.setting("reason").value_or(""), options.has("bank")};
+        const http::Response response = co_await post_money(context, path + "/movements", moved);
+        co_return print_answer(context, response, "booked " + amount(moved.amount, decimals) + "\n");
+    }
+    std::int64_t closing = options.number("paper", 0, 1, shop::entry_number_max);
+    if (counted) {
+        roles::json::NewClosing count{parse_money("close", *counted, decimals)};
+        if (left) count.left = parse_money("left", *left, decimals);
+        const http::Response response = co_await post_money(context, path + "/closings", count);
+        if (context.json()) co_return print_answer(context, response, "");
+        closing = parse<roles::TillClosing>(response).closing;
+        context.err << "closed; --paper=" << closing << " prints the closing again\n";
+    }
+    co_await print_paper(context, path + "/closings/" + std::to_string(closing) + "/paper", type);
+    co_return 0;
+}
+
+// ---- Gift cards ----
+
+/// The cards with a balance. Throws CommandFailed unless all lines are valid; it names no code.
+std::vector<roles::json::NewCard> read_card_file(const std::string& file, int decimals) {
+    const auto column = [](const std::vector<shop::files::Cell>& cells, std::string_view name) {
+        const auto is_named = [&](const shop::files::Cell& cell) {
+            return base::lower_ascii(cell.text) == name;
+        };
+        return static_cast<std::size_t>(std::ranges::find_if(cells, is_named) - cells.begin());
+    };
+    shop::files::TextReader text(open_input(file), "");
+    shop::files::CsvReader rows(
+        text, [&](const auto& cells) -> std::size_t { return column(cells, "code") < cells.size() ? 2 : 0; });
+    const auto names = rows.next().value_or(shop::files::TextRecord()).cells;
+    const std::size_t code = column(names, "code"),
+                      balance = std::min(column(names, "balance"), column(names, "amount"));
+    if (std::max(code, balance) == names.size())
+        throw CommandFailed(file + ": its first line must name the columns code and balance");
+    std::vector<roles::json::NewCard> cards;
+    std::set<std::string> hashes;
+    while (auto row = rows.next()) {
+        const auto refuse = [&](const std::string& problem) {
+            throw CommandFailed(file + ", line " + std::to_string(row->line) + ": " + problem +
+                                "; nothing was imported");
+        };
+        if (!row->problem.empty() || row->cells.size() > names.size())
+            refuse("its cells do not fit the columns");
+        row->cells.resize(names.size());
+        const roles::json::NewCard card{
+            {{row->cells[code].text}, base::parse_amount(row->cells[balance].text, decimals).value_or(-1)},
+            true};
+        if (card.amount < 0 || card.amount > shop::amount_max)
+            refuse("the balance must be an amount such as 25.00");
+        if (const auto problem = card.problem()) refuse(*problem);
+        if (!hashes.insert(shop::CardCode::of(card.code).hash).second)
+            refuse("an earlier line has this code");
+        if (card.amount > 0) cards.push_back(card);
+        if (cards.size() > shop::GiftCard::count_max)
+            refuse("a shop has at most " + std::to_string(shop::GiftCard::count_max) + " cards");
+    }
+    return cards;
+}
+
+awaitable<int> import_cards(Context& context, std::string file, int decimals) {
+    std::int64_t added = 0, known = 0, sum = 0;
+    for (const roles::json::NewCard& card : read_card_file(file, decimals)) {
+        co_await check_interruption(context);
+        auto request = request_to(http::Verb::post, "/v1/gift-cards", record::to_json(card));
+        request.headers.emplace_back("Idempotency-Key", context.random.uuid());
+        const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
+        const bool exists = response.status == 409 && response.body.find(":card-exists") != std::string::npos;
+        if (!exists) require_success(response);
+        ++(exists ? known : added);
+        sum += exists ? 0 : card.amount;
+    }
+    if (context.json())
+        context.print_json({{"added", added}, {"amount", sum}, {"known", known}});
+    else
+        context.out << "added " << added << " with " << amount(sum, decimals) << " in all; " << known
+                    << " were known, and keep their balances\n";
+    co_return 0;
+}
+
+awaitable<int> list_gift_cards(Context& context, int decimals) {
+    roles::CardPage all{.gift_cards = {}, .next = shop::CardNumber{}};
+    while (all.next) {
+        const http::Response response =
+            co_await fetch(context.shop, "/v1/gift-cards?after=" + decimal(*all.next));
+        auto page = parse<roles::CardPage>(response);
+        std::ranges::move(page.gift_cards, std::back_inserter(all.gift_cards));
+        std::tie(all.outstanding, all.next) = std::tie(page.outstanding, page.next);
+    }
+    TextTable table({{"card", Align::right}, {"ends in"}, {"balance", Align::right}});
+    for (const shop::GiftCard& card : all.gift_cards)
+        table.add({decimal(card.card), printable(card.last4), amount(card.balance, decimals)});
+    table.rule();
+    table.add({"", "outstanding", amount(all.outstanding, decimals)});
+    context.out << (context.json() ? record::to_json(all) + "\n" : table.text(context.style));
+    co_return 0;
+}
+
+/// The request of an action that answers with one card. Throws UsageError.
+awaitable<http::Response> send_card_action(Context& context, int decimals) {
+    const Options& options = context.options;
+    const std::vector<std::string>& words = options.arguments;
+    const auto is = [&](std::string_view action, std::size_t count) {
+        return words.front() == action && words.size() == count + 1;
+    };
+    const auto path = [&](const std::string& part) {
+        return "/v1/gift-cards/" +
+               std::to_string(parse_integer("CARD", words.at(1), 1, shop::entry_number_max)) + part;
+    };
+    const std::string reason = options.setting("reason").value_or(""),
+                      code = options.setting("code").value_or("new");
+    const auto money = [&] {
+        return parse_signed_money("amount", options.setting("amount").value_or(""), decimals);
+    };
+    if (is("balance", 1))
+        return post_money(context, "/v1/gift-card-lookups", roles::json::GivenCode{words.at(1)});
+    if (is("issue", 0)) {
+        const std::int64_t given = money();
+        return post_money(context, "/v1/gift-cards",
+                          roles::json::NewCard{{{card_code(context, code)}, given}, false, reason});
+    }
+    if (is("replace", 1))
+        return post_money(context, path("/replacement"), roles::json::GivenCode{card_code(context, code)});
+    if (is("correct", 1))
+        return post_money(context, path("/movements"), roles::json::NewCardMovement{money(), "", reason});
+    if (is("pay-out", 1))
+        return post_money(
+            context, path("/movements"),
+            roles::json::NewCardMovement{-money(), options.setting("method").value_or("cash"), reason});
+    throw UsageError("gift-cards: allowed is import FILE, balance CODE, issue, pay-out CARD, correct CARD or "
+                     "replace CARD");
+}
+
+awaitable<int> work_on_cards(Context& context) {
+    const std::vector<std::string>& words = context.options.arguments;
+    const int decimals = co_await fetch_decimals(context.shop);
+    if (words.empty()) co_return co_await list_gift_cards(context, decimals);
+    if (words.front() == "import" && words.size() == 2)
+        co_return co_await import_cards(context, words.back(), decimals);
+    const http::Response response = co_await send_card_action(context, decimals);
+    const auto card = parse<shop::GiftCard>(response);
+    co_return print_answer(context, response,
+                           "gift card " + decimal(card.card) + " has " + amount(card.balance, decimals) +
+                               "\n");
+}
+
+constexpr CommandOption till_options[] = {
+    {"move", "AMOUNT", "Cash that comes in or, below 0, leaves."},
+    {"reason", "TEXT", "Of that movement."},
+    {"bank", "", "That cash comes from the bank, or goes there."},
+    {"close", "AMOUNT", "Closes the till with this count, and prints the closing."},
+    {"left", "AMOUNT", "The cash that stays in the drawer: all."},
+    {"closings", "", "Lists all closings as CSV. For owners."},
+    {"paper", "NUMBER", "Prints this closing again."},
+    paper_format_option,
+    {"key", "K", "The same key again is the same movement or closing."},
+};
+
+constexpr CommandOption gift_cards_options[] = {
+    {"amount", "AMOUNT", "With all decimals. A correction may be below 0."},
+    {"code", "CODE", "Of a preprinted card: a random one."},
+    {"method", "METHOD", "Of a pay-out: cash."},
+    {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
+    till_option,
+    {"key", "K", "The same key and code again are the same change."},
+};
+
+} // namespace
+
+void add_till(const Context& context, http::ClientRequest& request) {
+    const auto name = context.options.setting("till");
+    if (!name) return;
+    if (const auto problem = roles::problem_with_till(*name)) throw UsageError("--till " + *problem);
+    request.headers.emplace_back("Bookstore-Till", *name);
+}
+
+std::string card_code(Context& context, const std::string& code) {
+    if (code != "new") return code;
+    constexpr std::string_view signs = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789"; // without those that look alike
+    constexpr std::size_t length = 16;
+    std::random_device kernel("/dev/urandom");
+    std::string made;
+    while (!shop::is_hard_to_guess(made)) {
+        made.clear();
+        std::generate_n(std::back_inserter(made), length, [&] { return signs[kernel() % signs.size()]; });
+    }
+    context.err << "the new code is " << made << "; the shop cannot show it again\n";
+    return made;
+}
+
+const Command till_command{
+    .name = "till",
+    .synopsis = "[NAME]",
+    .summary = "Shows the cash in the tills, and closes one.",
+    .details = "`till --move=-12.00 --reason=Windows` pays out of the till main, and `till --close=527.05\n"
+               "--left=150.00` closes it. A till's first closing only opens it. Amounts have all decimals.\n"
+               "Needs the admin credential when the shop has one.\n",
+    .options = till_options,
+    .arguments_max = 1,
+    .run = &work_on_till,
+};
+
+const Command gift_cards_command{
+    .name = "gift-cards",
+    .synopsis = "[ACTION [ARGUMENT]]",
+    .summary = "Lists, imports and changes gift cards.",
+    .details =
+        "Without an action it lists all cards. CARD is a card's number there. `counter` sells cards.\n"
+        "  balance CODE   shows a card's number and balance\n"
+        "  pay-out CARD   pays --amount of its balance out\n"
+        "These need an owner's credential when the shop has one:\n"
+        "  import FILE    adds the cards of a former system, from CSV with the columns code and balance.\n"
+        "                 Known codes keep their balances, so the import can be repeated.\n"
+        "  issue          makes a card of --amount as a present\n"
+        "  correct CARD   adds --amount to its balance\n"
+        "  replace CARD   moves the balance of a lost card to a new code\n",
+    .options = gift_cards_options,
+    .arguments_max = 2,
+    .run = &work_on_cards,
+};
+
+} // namespace bookstore::ctl

@@ -1,0 +1,151 @@
+// Gift cards, apart from their part in sales and orders.
+
+#include <boost/algorithm/string/case_conv.hpp>
+
+#include <bookstore/http/client_address.hpp>
+
+#include "roles/frontend/orders/order_routes.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+struct CardPath : ReadCard {
+    void read(http::Parameters& given) { card = shop::CardNumber{given.id("card", "A gift card's number")}; }
+};
+
+struct CardQuery : CardPath {
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
+    void read(http::Parameters& given) {
+        CardPath::read(given);
+        read_after(given, after, "the entry of a movement");
+    }
+};
+
+struct CardsQuery : FindCards {
+    void read(http::Parameters& given) {
+        read_after(given, after, "the number of a gift card");
+        given.number("limit", limit, {.max = count_max});
+        const auto text = given.text({"last4"});
+        if (text && text->size() != 4) given.refuse("last4", "must be the last four characters of a code");
+        last4 = boost::to_upper_copy(std::string(text.value_or("")), std::locale::classic());
+    }
+};
+
+http::Response unknown_card() {
+    return refusal_response(shop::Refused{shop::Refused::Reason::unknown_card}.refusal());
+}
+
+Handling answer_card_lookup(const RouteContext& context, http::Request& request, json::GivenCode given) {
+    CO_TRY(card, co_await look_up_card(context, request, std::move(given.code)));
+    co_return Reply(card).with("Cache-Control", "no-store");
+}
+
+Handling list_cards(const RouteContext& context, http::Request& request, CardsQuery wanted) {
+    CO_TRY(page, co_await context.link.ask(method::find_cards, wanted, request.deadline));
+    co_return Reply(page).with("Cache-Control", "no-store");
+}
+
+Checking<CardHistory> find_history(const RouteContext& context, ReadCard wanted, base::TimePoint deadline) {
+    CO_TRY(found, co_await ask_ledger(context, method::read_card, wanted, deadline));
+    if (found.card != wanted.card) co_return unknown_card();
+    co_return std::move(found);
+}
+
+Handling show_card(const RouteContext& context, http::Request& request, CardQuery wanted) {
+    CO_TRY(found, co_await find_history(context, static_cast<const ReadCard&>(wanted), request.deadline));
+    co_return Reply(found).with("Cache-Control", "no-store");
+}
+
+/// It asks the catalog, so a card prints while the order servers are down.
+Handling print_card(const RouteContext& context, http::Request& request, CardPath path) {
+    const FindCards wanted{.after = shop::CardNumber{number(path.card) - 1}, .limit = 1};
+    CO_TRY(page, co_await context.link.ask(method::find_cards, wanted, request.deadline));
+    if (page.gift_cards.empty() || page.gift_cards.front().card != path.card) co_return unknown_card();
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    papers::Printer printer(paper_format(request));
+    printer.add_gift_card(papers::Shop::of(context.config, view->settings), page.gift_cards.front(),
+                          context.node.scheduler.wall_now());
+    co_return paper_response(request, printer);
+}
+
+Handling change_card(const RouteContext& context, const http::Request& request, shop::ChangeGiftCard change) {
+    if (const auto problem = change.problem()) co_return http::problem(400, *problem);
+    change.terms = keyed_terms(context.node, request, std::move(change.terms));
+    shop::CatalogCommand command = change;
+    CO_TRY(booked, co_await book_money(context, std::move(command), change.terms.key, request.deadline));
+    const shop::CardMovement& moved = booked.gift_cards.at(0);
+    co_return Reply(moved, 201)
+        .with("Location", "/v1/gift-cards/" + std::to_string(number(moved.card)))
+        .with("Idempotency-Key", change.terms.key);
+}
+
+Handling issue_card(const RouteContext& context, http::Request& request, json::NewCard card,
+                    shop::ChangeTerms terms) {
+    return change_card(context, request,
+                       {{},
+                        shop::CardCode::of(card.code),
+                        card.amount,
+                        "",
+                        std::move(card.reason),
+                        card.opening,
+                        std::move(terms)});
+}
+
+Handling move_balance(const RouteContext& context, http::Request& request, CardPath path,
+                      json::NewCardMovement moved, shop::ChangeTerms terms) {
+    if (moved.method.empty() && !http::is_owner(context.config.credentials, request))
+        co_return http::owners_only();
+    shop::ChangeGiftCard change{
+        path.card,       {}, moved.amount, std::move(moved.method), std::move(moved.reason), false,
+        std::move(terms)};
+    co_return co_await change_card(context, request, std::move(change));
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a handler that waits takes its inputs by value
+Handling replace_code(const RouteContext& context, http::Request& request, CardPath path,
+                      json::GivenCode given, shop::ChangeTerms terms) {
+    return change_card(
+        context, request,
+        {.card = path.card, .code = shop::CardCode::of(given.code), .terms = std::move(terms)});
+}
+
+} // namespace
+
+Checking<shop::GiftCard> look_up_card(const RouteContext& context, const http::Request& request,
+                                      std::string code) {
+    if (context.link.feature_level() < shop::ChangeGiftCard::feature_level)
+        co_return feature_level_response(shop::ChangeGiftCard::feature_level);
+    const bool is_stranger = !is_staff(context.config, request);
+    const std::string client = http::network_of(request.client);
+    const base::TimePoint now = context.node.scheduler.now();
+    if (is_stranger) {
+        if (const base::Duration wait = context.wrong_codes.begin(client, now); wait > base::Duration::zero())
+            co_return http::problem(429, "Too many wrong codes were tried. Try again later.",
+                                    "too-many-codes")
+                .with("Retry-After", std::to_string(std::chrono::ceil<std::chrono::seconds>(wait).count()));
+        if (!shop::is_hard_to_guess(code)) co_return unknown_card();
+    }
+    const FindCards wanted{shop::CardCode::of(code)};
+    auto found = co_await context.link.ask(method::find_cards, wanted, request.deadline);
+    if (found && found->gift_cards.empty()) co_return unknown_card();
+    if (is_stranger) context.wrong_codes.forgive(client, now);
+    if (!found) co_return found.error();
+    co_return std::move(found->gift_cards.front());
+}
+
+void gift_card_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    constexpr std::uint64_t level = shop::ChangeGiftCard::feature_level;
+    constexpr RouteRules owners{http::Access::owner, level}, staff{http::Access::administrator, level};
+    const auto route = routes.of(context);
+    route(post, "/v1/gift-card-lookups", {http::Access::open, level}, &answer_card_lookup);
+    route(get, "/v1/gift-cards", staff, &list_cards);
+    route(post, "/v1/gift-cards", owners, &issue_card);
+    route(get, "/v1/gift-cards/{card}", {.access = staff.access, .level = level, .time = ledger_wait_max},
+          &show_card);
+    route(get, "/v1/gift-cards/{card}/paper", staff, &print_card);
+    route(post, "/v1/gift-cards/{card}/movements", staff, &move_balance);
+    route(post, "/v1/gift-cards/{card}/replacement", owners, &replace_code);
+}
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,154 @@
+// The money in a till, its movements and its closings.
+
+#include <bookstore/base/money.hpp>
+#include <bookstore/base/time_zone.hpp>
+
+#include "import/book_csv.hpp"
+#include "roles/frontend/orders/order_routes.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+struct TillPath : ReadClosings {
+    void read(http::Parameters& given) {
+        name = given.segment("name");
+        if (const auto problem = problem_with_till(name)) given.refuse("name", *problem);
+    }
+};
+
+struct ClosingPath : TillPath {
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
+    void read(http::Parameters& given) {
+        TillPath::read(given);
+        closing = static_cast<std::int64_t>(given.id("closing", "A closing's number"));
+    }
+};
+
+struct ClosingsQuery : TillPath {
+    std::string format = "json";
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): as above
+    void read(http::Parameters& given) {
+        TillPath::read(given);
+        read_after(given, after, "the number of a closing");
+        std::string sort = "oldest";
+        given.choice("sort", sort, {"oldest", "newest"});
+        newest = sort == "newest";
+        given.choice("format", format, {"json", "csv"});
+    }
+};
+
+Handling list_tills(const RouteContext& context, http::Request& request) {
+    const ReadTills all;
+    CO_TRY(found, co_await ask_ledger(context, method::read_tills, all, request.deadline));
+    co_return Reply(found).with("Cache-Control", "no-store");
+}
+
+Handling show_till(const RouteContext& context, http::Request& request, TillPath path) {
+    const ReadTills one{path.name};
+    CO_TRY(found, co_await ask_ledger(context, method::read_tills, one, request.deadline));
+    co_return Reply(found.tills.at(0)).with("Cache-Control", "no-store");
+}
+
+Handling move_cash(const RouteContext& context, http::Request& request, TillPath path, TillMovement moved,
+                   shop::ChangeTerms terms) {
+    terms = keyed_terms(context.node, request, std::move(terms));
+    shop::CatalogCommand command =
+        shop::ChangeTill{{path.name, moved.amount, moved.bank}, moved.reason, terms};
+    CO_CHECK(co_await book_money(context, std::move(command), terms.key, request.deadline));
+    co_return Reply(moved, 201).with("Idempotency-Key", terms.key);
+}
+
+Checking<TillClosing> find_closing(const RouteContext& context, ReadClosings wanted,
+                                   base::TimePoint deadline) {
+    CO_TRY(found, co_await ask_ledger(context, method::read_closings, wanted, deadline));
+    if (found.closings.empty())
+        co_return http::problem(404, "The till has no closing with this number.", "unknown-closing");
+    co_return std::move(found.closings.front());
+}
+
+Handling close_till(const RouteContext& context, http::Request& request, TillPath path,
+                    json::NewClosing count, shop::ChangeTerms terms) {
+    terms = keyed_terms(context.node, request, std::move(terms));
+    shop::CatalogCommand command =
+        shop::ChangeTill{{.name = path.name, .counted = count.counted, .left = count.left}, "", terms};
+    CO_TRY(booked, co_await book_money(context, std::move(command), terms.key,
+                                       step_deadline(context, request.deadline)));
+    const ReadClosings made{.name = path.name, .entry = booked.entry};
+    const auto found = co_await find_closing(context, made, request.deadline);
+    if (!found)
+        co_return change_failure(base::Errc::outcome_unknown, true).with("Idempotency-Key", terms.key);
+    co_return Reply(*found, 201)
+        .with("Location",
+              "/v1/tills/" + http::percent_encode(path.name) + "/closings/" + std::to_string(found->closing))
+        .with("Idempotency-Key", terms.key);
+}
+
+Handling show_closing(const RouteContext& context, http::Request& request, ClosingPath path) {
+    CO_TRY(found, co_await find_closing(context, static_cast<const ReadClosings&>(path), request.deadline));
+    co_return Reply(found).with("Cache-Control", "no-store");
+}
+
+Handling print_closing(const RouteContext& context, http::Request& request, ClosingPath path) {
+    CO_TRY(found, co_await find_closing(context, static_cast<const ReadClosings&>(path), request.deadline));
+    CO_TRY(view, co_await context.settings.read(step_deadline(context, request.deadline)));
+    papers::Printer printer(paper_format(request));
+    printer.add_closing(papers::Shop::of(context.config, view->settings), found);
+    co_return paper_response(request, printer);
+}
+
+std::string closing_csv_line(const TillClosing& one, const std::string& time_zone,
+                             const std::string& currency) {
+    const int decimals = base::decimals_of(currency);
+    const auto row = std::ranges::find(one.methods, shop::money_method::cash, &TillMethod::method);
+    const TillMethod cash = row == one.methods.end() ? TillMethod() : *row;
+    std::string line = shop::csv_text(one.name) + ',' + std::to_string(one.closing) + ',' +
+                       base::local_day(one.at, time_zone) + ',' + shop::csv_text(one.by) + ',';
+    for (const std::int64_t amount :
+         {one.opening, cash.takings, cash.refunds, cash.cards_sold - cash.cards_paid_out, one.moved,
+          one.expected, one.counted})
+        line += shop::csv_price(amount, decimals) + ',';
+    return line + (one.difference ? shop::csv_price(*one.difference, decimals) : "") + ',' +
+           shop::csv_price(one.left, decimals) + ',' + currency + "\r\n";
+}
+
+Handling list_closings(const RouteContext& context, http::Request& request, ClosingsQuery query) {
+    CO_TRY(view, co_await context.settings.read(step_deadline(context, request.deadline)));
+    std::string csv = std::string(shop::csv_byte_order_mark) +
+                      "till,closing,day,by,opening,cash_takings,cash_refunds,cash_for_gift_cards,moved,"
+                      "expected,counted,difference,left,currency\r\n";
+    for (ReadClosings wanted = static_cast<const ReadClosings&>(query);;) {
+        CO_TRY(page, co_await ask_ledger(context, method::read_closings, wanted, request.deadline));
+        if (query.format == "json") co_return Reply(page).with("Cache-Control", "no-store");
+        for (const TillClosing& one : page.closings)
+            csv += closing_csv_line(one, view->settings.time_zone, context.config.currency);
+        if (!page.next) co_return csv_response(std::move(csv), "closings-" + query.name);
+        wanted.after = *page.next;
+    }
+}
+
+} // namespace
+
+Checking<shop::MoneyBooked> book_money(const RouteContext& context, shop::CatalogCommand command,
+                                       std::string key, base::TimePoint deadline) {
+    auto outcome = co_await context.link.propose(std::move(command), deadline);
+    if (!outcome) co_return change_failure(outcome.error(), true).with("Idempotency-Key", key);
+    if (auto* booked = std::get_if<shop::MoneyBooked>(&*outcome)) co_return std::move(*booked);
+    co_return reservation_refusal(*outcome).with("Idempotency-Key", key);
+}
+
+void till_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    constexpr std::uint64_t level = shop::ChangeTill::feature_level;
+    constexpr RouteRules owners{.access = http::Access::owner, .level = level, .time = ledger_wait_max},
+        staff{.access = http::Access::administrator, .level = level, .time = ledger_wait_max};
+    const auto route = routes.of(context);
+    route(get, "/v1/tills", staff, &list_tills);
+    route(get, "/v1/tills/{name}", staff, &show_till);
+    route(post, "/v1/tills/{name}/movements", {staff.access, level}, &move_cash);
+    route(post, "/v1/tills/{name}/closings", staff, &close_till);
+    route(get, "/v1/tills/{name}/closings", owners, &list_closings);
+    route(get, "/v1/tills/{name}/closings/{closing}", staff, &show_closing);
+    route(get, "/v1/tills/{name}/closings/{closing}/paper", staff, &print_closing);
+}
+
+} // namespace bookstore::roles::frontend

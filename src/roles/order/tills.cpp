@@ -1,0 +1,263 @@
+#include "roles/order/tills.hpp"
+
+namespace bookstore::roles::order {
+namespace {
+
+namespace entry_type = shop::entry_type;
+using Postings = std::vector<shop::Posting>;
+
+void add_money(std::int64_t& sum, std::int64_t amount) {
+    sum = std::clamp(sum + amount, -value_max, value_max);
+}
+
+/// The element with this key, which is added in its place if it is missing.
+template <typename Row>
+Row& row_for(std::vector<Row>& rows, std::string Row::* member, const std::string& key) {
+    const auto found = std::ranges::lower_bound(rows, key, {}, member);
+    return found != rows.end() && (*found).*member == key ? *found : *rows.insert(found, Row{key});
+}
+
+template <typename Row>
+void keep_latest(std::vector<Row>& rows, Row row) {
+    if (rows.size() == Till::listed_max) rows.erase(rows.begin());
+    rows.push_back(std::move(row));
+}
+
+Till find_till(LedgerTables& tables, const std::string& name) {
+    return tables.find<Till>("SELECT value FROM tills WHERE name = ?", name).value_or(Till{name});
+}
+
+Till till_of(LedgerTables& tables, const shop::Entry& entry) {
+    return find_till(tables, entry.till ? entry.till->name : std::string(shop::TillFacts::main));
+}
+
+void store_till(LedgerTables& tables, const Till& till) {
+    tables.sql("REPLACE INTO tills VALUES(?, ?)", till.name, sealed(till)).run();
+}
+
+/// Whether the staff has taken or given money of an order. Stripe's money and a card's online share are in no
+/// till.
+bool moves_money(const shop::Entry& entry) {
+    if (!entry.booking || entry.booking->method.empty() ||
+        entry.booking->method == shop::money_method::stripe)
+        return false;
+    return entry.booking->method != shop::money_method::gift_card ||
+           (entry.gift_cards && !entry.gift_cards->unattended);
+}
+
+/// Adds the entry's payment or refund, and its money for gift cards.
+void add_tenders(Till& till, const shop::Entry& entry) {
+    const auto add = [&](const std::string& method, std::int64_t TillMethod::* column, std::int64_t amount) {
+        add_money(row_for(till.methods, &TillMethod::method, method).*column, amount);
+        const bool leaves = column == &TillMethod::refunds || column == &TillMethod::cards_paid_out;
+        if (method == shop::money_method::cash) add_money(till.expected, leaves ? -amount : amount);
+    };
+    if (moves_money(entry)) {
+        const std::int64_t sign =
+            entry.type == entry_type::order_unpaid || entry.type == entry_type::refund_undone ? -1 : 1;
+        const bool pays = entry.type == entry_type::order_paid || entry.type == entry_type::order_unpaid;
+        add(entry.booking->method, pays ? &TillMethod::takings : &TillMethod::refunds,
+            sign * (pays ? entry.total.value_or(0) : entry.refund));
+    }
+    if (!entry.gift_cards) return;
+    for (const shop::Payment& payment : entry.gift_cards->payments)
+        add(payment.method,
+            entry.type == entry_type::gift_card_paid_out ? &TillMethod::cards_paid_out
+                                                         : &TillMethod::cards_sold,
+            (entry.type == entry_type::order_cancelled ? -1 : 1) * payment.amount.value_or(0));
+}
+
+void add_tax(Till& till, const shop::OrderView& order, std::int64_t sign) {
+    for (const shop::Share& share : shop::by_rate(order, shop::Basis::paid)) {
+        if (share.rate.empty()) continue;
+        shop::InvoiceTax& row = row_for(till.tax, &shop::InvoiceTax::rate, share.rate);
+        add_money(row.gross, sign * share.gross);
+        add_money(row.amount, sign * share.tax);
+        row.net = row.gross - row.amount;
+    }
+}
+
+std::int64_t discounts_of(const shop::OrderView& order) {
+    std::int64_t sum = 0;
+    for (const shop::OrderLine& line : order.lines)
+        sum += std::max<std::int64_t>(line.list_cost.value_or(0) - line.cost, 0) * line.quantity;
+    return sum;
+}
+
+Postings without_zeros(Postings postings) {
+    std::erase_if(postings, [](const shop::Posting& one) { return one.amount == 0; });
+    return postings;
+}
+
+/// Stores the closing, and begins the till's next period.
+Postings close_till(LedgerTables& tables, Till& till, const shop::Entry& entry,
+                    const shop::TillFacts& facts) {
+    const std::int64_t counted = facts.counted.value_or(0);
+    TillClosing made{till, 1, entry.at, entry.by, counted, facts.left.value_or(counted)};
+    tables.sql("SELECT closing FROM closings WHERE name = ? ORDER BY 1 DESC LIMIT 1", till.name)
+        .each([&](const auto& row) { made.closing = row.integer(0) + 1; });
+    if (till.is_open) made.difference = counted - till.expected;
+    tables.sql("INSERT INTO closings VALUES(?, ?, ?, ?)", entry.number, made.name, made.closing, sealed(made))
+        .run();
+    till = {made.name, true, entry.at, made.left, made.left};
+    if (!made.difference) return {};
+    return without_zeros({{"assets:cash", made.left - made.expected},
+                          {"assets:transit", counted - made.left},
+                          {"expenses:cash-difference", -*made.difference}});
+}
+
+Postings count_in_till(LedgerTables& tables, const shop::Entry& entry) {
+    const shop::TillFacts facts = entry.till.value_or(shop::TillFacts());
+    Till till = till_of(tables, entry);
+    Postings postings;
+    add_tenders(till, entry);
+    if (entry.type == entry_type::till_closed) postings = close_till(tables, till, entry, facts);
+    if (entry.type == entry_type::till_moved) {
+        add_money(till.moved, facts.amount);
+        add_money(till.expected, facts.amount);
+        keep_latest(till.movements, {facts.amount, entry.reason, facts.bank, entry.at, entry.by});
+        postings = without_zeros({{"assets:cash", facts.amount},
+                                  {facts.bank ? "assets:transit" : "expenses:till", -facts.amount}});
+    }
+    store_till(tables, till);
+    return postings;
+}
+
+/// The cash that the tills should have is unknown from here on.
+void note_gap(LedgerTables& tables) {
+    std::vector<Till> all;
+    tables.sql("SELECT value FROM tills").each([&](const auto& row) {
+        all.push_back(unsealed<Till>(row.text(0)));
+    });
+    for (Till& till : all) {
+        till.is_open = false;
+        store_till(tables, till);
+    }
+}
+
+// ---- Gift cards ----
+
+/// Returns the change of the balances. It differs from the entry's amounts where the journal has a gap.
+std::int64_t move_cards(LedgerTables& tables, const shop::Entry& entry, const shop::CardChange& change) {
+    std::int64_t sum = 0;
+    for (const shop::CardMovement& moved : change.without_hashes()) {
+        const auto known = tables.find<shop::GiftCard>("SELECT value FROM cards WHERE card = ?", moved.card);
+        const std::int64_t amount = moved.balance - known.value_or(shop::GiftCard()).balance;
+        sum += amount;
+        tables
+            .sql("REPLACE INTO cards VALUES(?, ?)", moved.card,
+                 sealed(static_cast<const shop::GiftCard&>(moved)))
+            .run();
+        if (amount == 0 && entry.type == entry_type::gift_card_opened) continue;
+        const CardEvent event{entry.number,  entry.at,    entry.type,   amount,
+                              moved.balance, entry.order, entry.reason, entry.by};
+        tables.sql("INSERT INTO card_events VALUES(?, ?, ?)", moved.card, entry.number, sealed(event)).run();
+    }
+    return sum;
+}
+
+/// Gives the movement by which a checkout has debited its card the number of the order.
+void name_order(LedgerTables& tables, const shop::Entry& placed, shop::CardNumber card) {
+    auto event = tables.find<CardEvent>("SELECT value FROM card_events WHERE card = ? AND entry = ?", card,
+                                        placed.reservation);
+    if (!event) return;
+    event->order = placed.order;
+    tables.sql("REPLACE INTO card_events VALUES(?, ?, ?)", card, placed.reservation, sealed(*event)).run();
+}
+
+} // namespace
+
+void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::OrderView& before,
+                 const shop::OrderView& after) {
+    const bool places = entry.type == entry_type::order_placed;
+    if (entry.gift_cards) move_cards(tables, entry, *entry.gift_cards);
+    if (places && entry.checkout && entry.checkout->gift_card)
+        name_order(tables, entry, entry.checkout->gift_card->card);
+    const bool voids =
+        entry.type == entry_type::order_cancelled && entry.reason == shop::entry_reason::voided;
+    if (!moves_money(entry) && !(after.at_counter && (places || voids))) return;
+    Till till = till_of(tables, entry);
+    add_tenders(till, entry);
+    if (places) {
+        add_money(till.discounts, discounts_of(after));
+    } else if (moves_money(entry)) {
+        add_tax(till, before, -1);
+        add_tax(till, after, 1);
+        std::erase_if(till.tax,
+                      [](const shop::InvoiceTax& row) { return row.gross == 0 && row.amount == 0; });
+    } else {
+        const std::int64_t total = after.total - entry.gift_cards.value_or(shop::CardChange()).amount();
+        add_money(till.discounts, -discounts_of(after));
+        add_money(till.voided, total);
+        keep_latest(till.voids, {after.number, total, entry.at, entry.by});
+    }
+    store_till(tables, till);
+}
+
+std::vector<shop::Posting> count_money(LedgerTables& tables, const shop::Entry& entry) {
+    if (entry.till && entry.till->after_gap) note_gap(tables);
+    Postings postings;
+    if (entry.type == entry_type::till_moved || entry.type == entry_type::till_closed || moves_money(entry) ||
+        (entry.gift_cards && !entry.gift_cards->payments.empty()))
+        postings = count_in_till(tables, entry);
+    if (!entry.gift_cards) return postings;
+    const std::int64_t moved = move_cards(tables, entry, *entry.gift_cards);
+    if (entry.order == shop::OrderNumber{} && entry.type != entry_type::gift_card_opened)
+        return shop::postings({}, entry);
+    return without_zeros({{"equity:opening", moved}, {"liabilities:gift-cards", -moved}});
+}
+
+Tills read_tills(const ReadTills& wanted, LedgerTables& tables) {
+    Tills found{{find_till(tables, wanted.name.empty() ? std::string(shop::TillFacts::main) : wanted.name)}};
+    if (!wanted.name.empty()) return found;
+    const std::string main = found.tills.front().name;
+    // A till gets a new rowid with each change.
+    tables
+        .sql("SELECT value FROM tills WHERE name != ? ORDER BY rowid DESC LIMIT ?", main,
+             Tills::count_max - 1)
+        .each([&](const auto& row) { found.tills.push_back(unsealed<Till>(row.text(0))); });
+    std::ranges::sort(found.tills, {}, &Till::name);
+    return found;
+}
+
+ClosingPage read_closings(const ReadClosings& wanted, LedgerTables& tables) {
+    ClosingPage page;
+    const auto add = [&](const auto& row) {
+        if (page.closings.size() < ClosingPage::count_max)
+            page.closings.push_back(unsealed<TillClosing>(row.text(0)));
+        else
+            page.next = page.closings.back().closing;
+    };
+    if (wanted.closing != 0 || wanted.entry != shop::EntryNumber{})
+        tables
+            .sql("SELECT value FROM closings WHERE entry = ? OR (name = ? AND closing = ?)", wanted.entry,
+                 wanted.name, wanted.closing)
+            .each(add);
+    else
+        tables
+            .sql(wanted.newest
+                     ? "SELECT value FROM closings WHERE name = ? AND closing < ? ORDER BY closing DESC "
+                       "LIMIT ?"
+                     : "SELECT value FROM closings WHERE name = ? AND closing > ? ORDER BY closing LIMIT ?",
+                 wanted.name, wanted.newest && wanted.after == 0 ? INT64_MAX : wanted.after,
+                 ClosingPage::count_max + 1)
+            .each(add);
+    return page;
+}
+
+CardHistory read_card(const ReadCard& wanted, LedgerTables& tables) {
+    CardHistory found{tables.find<shop::GiftCard>("SELECT value FROM cards WHERE card = ?", wanted.card)
+                          .value_or(shop::GiftCard())};
+    tables
+        .sql("SELECT value FROM card_events WHERE card = ? AND entry > ? ORDER BY entry LIMIT ?", wanted.card,
+             wanted.after, CardHistory::movements_max + 1)
+        .each([&](const auto& row) {
+            if (found.movements.size() < CardHistory::movements_max)
+                found.movements.push_back(unsealed<CardEvent>(row.text(0)));
+            else
+                found.next = found.movements.back().entry;
+        });
+    return found;
+}
+
+} // namespace bookstore::roles::order

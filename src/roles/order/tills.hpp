@@ -1,0 +1,34 @@
+#pragma once
+
+/// \file
+/// The money in each till and the movements of each gift card, as tables of `ledger.db` that follow from the
+/// journal. Thread and failures: as for LedgerTables.
+
+#include <bookstore/protocol/till_protocol.hpp>
+#include <bookstore/shop/ledger.hpp>
+
+#include "roles/order/ledger_tables.hpp"
+
+namespace bookstore::roles::order {
+
+inline constexpr const char* till_schema = R"(
+    BEGIN;
+    CREATE TABLE IF NOT EXISTS tills(name PRIMARY KEY, value);
+    CREATE TABLE IF NOT EXISTS closings(entry INTEGER PRIMARY KEY, name, closing, value, UNIQUE(name, closing));
+    CREATE TABLE IF NOT EXISTS cards(card INTEGER PRIMARY KEY, value);
+    CREATE TABLE IF NOT EXISTS card_events(card, entry, value, PRIMARY KEY(card, entry)) WITHOUT ROWID;
+    COMMIT)";
+
+// Each entry of the journal goes to one of these two, in order.
+
+void count_order(LedgerTables& tables, const shop::Entry& entry, const shop::OrderView& before,
+                 const shop::OrderView& after);
+/// For any other entry, and for those of an order that a recovery has lost. Returns its postings for tills
+/// and gift cards.
+std::vector<shop::Posting> count_money(LedgerTables& tables, const shop::Entry& entry);
+
+Tills read_tills(const ReadTills& wanted, LedgerTables& tables);
+ClosingPage read_closings(const ReadClosings& wanted, LedgerTables& tables);
+CardHistory read_card(const ReadCard& wanted, LedgerTables& tables);
+
+} // namespace bookstore::roles::order

@@ -1,0 +1,190 @@
+// The balances of gift cards, and their payments and refunds in orders (docs/design/checkout.md).
+
+#include "shop/catalog/order_decision.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+void erase_card(Catalog& catalog, CardNumber card) {
+    if (catalog.gift_cards.find(card) != nullptr)
+        catalog.cards_by_hash.erase({catalog.gift_cards.erase(card).hash, card});
+}
+
+void put_card(Catalog& catalog, const GiftCard& card) {
+    erase_card(catalog, card.card);
+    catalog.gift_cards.put(card);
+    catalog.cards_by_hash.emplace(card.hash, card.card);
+}
+
+/// An entry from another history may name a card that this catalog lacks.
+void set_balance(Catalog& catalog, CardNumber card, std::int64_t balance) {
+    if (catalog.gift_cards.find(card) != nullptr)
+        catalog.gift_cards.change(card,
+                                  [&](GiftCard& row) { row.balance = std::max<std::int64_t>(balance, 0); });
+}
+
+/// Completes `entry` for a card that exists.
+std::optional<CatalogOutcome> describe_card_change(const Catalog& catalog, const ChangeGiftCard& command,
+                                                   Entry& entry) {
+    const GiftCard* card = catalog.gift_cards.find(command.card);
+    if (card == nullptr) return Refused{Reason::unknown_card};
+    if (!command.method.empty() && !takes_method(catalog, command.method)) return Refused{Reason::method_off};
+    if (auto refusal = refuse_debit(catalog, card->card, -command.amount)) return refusal;
+    if (command.amount > 0 && card->balance + command.amount > amount_max) return Refused{Reason::card_full};
+    entry.type = command.method.empty() ? entry_type::gift_card_corrected : entry_type::gift_card_paid_out;
+    CardChange& change = entry.gift_cards.emplace({{movement_of(catalog, card->card, command.amount)}});
+    if (!command.method.empty()) change.payments = {{-command.amount, command.method}};
+    if (command.code.empty()) return std::nullopt;
+    // The card keeps its number, so that later refunds do not go to the lost code.
+    entry.type = entry_type::gift_card_replaced;
+    change.former_hash = card->hash;
+    change.former_last4 = card->last4;
+    change.movements.front().hash = command.code.hash;
+    change.movements.front().last4 = command.code.last4;
+    return std::nullopt;
+}
+
+} // namespace
+
+const GiftCard* find_card(const Catalog& catalog, const CardCode& code) {
+    const auto found = catalog.cards_by_hash.lower_bound({code.hash, CardNumber{}});
+    return found != catalog.cards_by_hash.end() && found->first == code.hash
+               ? catalog.gift_cards.find(found->second)
+               : nullptr;
+}
+
+std::optional<CatalogOutcome> refuse_debit(const Catalog& catalog, CardNumber card, std::int64_t amount) {
+    const CardMovement now = movement_of(catalog, card, 0);
+    if (now.balance >= amount || MUTANT("overdraws-gift-card")) return std::nullopt;
+    return CardBalance{{card, "", now.last4, now.balance}};
+}
+
+std::optional<CatalogOutcome> refuse_credits(const Catalog& catalog, const std::vector<CardSale>& credits) {
+    std::size_t count = catalog.gift_cards.size();
+    for (const auto& [code, amount] : credits) {
+        const GiftCard* card = find_card(catalog, code);
+        if (card == nullptr && ++count > GiftCard::count_max) return Refused{Reason::too_many_cards};
+        if (amount > amount_max - (card == nullptr ? 0 : card->balance)) return Refused{Reason::card_full};
+    }
+    return std::nullopt;
+}
+
+CardMovement movement_of(const Catalog& catalog, CardNumber card, std::int64_t amount) {
+    const GiftCard* known = catalog.gift_cards.find(card);
+    const GiftCard before = known != nullptr ? *known : GiftCard{card};
+    return {{card, "", before.last4, std::max<std::int64_t>(before.balance + amount, 0)}, amount};
+}
+
+CardChange change_for(const Catalog& catalog, const std::vector<CardSale>& credits) {
+    std::uint64_t last = catalog.gift_cards.empty() ? 0 : number(catalog.gift_cards.back().card);
+    CardChange change;
+    for (const auto& [code, amount] : credits) {
+        const GiftCard* card = find_card(catalog, code);
+        change.movements.push_back(
+            card != nullptr ? movement_of(catalog, card->card, amount)
+                            : CardMovement{{CardNumber{++last}, code.hash, code.last4, amount}, amount});
+    }
+    return change;
+}
+
+CatalogOutcome change(Catalog& catalog, const ChangeGiftCard& command, Entry entry) {
+    if (!decides_checkouts(catalog) || catalog.rules_level() < 14) return NotReady{};
+    if (record::check(command)) return InvalidCommand{};
+    if (find_card(catalog, command.code) != nullptr) return Refused{Reason::card_exists};
+    if (command.card != CardNumber{}) {
+        if (auto refusal = describe_card_change(catalog, command, entry)) return std::move(*refusal);
+    } else {
+        const std::vector<CardSale> made{{command.code, command.amount}};
+        if (auto refusal = refuse_credits(catalog, made)) return std::move(*refusal);
+        entry.type = entry_type::gift_card_issued;
+        entry.gift_cards.emplace(change_for(catalog, made)).opening = command.opening;
+    }
+    entry.reason = command.reason;
+    publish(catalog, entry);
+    return outcome_of(catalog, entry);
+}
+
+// ---- Orders ----
+
+void pay_new_order(Catalog& catalog, const Entry& placed, bool is_debited) {
+    if (!placed.checkout || !placed.checkout->gift_card) return;
+    Entry terms;
+    terms.at = placed.at;
+    if (auto held = catalog.holdings.order(placed.order))
+        OrderDecision(catalog, std::move(held->state), std::move(terms), false)
+            .pay_share(*placed.checkout->gift_card, is_debited);
+}
+
+void OrderDecision::pay_share(const CardShare& share, bool is_debited) {
+    auto [made, booking] = payment_entry({.amount = share.amount,
+                                          .method = std::string(money_method::gift_card),
+                                          .card = share.card,
+                                          .last4 = share.last4});
+    if (is_debited) made.gift_cards.reset();
+    commit(std::move(made), std::move(booking));
+}
+
+std::optional<CatalogOutcome> OrderDecision::take_card(const ChangeOrder& command, Payment& payment) {
+    if (payment.method != money_method::gift_card) return std::nullopt;
+    if (command.gift_card.empty()) return InvalidCommand{};
+    if (catalog_.rules_level() < 14) return NotReady{};
+    if (!by_totals_) return Refused{Reason::old_account};
+    credited_ = command.gift_card;
+    if (command.action != OrderAction::pay)
+        return refuse_credits(catalog_, {{credited_, command.returned.refund}});
+    const GiftCard* card = find_card(catalog_, command.gift_card);
+    if (card == nullptr) return Refused{Reason::unknown_card};
+    payment.card = card->card;
+    payment.last4 = card->last4;
+    return refuse_debit(catalog_, card->card, payment.amount.value_or(1));
+}
+
+void OrderDecision::move_card(Entry& made, CardNumber card, std::int64_t amount) const {
+    if (card != CardNumber{})
+        made.gift_cards =
+            CardChange{.movements = {movement_of(catalog_, card, amount)}, .unattended = !by_staff_};
+}
+
+std::optional<CatalogOutcome> OrderDecision::refuse_removal(const std::vector<Refund>& refunds) const {
+    // A step has at most one refund for each card.
+    for (const Refund& refund : refunds)
+        if (refund.card != CardNumber{})
+            if (auto refusal = refuse_debit(catalog_, refund.card, refund.amount)) return refusal;
+    return std::nullopt;
+}
+
+// ---- Entries ----
+
+void enact_cards(Catalog& catalog, const CardChange& change) {
+    for (const CardMovement& moved : change.movements)
+        moved.hash.empty() ? set_balance(catalog, moved.card, moved.balance) : put_card(catalog, moved);
+}
+
+void undo_cards(Catalog& catalog, const Entry& entry) {
+    if (!entry.gift_cards || entry.type == entry_type::gift_card_opened) return;
+    const CardChange& change = *entry.gift_cards;
+    for (const CardMovement& moved : change.movements) {
+        if (moved.hash.empty())
+            set_balance(catalog, moved.card, moved.balance - moved.amount);
+        else if (change.former_hash.empty())
+            erase_card(catalog, moved.card);
+        else
+            put_card(catalog, {moved.card, change.former_hash, change.former_last4, moved.balance});
+    }
+}
+
+void restate_cards(Catalog& catalog, base::WallTime at) {
+    CardChange page{.opening = true};
+    for (const GiftCard& card : catalog.gift_cards.rows()) {
+        page.movements.push_back({card});
+        if (std::ssize(page.movements) < CardChange::movements_max && &card != &catalog.gift_cards.back())
+            continue;
+        Entry entry;
+        entry.at = at;
+        entry.type = entry_type::gift_card_opened;
+        entry.gift_cards = std::exchange(page, {.opening = true});
+        catalog.journal.append(entry);
+    }
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,183 @@
+/** All gift cards, one card with its movements, and the paper with a new card's barcode. */
+import type {JSX} from 'preact';
+import {useEffect, useState} from 'preact/hooks';
+import type {GiftCard, GiftCardHistory} from '../../common/api';
+import {Notice} from '../../common/parts';
+import type {Options} from '../../common/request';
+import {link} from '../../common/route';
+import {price} from '../../common/settings';
+import {Papers, read_page} from '../orders/papers';
+import {act, forget_result, useAction} from '../shared/actions';
+import {PrintCards, card_name, is_code, look_up_card, made_code, new_code, plain_code} from '../shared/gift_cards';
+import {Choice, Trouble, method_label, useFresh} from '../shared/order_parts';
+import {Field, More, PageHead, Paged, Switch} from '../shared/parts';
+import {staff_request} from '../shared/session';
+import {Shop, time_text} from '../shared/shop';
+import {t} from '../shared/texts';
+import {MoneyForm, useMoney} from './money_form';
+import {Figure, report_ms} from './reports';
+
+const words = t.cards;
+const page_cards = 50;
+
+interface CardList { gift_cards: GiftCard[]; outstanding: number; next: number | null }
+interface Code { field: JSX.Element; is_valid: boolean; take: () => string; clear: () => void }
+
+/** The code of a preprinted card, or else a new one. */
+function useCode(): Code {
+    const [typed, setTyped] = useState(''), is_valid = typed.trim() === '' || is_code(typed);
+    return {
+        is_valid, take: () => plain_code(typed) || new_code(), clear: () => setTyped(''),
+        field: <Field name="code" data-code label={t.counter.card_code} hint={t.counter.new_code} value={typed} change={setTyped} problem={is_valid ? undefined : t.counter.bad_code} />,
+    };
+}
+
+function Made({subject}: {subject: string}): JSX.Element | null {
+    const card = useAction(subject).result?.answer as GiftCard | undefined;
+    return card ? <><p>{t.counter.card_has(card_name(card), price(card.balance))}</p><div class="buttons"><PrintCards cards={[card]} /></div></> : null;
+}
+
+function Issue(): JSX.Element {
+    const money = useMoney('amount', t.counter.card_amount), code = useCode(), [opening, setOpening] = useState(false), subject = 'new card';
+    useEffect(() => () => forget_result(subject), []);
+    const send = (): void => { if (code.is_valid) act(subject, {name: subject, method: 'POST', path: 'v1/gift-cards', body: {code: code.take(), amount: money.amount, opening}, expected: 'card'}); };
+    return (
+        <MoneyForm subject={subject} title={words.issue} button={t.save} money={money} send={send} clear={code.clear} done={<Made subject={subject} />}>
+            {code.field}
+            {money.field}
+            <Switch name="opening" label={words.opening} hint={words.opening_hint} checked={opening} change={setOpening} />
+        </MoneyForm>
+    );
+}
+
+async function read_cards(sought: string, pages: number, options: Options): Promise<CardList> {
+    const all: CardList = {gift_cards: [], outstanding: 0, next: 0}, last4 = sought && `&last4=${encodeURIComponent(sought.slice(-4))}`;
+    for (let page = 0; page < pages && all.next !== null; ++page) {
+        const answer = await staff_request<CardList>(`v1/gift-cards?limit=${page_cards}&after=${all.next}${last4}`, options);
+        Object.assign(all, answer, {gift_cards: [...all.gift_cards, ...answer.gift_cards]});
+    }
+    return is_code(sought) ? {...all, next: null, gift_cards: [await look_up_card(sought, options)]} : all;
+}
+
+export function CardsPage({is_owner}: {is_owner: boolean}): JSX.Element {
+    const [typed, setTyped] = useState(''), [pages, setPages] = useState(1), code = plain_code(typed), sought = code.length === 4 || is_code(code) ? code : '';
+    const found = useFresh(`cards ${sought} ${pages}`, options => read_cards(sought, pages, options)), cards = found.refused ? undefined : found.value;
+    return (
+        <>
+            <PageHead title={t.counter.cards} hint={words.hint} />
+            <div class="till">
+                <div class="stack">
+                    <div class="card padded"><Field name="find" data-scanner label={words.find} value={typed} change={setTyped} /></div>
+                    <Trouble {...found} />
+                    {cards && <ul class="counts sums"><Figure label={words.outstanding} text={price(cards.outstanding)} /></ul>}
+                    {cards && (cards.gift_cards.length === 0 ? <p class="card empty">{words.none}</p> : (
+                        <section class="card rows cards">
+                            <table>
+                                <thead><tr><th>{t.money_methods.gift_card}</th><th class="amount">{words.number}</th><th class="amount">{words.balance}</th></tr></thead>
+                                <tbody>
+                                    {cards.gift_cards.map(one => <tr key={one.card}><td><a href={link({cards: one.card})}>{card_name(one)}</a></td><td class="amount">{one.card}</td><td class="amount">{price(one.balance)}</td></tr>)}
+                                </tbody>
+                            </table>
+                            <More shown={cards.next !== null} more={() => setPages(pages + 1)} />
+                        </section>
+                    ))}
+                </div>
+                {is_owner && <Issue />}
+            </div>
+        </>
+    );
+}
+
+/** `ways` are the methods of a pay-out, or else the directions of a correction. */
+function BalanceForm({card, title, ways}: {card: number; title: string; ways: Record<string, string>}): JSX.Element {
+    const corrects = 'raise' in ways, subject = `card ${card} ${corrects ? 'correction' : 'pay-out'}`, money = useMoney('amount', t.orders.bill.amount);
+    const [way, setWay] = useState('cash' in ways ? 'cash' : Object.keys(ways)[0]!), [reason, setReason] = useState('');
+    useEffect(() => () => forget_result(subject), []);
+    const body = {amount: (way === 'raise' ? 1 : -1) * (money.amount ?? 0), reason, ...!corrects && {method: way}};
+    return (
+        <MoneyForm subject={subject} title={title} button={title} money={money} clear={() => setReason('')}
+            send={() => act(subject, {name: subject, method: 'POST', path: `v1/gift-cards/${card}/movements`, body, expected: 'card'})}>
+            <Choice name={corrects ? 'direction' : 'method'} label={title} options={ways} value={way} change={setWay} locked={false} />
+            {money.field}
+            <Field name="reason" label={t.till.reason} hint={t.till.reason_hint} value={reason} change={setReason} />
+        </MoneyForm>
+    );
+}
+
+function Replacement({card}: {card: number}): JSX.Element {
+    const code = useCode(), subject = `card ${card} replacement`;
+    useEffect(() => () => forget_result(subject), []);
+    const send = (): void => {
+        if (code.is_valid && confirm(words.replace_hint)) act(subject, {name: subject, method: 'POST', path: `v1/gift-cards/${card}/replacement`, body: {code: code.take()}, expected: 'card'});
+    };
+    return <MoneyForm subject={subject} title={words.replace} button={words.replace} send={send} clear={code.clear} done={<Made subject={subject} />}>{code.field}</MoneyForm>;
+}
+
+async function read_history(card: number, options: Options): Promise<GiftCardHistory> {
+    const read = (after: number): Promise<GiftCardHistory> => staff_request(`v1/gift-cards/${card}?after=${after}`, {...options, timeout_ms: report_ms});
+    let all = await read(0);
+    while (all.next !== null) {
+        const page = await read(all.next);
+        all = {...page, movements: [...all.movements, ...page.movements]};
+    }
+    return all;
+}
+
+function movement_text({type, amount}: GiftCardHistory['movements'][number]): string {
+    const named = (words.types as Record<string, string | undefined>)[type === 'order.placed' ? 'sold' : type === 'order.paid' || type === 'reservation.created' ? 'paid' : type.replace('gift_card.', '')];
+    return named ?? (amount > 0 ? words.types.back : words.types.taken);
+}
+
+export function CardPage({card, shop, is_owner}: {card: number; shop: Shop; is_owner: boolean}): JSX.Element {
+    const found = useFresh(`card ${card}`, options => read_history(card, options)), {value} = found;
+    const methods = Object.fromEntries((shop.checkout?.staff_payments ?? ['cash', 'card', 'bank']).map(method => [method, method_label(method)]));
+    const draw = (page: GiftCardHistory['movements']): JSX.Element[] => page.map(one => (
+        <tr key={one.entry}>
+            <td>
+                {movement_text(one)} {one.order && <a href={link({order: one.order})}>{t.orders.order(one.order)}</a>}
+                <p class="soft small"><bdi>{[time_text(one.at), one.by, one.type.startsWith('gift_card.') && one.reason].filter(Boolean).join(' · ')}</bdi></p>
+            </td>
+            <td class="amount">{price(one.amount)}</td>
+            <td class="amount">{price(one.balance)}</td>
+        </tr>
+    ));
+    return (
+        <>
+            <PageHead title={value ? card_name(value) : t.money_methods.gift_card}>
+                {value && <a class="button" href={link({cards: card, print: value.last4})}>{t.papers.print}</a>}
+                <a class="button" href="?cards">{t.counter.cards}</a>
+            </PageHead>
+            <Trouble {...found} />
+            {value && (
+                <div class="till">
+                    <div class="stack">
+                        <ul class="counts sums"><Figure label={words.balance} text={price(value.balance)} /></ul>
+                        <Paged title={`${words.number} ${card}`} kind="card-movements" all={[...value.movements].reverse()} heads={[words.what, t.orders.bill.amount, words.balance]} draw={draw} />
+                    </div>
+                    <div class="stack">
+                        <BalanceForm card={card} title={words.pay_out} ways={methods} />
+                        {is_owner && <><Replacement card={card} /><BalanceForm card={card} title={words.correct} ways={{raise: words.raise, lower: words.lower}} /></>}
+                    </div>
+                </div>
+            )}
+        </>
+    );
+}
+
+/** The code in Code 128, between its quiet zones, and below it in groups of four. */
+async function barcode_of(code: string): Promise<string> {
+    const drawn: {encodings?: {data: string}[]} = {}, quiet = 10;
+    (await import('jsbarcode')).default(drawn, code, {format: 'CODE128'});
+    const modules = drawn.encodings!.map(({data}) => data).join(''), bars = [...modules.matchAll(/1+/g)].map(({0: {length}, index}) => `M${quiet + index} 0h${length}v1h-${length}z`);
+    return `<svg viewBox="0 0 ${modules.length + 2 * quiet} 1" preserveAspectRatio="none" aria-hidden="true"><path d="${bars.join('')}"/></svg>${code.replace(/.{4}(?=.)/g, '$&-')}`;
+}
+
+/** Only the tab that has made the card's code can print it. */
+export function CardPaper({card, last4, back}: {card: number; last4: string; back: string | null}): JSX.Element {
+    const read = async (options: Options): Promise<{page: string; first?: JSX.Element}> => {
+        const page = await read_page(`v1/gift-cards/${card}/paper`, options), code = made_code(last4);
+        if (!code) return {page, first: <div class="paper-tools"><Notice kind="info">{words.no_code}</Notice></div>};
+        return {page: page.replace(`<div class="code">…${last4}<`, `<div class="code">${await barcode_of(code)}<`)};
+    };
+    return <Papers title={card_name({last4})} back={back === null ? link({cards: card}) : `?${back}`} read={read} />;
+}

@@ -1,0 +1,86 @@
+"""A gift card from its sale to the closing of the till."""
+import unittest
+
+import counter_test
+from counter_test import CONFIRM, F8
+from office import isbn
+from support.shop import wait_until
+
+F7 = '\ue037'
+
+
+class GiftCards(counter_test.AtTheCounter):
+    def close_till(self, report: str, **sums: str) -> None:
+        self.office.go('Till')
+        self.office.fill(**sums)
+        self.office.click('form .main', 'Close the till')
+        self.office.find('.notice', report)
+
+    def paper(self, name: str, *texts: str) -> None:
+        sheet = wait_until(lambda: ' '.join(self.office.sheets()), what=name)
+        self.office.look(name)
+        for text in texts:
+            self.assertIn(text, sheet)
+
+    def test_a_card_is_sold_spent_in_two_places_and_filled_by_a_return(self) -> None:
+        office = self.office
+        item = self.add('Emma', 2000, isbn=isbn(1))
+        atlas = self.add('Atlas', 4750)
+        self.close_till('1', counted='150')
+
+        self.open_counter()
+        office.scan(isbn(1))
+        office.fill(**{'card-amount': '50\n'})
+        self.total('70.00')
+        self.look('card-with-book')
+        self.keys(F8)
+        office.find('a', '€50.00')
+        first = self.newest()['order']
+        code, = office.run('return JSON.stringify({...sessionStorage}).match(/\\b[A-Z0-9]{16}\\b/g)')
+        office.click('a.button[href*="print="]')
+        self.paper('card-paper', '50.00', code[:4])
+
+        self.open_counter()
+        office.scan(isbn(1), code)
+        office.find('.counter-cards [role=status]', '€50.00')
+        self.total('20.00')
+        self.look('card-pays')
+        self.keys(F7)
+        office.find('a', '€30.00')
+
+        office.open(f'/?book={atlas}')
+        office.click('.actions .button', 'Add to cart')
+        office.click('.actions a', 'Go to the cart')
+        office.click('.summary a', 'Go to checkout')
+        office.fill(name='Rita Reader', email='rita@mail.example')
+        office.click('label:has([name=delivery][value=pickup])')
+        office.click('[name=has_gift_card]')
+        office.fill(gift_card=code.lower() + '\n')
+        office.find('main', '€17.50')
+        office.look('card-online')
+        office.click('.confirm button:not([aria-disabled=true]):not(:disabled)')
+        wait_until(lambda: self.newest()['balance'] == 1750, what='an order that the card has paid in part')
+
+        office.open(f'/office?order={first}&action=return')
+        office.fill(**{f'copies-{item}': '1'})
+        office.click('[name=method][value=gift_card]')
+        office.fill(code=code)
+        self.look('store-credit')
+        office.click(CONFIRM)
+        wait_until(lambda: self.ask('GET', '/v1/gift-cards')['outstanding'] == 2000, what='the store credit')
+        office.open('/office?cards=1')
+        office.find('.card-movements', '€30.00')
+        self.look('card-history')
+        office.open(f'/office?order={first}&print=receipt')
+        self.paper('receipt-paper', code[-4:], '70.00')
+
+        office.open('/office?till')
+        office.find('.counts', '€220.00')
+        self.close_till('2.00', counted='218', left='150')
+        self.look('till')
+        office.click('.notice a')
+        self.paper('closing-paper', '220.00', '218.00', '68.00')
+
+
+if __name__ == '__main__':
+    unittest.main()

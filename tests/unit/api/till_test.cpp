@@ -1,0 +1,158 @@
+/// \file
+/// Tills and gift cards: the examples of the manual, and the limits.
+#include "unit/api/counter.hpp"
+
+namespace bookstore::api::till_test {
+
+const std::string code = "ABCD-EFGH-JKLM-2345";
+
+struct Till : counter::Counter {
+    explicit Till(const std::string& more = "") : Counter(more) {
+        shop.staff.patch("/v1/settings", R"({"staff_payments": ["bank", "cash"]})").expect(200);
+    }
+    Answer send(const std::string& to, std::string_view body) const {
+        return shop.staff.new_key().post(to, body);
+    }
+    Answer sell(std::int64_t cost, const std::string& changes = "{}") const {
+        return send(
+            "/v1/sales",
+            merged(filled(R"({"lines": [{"item": 1, "cost": $}], "payments": [{"method": "cash"}]})", cost),
+                   changes));
+    }
+    Answer issue(std::int64_t amount, const std::string& given = code) const {
+        return send("/v1/gift-cards", filled(R"({"code": $, "amount": $})", given, amount));
+    }
+    Answer look_up(const std::string& given = code) const {
+        return shop.guest.in_public().post("/v1/gift-card-lookups", filled(R"({"code": $})", given));
+    }
+    std::int64_t balance() {
+        shop.settle();
+        return look_up().expect(200).number("/balance");
+    }
+    std::int64_t posted(std::string_view account) const {
+        std::int64_t sum = 0;
+        const Json ledger = shop.staff.get("/v1/ledger").json();
+        for (const Json& transaction : ledger.at("transactions").as_array())
+            for (const Json& posting : transaction.at("postings").as_array())
+                if (posting.at("account").as_string() == account) sum += posting.at("amount").as_int64();
+        return sum;
+    }
+    Answer order_online(std::int64_t cost) {
+        shop.staff.patch("/v1/books/1", filled(R"({"cost": $})", cost)).expect(200);
+        return check_out(shop,
+                         cart(filled(R"({"lines": [{"item": 1}], "delivery": "pickup", "payment": "stripe",
+                                               "gift_card": $})",
+                                     code)));
+    }
+};
+
+TEST_CASE_METHOD(Till, "a closing has the difference of the day, and never changes", "[api][till]") {
+    const std::string closings = "/v1/tills/main/closings";
+    send(closings, R"({"counted": 15000})").expect(201, R"({"closing": 1, "left": 15000})");
+    CHECK(posted("assets:cash") == 0);
+    sell(5600, R"({"tendered": 10000})").expect(201, R"({"change": 4400})");
+    sell(33505).expect(201);
+    const std::string back = filled("/v1/orders/$/returns", sell(2125).number("/order"));
+    send(back, R"({"refund": 2125})").expect(201);
+    send("/v1/tills/main/movements", R"({"amount": -1200, "reason": "=Stamps"})").expect(201);
+    const Answer closed =
+        send(closings, R"({"counted": 52705, "left": 15000})")
+            .expect(201, R"({"closing": 2, "opening": 15000, "expected": 52905, "difference": -200,
+                                  "methods": [{"method": "cash", "takings": 41230, "refunds": 2125}]})");
+    CHECK(posted("expenses:cash-difference") == 200);
+    CHECK(posted("expenses:till") == 1200);
+    CHECK(posted("assets:transit") == 37705);
+    sell(100).expect(201);
+    shop.restart_all();
+    CHECK(shop.staff.get(closed.header("Location")).json() == closed.json());
+    shop.staff.get("/v1/tills/main").expect(200, R"({"opening": 15000, "expected": 15100})");
+    CHECK_THAT(shop.staff.get(closings + "?format=csv").response.body,
+               Catch::Contains(",529.05,527.05,-2.00,150.00,"));
+    CHECK_THAT(shop.staff.get(closings + "/2/paper").response.body, Catch::Contains("377.05"));
+    shop.staff.get(closings + "/3").expect(404);
+    send(closings, R"({"counted": 100, "left": 101})").expect(400);
+    send("/v1/tills/" + std::string(41, 'x') + "/closings", R"({"counted": 1})").expect(400);
+}
+
+TEST_CASE_METHOD(Till, "no discount or tax touches a gift card", "[api][till]") {
+    shop.staff
+        .patch("/v1/settings", R"({"prices": "without-tax", "taxes": [{"class": "books", "rate": "6.25"}]})")
+        .expect(200);
+    const std::string card = filled(R"({"gift_cards": [{"code": $, "amount": 5000}]})", code);
+    sell(2000, merged(card, R"({"discount": {"percent": "10"}, "expected_total": 6913})"))
+        .expect(201, R"({"total": 1913, "gift_cards": [{"last4": "2345", "balance": 5000}]})");
+    CHECK(posted("assets:cash") == 6913);
+    CHECK(posted("liabilities:gift-cards") == -5000);
+    const std::string by_card =
+        filled(R"({"payments": [{"method": "gift_card", "code": $}]})", "abcdefgh jklm2345");
+    sell(2000, by_card).expect(201, R"({"total": 2125})");
+    CHECK(balance() == 2875);
+    sell(100, merged(card, by_card)).expect(400);
+}
+
+TEST_CASE_METHOD(Till, "Stripe gets what a gift card leaves: nothing, or at least its minimum",
+                 "[api][till]") {
+    const auto [has, cost, rest] =
+        GENERATE(table<int, int, int>({{2875, 4750, 1875}, {4970, 5000, 50}, {5000, 4750, 0}}));
+    issue(has).expect(201);
+    order_online(cost).expect(201);
+    CHECK(balance() == has - (cost - rest));
+    REQUIRE(stripe.sessions().size() == (rest > 0 ? 1U : 0U));
+    if (rest > 0) REQUIRE(stripe.pay(stripe.sessions().back().id, shop.now()));
+    shop.settle();
+    CHECK(stripe.balance("eur") == rest);
+    path = "/v1/orders/" + boost::json::serialize(shop.staff.get("/v1/orders").json("/orders/0/order"));
+    shows(filled(R"({"paid": $, "balance": 0})", cost));
+    post("cancellation").expect(200);
+    CHECK(balance() == has);
+    CHECK(stripe.balance("eur") == 0);
+}
+
+TEST_CASE_METHOD(Till, "a stranger cannot guess the code of a gift card", "[api][till]") {
+    issue(100).expect(201);
+    issue(100).expect(409);
+    issue(100, "12345").expect(400);
+    issue(100, std::string(65, 'A')).expect(400);
+    issue(100, "100200300400").expect(201);
+    look_up("100200300400").expect(404);
+    for (int i = 0; i < 9; ++i) {
+        look_up().expect(200);
+        look_up("WRONGWRONGWRONG").expect(404);
+    }
+    CHECK(std::stoi(look_up().expect(429).header("Retry-After")) == Approx(3600).margin(10));
+    order_online(1000).expect(429);
+    shop.guest.in_public()
+        .post("/v1/quotes", filled(R"({"lines": [{"item": 1}], "delivery": "pickup", "gift_card": $})", code))
+        .expect(429);
+    shop.staff.post("/v1/gift-card-lookups", R"({"code": "100200300400"})").expect(200);
+    const std::string journal = shop.staff.get("/v1/journal").expect(200).response.body;
+    CHECK_THAT(journal, Catch::Contains("2345") && !Catch::Contains("EFGH") && !Catch::Contains("hash"));
+}
+
+TEST_CASE_METHOD(Till, "a sale has at most 20 gift cards, and its key sells them once", "[api][till]") {
+    const auto sale = [](int cards) {
+        std::string list;
+        for (int i = 0; i < cards; ++i)
+            list +=
+                (i == 0 ? "" : ",") + filled(R"({"code": $, "amount": 100})", "SERIAL" + std::to_string(i));
+        return R"({"payments": [{"method": "cash"}], "gift_cards": [)" + list + "]}";
+    };
+    send("/v1/sales", sale(21)).expect(400);
+    const Client clerk = shop.staff.with("Idempotency-Key", "the-key-of-one-sale-of-cards");
+    const Json first = clerk.post("/v1/sales", sale(20)).expect(201).json();
+    CHECK(clerk.post("/v1/sales", sale(20)).expect(201).json() == first);
+    shop.staff.get("/v1/gift-cards").expect(200, R"({"outstanding": 2000})");
+}
+
+TEST_CASE_METHOD(Till, "a restore keeps gift cards and closings", "[api][till]") {
+    issue(5000).expect(201);
+    send("/v1/tills/main/closings", R"({"counted": 700})").expect(201);
+    shop.settle();
+    shop.back_up();
+    shop.restore();
+    shop.run_for(base::seconds(10));
+    CHECK(balance() == 5000);
+    shop.staff.get("/v1/tills/main").expect(200, R"({"expected": 700})");
+}
+
+} // namespace bookstore::api::till_test
