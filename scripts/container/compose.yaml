@@ -1,5 +1,5 @@
 # The layout of the original system: every server and the client have a container and an address of their own.
-# docs/operate/containers.md says how to use it.
+# docs/operate/install.md#containers says how to use it.
 name: bookstored
 
 x-server: &server

@@ -125,7 +125,7 @@ std::optional<Finding> state_of(const Facts& facts, const Process& process, cons
         return Finding{"files-lost", error, where,
                        "has lost files of its data directory, and confirms no writes",
                        "do not stop or restart it, because it may have the last copy; see "
-                       "docs/operate/recover.md#files-were-removed-while-the-shop-ran"};
+                       "docs/operate/restore.md#files-were-removed-while-the-shop-ran"};
     if (total(process, "bookstored_raft_failed") > 0)
         return Finding{"replica-failed", error, where, "has failed: " + process.unready,
                        log + "; remove the cause, and restart it"};

@@ -13,7 +13,7 @@ def wait_noticed(process: Process) -> None:
 
 
 def copy_open_files_back(process: Process) -> None:
-    """As docs/operate/recover.md describes it."""
+    """As docs/operate/restore.md describes it."""
     for descriptor in Path(f'/proc/{process.popen.pid}/fd').iterdir():
         if descriptor.is_file() and (name := str(descriptor.readlink())).endswith(' (deleted)'):
             target = Path(name.removesuffix(' (deleted)'))

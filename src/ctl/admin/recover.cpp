@@ -194,7 +194,7 @@ const Command recover_command{
         "newest. Shows what DIR has, probes the other processes in --config, and explains what may be lost.\n"
         "After a confirmation the replica becomes the only member of its group; the others join it again,\n"
         "with empty directories. Each group takes back from the other what that has in its journal.\n"
-        "Answered orders and customers' data can be lost; see docs/operate/recover.md.\n"
+        "Answered orders and customers' data can be lost; see docs/operate/restore.md.\n"
         "\nRefused when another replica answers, when a majority is left, when an OTHER-DIR has newer data,\n"
         "and, without --others-are-gone, when a replica does not answer: two separated halves could both\n"
         "sell. Former members are never admitted again.\n"
