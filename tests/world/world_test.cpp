@@ -151,6 +151,21 @@ TEST_CASE("a mistaken payment can be taken back after the shop has kept an earli
     CHECK_THAT(disagreement_in(bookshop, plot), Catch::Equals(""));
 }
 
+TEST_CASE("an undone refund leaves an owed return alone that a higher tax has used up", "[world]") {
+    const bool keeps_rest = GENERATE(true, false);
+    const auto plot = [&](Story& story) {
+        story.sell({.scans = {{map}, {book, 3}}});
+        REQUIRE(story.bring_back(0, 0, 1, Money::owed));
+        REQUIRE(story.correct_tax_class(0, 1));
+        REQUIRE(keeps_rest ? story.keep_surplus(0) : story.pay_back(0));
+        REQUIRE(story.lower(0, 1, 349));
+        REQUIRE(story.mistake(0, [&] { return story.pay_back(0); }));
+    };
+    Stage stage = bookshop;
+    stage.reality.tax_on_top = true;
+    CHECK_THAT(disagreement_in(stage, plot), Catch::Equals(""));
+}
+
 TEST_CASE("tenders that have gone back whole keep no tax", "[world]") {
     const auto plot = [](Story& story) {
         story.sell({.scans = {{book}, {map}}, .voucher = 1070});

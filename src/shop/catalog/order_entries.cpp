@@ -65,7 +65,7 @@ void OrderDecision::book_owed(const Entry& made, Booking& booking, OrderView& af
         to = plus(std::move(to), from, -1);
         return std::ranges::any_of(to, std::identity()) ? to : Charges();
     };
-    auto [owed, unfunded] = owed_after(order_, after, made);
+    auto [owed, unfunded] = owed_after(order_, after, made, catalog_.rules_level());
     booking.owed = change(order_.owed, owed);
     booking.unfunded = change(order_.unfunded, std::move(unfunded));
     after.owed = std::move(owed);

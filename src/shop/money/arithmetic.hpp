@@ -73,7 +73,8 @@ struct OwedReturns {
 Charges missing_funds(const OrderView& order);
 /// The owed returns after `entry`, which leads from `before` to `after`. A refund pays the shop's other debts
 /// first, and then those for returned copies in proportion.
-OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry);
+OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry,
+                       std::uint64_t level);
 /// The purposes of `after`, in which the newest refunds name the lines whose owed returns they have paid.
 Purposes with_owed_returns_paid(const OrderView& before, const OrderView& after);
 

@@ -83,7 +83,8 @@ Charges missing_funds(const OrderView& order) {
     return plus(order.owed, part_of(shop_debt(order), plus(order.owed, order.unfunded, -1)), -1);
 }
 
-OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry) {
+OwedReturns owed_after(const OrderView& before, const OrderView& after, const Entry& entry,
+                       std::uint64_t level) {
     using namespace entry_type;
     const auto settled = [](const OrderView& order) {
         return order.refunded.value_or(0) - order.unexplained + order.kept_surplus();
@@ -117,8 +118,9 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
             unfunded[i] = fraction(prices[i], unfunded[i], former[i]);
         }
     }
-    if ((entry.tax_change || entry.type == refund_undone) && !after.is_cancelled())
-        fit_to_prices(owed, unfunded, after);
+    // Taking a refund back does not uncover the hidden part either.
+    const bool refits = entry.type == refund_undone && (level < 14 || unfunded == none);
+    if ((entry.tax_change || refits) && !after.is_cancelled()) fit_to_prices(owed, unfunded, after);
     if (settles) owed = plus(unfunded, part_of(shop_debt(after), plus(owed, unfunded, -1)));
     // Without another debt it is only hidden again, so that a step and its undoing leave no trace.
     if (unfunded != none &&
