@@ -33,7 +33,7 @@ bool consists_of(std::string_view text, std::string_view words) {
            });
 }
 
-/// What a remark says about a row. Naming the column of quantities answers `open`, but not `doubtful`.
+/// The meaning of a remark for its row. Naming the column of quantities answers `open`, but not `doubtful`.
 enum class Saying { nothing, came, missing, open, doubtful, other_paper };
 
 Saying saying_of(const Remark& remark, const CatalogFileOptions& options) {

@@ -9,7 +9,7 @@
 namespace bookstore::shop::files {
 namespace {
 
-/// What the whole header says about each of its columns.
+/// The facts about a header that the meanings of its columns depend on.
 struct HeaderFacts {
     bool has_isbn = false, has_title = false, has_new_price = false, is_invoice = false;
 };

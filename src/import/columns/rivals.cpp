@@ -63,7 +63,7 @@ bool could_be(Field field, const Column& taken, std::size_t index, const Sample&
         rows, [&](const TextRecord* row) { return could_be(field, taken, index, *row, purpose); });
     if (numbers.rows < Comparison::rows_min || numbers.mostly_agrees()) return 2 * fitting >= numbers.rows;
     if (4 * fitting < 3 * std::ptrdiff_t{numbers.rows}) return false;
-    // What came is seldom more than the quantity, unless that counts packs.
+    // The delivered copies seldom exceed the quantity, unless the quantity counts packs.
     return purpose != Purpose::delivery || numbers.multiples == numbers.rows ||
            !(numbers.counts_boxes() || 2 * numbers.above > numbers.rows);
 }
@@ -132,6 +132,9 @@ std::optional<Rival::Asks> rivalry(Field field, const Column& taken, const Colum
         return other.weight >= taken.weight ? values : is_delivery && other.weight == 0 ? fewer : never;
     if (other.field == "status" && other.weight > 0 && are_copies && !is_delivery && taken.weight <= 0)
         return values;
+    if (are_copies && !is_delivery && mentions(other.name, word_list("rooms")) &&
+        has_counts(rows, other.index))
+        return numbers;
     if (!other.field.empty() && other.field != field) return std::nullopt;
     if (field == "stock" && options.purpose == Purpose::catalogue && !is_open && may_be_stock(other, rows))
         return numbers;

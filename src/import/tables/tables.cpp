@@ -111,6 +111,12 @@ private:
         describe_columns(columns_, sample, notes_);
         check_header(ahead_[header_first_]);
         ask_about_guesses(columns_, sample, separator_ == 0, options_, notes_);
+        const Column* stock = columns_.find("stock");
+        names_arrival_ =
+            (stock != nullptr && stock->weight > 0) || mentions(sheet, word_list("arrivals")) ||
+            std::any_of(
+                ahead_.begin(), ahead_.begin() + static_cast<std::ptrdiff_t>(header_first_),
+                [](const TextRecord& row) { return mentions(whole_text(row), word_list("arrivals")); });
         take_title(sheet, ahead_.front().line);
         if (!sheet.empty()) heading_ = sounds_doubtful(sheet) ? sheet : "";
         for (std::size_t i = 0; i < header_first_; ++i) {
@@ -192,6 +198,7 @@ private:
             code = "heading-net";
         if (options_.purpose == Purpose::delivery &&
             (mentions(text, word_list("no-delivery")) ||
+             (!names_arrival_ && mentions(text, word_list("orders"))) ||
              (mentions(text, word_list("returns")) && !mentions(text, word_list("terms-of-returns")))))
             code = "heading-no-delivery";
         if (code.empty()) return false;
@@ -391,6 +398,7 @@ private:
     std::int64_t last_copies_ = 0;                    ///< of that book
     EmptyRows empty_rows_;
     bool are_parcels_ = false, is_foreign_ = false;
+    bool names_arrival_ = false; ///< a heading or a column says that the table lists copies that have come
     bool copies_have_cents_ = false; ///< "3.00"
     std::string title_, heading_;    ///< those that are a question
 };

@@ -77,6 +77,21 @@ TEST_CASE("a catalogue asks about a second stock", "[import]") {
     CHECK(read(catalogue, "Title,Price,QOH,Stock mini|Emma,9,2,3") == "2/900");
 }
 
+TEST_CASE("a count asks about the copies in a second room", "[import]") {
+    for (const std::string names :
+         {"Counted,Stockroom", "Counted,Back room", "Gezählt,Keller", "Compté,Réserve"})
+        CHECK(read(count, "ISBN," + names + "|#,2,3") == "ambiguous-columns");
+    CHECK(read(count, "ISBN,Stock,Counted|#,5,3") == "3/0");
+}
+
+TEST_CASE("an order is no delivery, but a delivery note may quote one", "[import]") {
+    for (const std::string heading : {"Purchase order 5", "Bestellung 5", "Bon de commande 5"}) {
+        CHECK(read(delivery, heading + "||ISBN;Qty|#;3") == "?");
+        CHECK(read(delivery, heading + "|Delivery note 7||ISBN;Qty|#;3") == "3/0");
+        CHECK(read(delivery, heading + "||ISBN;Supplied|#;3") == "3/0");
+    }
+}
+
 TEST_CASE("copies that did not come are not booked, in any language", "[import]") {
     for (const std::string remark : {"O/S", "RPUC", "en réimpression", "in herdruk"})
         CHECK(read(delivery, "ISBN,Qty,Notes|#,5," + remark + "|@,2," + remark) == "? ?");
