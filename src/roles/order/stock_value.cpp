@@ -274,7 +274,7 @@ struct Handover {
     }
 };
 
-/// What an entry changes for one book of its order.
+/// The change that a journal entry makes to one book of an order.
 struct OrderedChange {
     std::int64_t in_shop = 0, reserved = 0; ///< copies
     std::int64_t sold = 0, sales = 0;       ///< copies with the customer, and their price without tax
