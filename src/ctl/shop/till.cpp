@@ -230,8 +230,8 @@ constexpr CommandOption till_options[] = {
 
 constexpr CommandOption gift_cards_options[] = {
     {"amount", "AMOUNT", "With all decimals. A correction may be below 0."},
-    {"code", "CODE", "Of a preprinted card: a random one."},
-    {"method", "METHOD", "Of a pay-out: cash."},
+    {"code", "CODE", "The code of a preprinted card. Without it, the command makes one."},
+    {"method", "METHOD", "How a balance is paid out. The default is cash."},
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
     till_option,
     {"key", "K", "The same key and code again are the same change."},

@@ -133,6 +133,14 @@ struct SupplyHistory {
     }
 };
 
+struct StoredCard : GiftCard {
+    /// The card had this code before any replacement. It stays known, so a repeated import skips it.
+    std::string first_hash = {};
+    static constexpr auto fields() {
+        return GiftCard::fields() + list(field("first_hash", &StoredCard::first_hash));
+    }
+};
+
 struct Catalog {
     explicit Catalog(InventoryObserver* observer) : inventory(tables, shop, observer) {}
 
@@ -201,9 +209,9 @@ struct Catalog {
     record::Table<WaitingCount> waiting_counts{tables, {waiting_counts_table, "waiting_counts", 12}};
     record::Table<SupplyHistory> supply_histories{tables, {supply_histories_table, "supply_histories", 13}};
     std::set<std::pair<std::string, CardNumber>> cards_by_hash;
-    record::Table<GiftCard> gift_cards{
-        tables, {gift_cards_table, "gift_cards", 14}, [this](const GiftCard& card) {
-            cards_by_hash.emplace(card.hash, card.card);
+    record::Table<StoredCard> gift_cards{
+        tables, {gift_cards_table, "gift_cards", 14}, [this](const StoredCard& card) {
+            cards_by_hash.insert({{card.hash, card.card}, {card.first_hash, card.card}});
         }};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
     ServeQueues touched;      ///< the books of open orders that the present command has changed

@@ -1,4 +1,4 @@
-// The balances of gift cards, and their payments and refunds in orders (docs/design/checkout.md).
+// The balances of gift cards, and their payments and refunds in orders (docs/use/gift-cards.md).
 
 #include "shop/catalog/order_decision.hpp"
 
@@ -6,14 +6,24 @@ namespace bookstore::shop {
 namespace {
 
 void erase_card(Catalog& catalog, CardNumber card) {
-    if (catalog.gift_cards.find(card) != nullptr)
-        catalog.cards_by_hash.erase({catalog.gift_cards.erase(card).hash, card});
+    if (catalog.gift_cards.find(card) == nullptr) return;
+    const StoredCard erased = catalog.gift_cards.erase(card);
+    catalog.cards_by_hash.erase({erased.hash, card});
+    catalog.cards_by_hash.erase({erased.first_hash, card});
 }
 
 void put_card(Catalog& catalog, const GiftCard& card) {
+    const StoredCard* known = catalog.gift_cards.find(card.card);
+    const StoredCard row{card, known != nullptr ? known->first_hash : card.hash};
     erase_card(catalog, card.card);
-    catalog.gift_cards.put(card);
-    catalog.cards_by_hash.emplace(card.hash, card.card);
+    catalog.gift_cards.put(row);
+    catalog.cards_by_hash.insert({{row.hash, row.card}, {row.first_hash, row.card}});
+}
+
+/// The index's rows of the cards that have this code, or had it first.
+auto cards_with(const Catalog& catalog, const CardCode& code) {
+    return std::ranges::subrange(catalog.cards_by_hash.lower_bound({code.hash, CardNumber{}}),
+                                 catalog.cards_by_hash.upper_bound({code.hash, CardNumber{UINT64_MAX}}));
 }
 
 /// An entry from another history may name a card that this catalog lacks.
@@ -47,10 +57,9 @@ std::optional<CatalogOutcome> describe_card_change(const Catalog& catalog, const
 } // namespace
 
 const GiftCard* find_card(const Catalog& catalog, const CardCode& code) {
-    const auto found = catalog.cards_by_hash.lower_bound({code.hash, CardNumber{}});
-    return found != catalog.cards_by_hash.end() && found->first == code.hash
-               ? catalog.gift_cards.find(found->second)
-               : nullptr;
+    for (const auto& [hash, number] : cards_with(catalog, code))
+        if (const GiftCard* card = catalog.gift_cards.find(number); card->hash == hash) return card;
+    return nullptr;
 }
 
 std::optional<CatalogOutcome> refuse_debit(const Catalog& catalog, CardNumber card, std::int64_t amount) {
@@ -90,7 +99,9 @@ CardChange change_for(const Catalog& catalog, const std::vector<CardSale>& credi
 CatalogOutcome change(Catalog& catalog, const ChangeGiftCard& command, Entry entry) {
     if (!decides_checkouts(catalog) || catalog.rules_level() < 14) return NotReady{};
     if (record::check(command)) return InvalidCommand{};
-    if (find_card(catalog, command.code) != nullptr) return Refused{Reason::card_exists};
+    if (command.opening ? !cards_with(catalog, command.code).empty()
+                        : find_card(catalog, command.code) != nullptr)
+        return Refused{Reason::card_exists};
     if (command.card != CardNumber{}) {
         if (auto refusal = describe_card_change(catalog, command, entry)) return std::move(*refusal);
     } else {

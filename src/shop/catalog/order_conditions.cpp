@@ -58,7 +58,7 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
         if (order.payments.empty() || order.payments.back().method == money_method::stripe)
             return Reason::no_payment;
         if (const Payment& last = order.payments.back(); last.card != CardNumber{}) {
-            // An order that Stripe has paid counts as paid, so it keeps the share of its checkout's card.
+            // The card's share of a Stripe order cannot be undone, because that order cannot become unpaid.
             if (!order.payment_id.empty() && order.payments.size() == 2 &&
                 order.payments.front().amount < order.total)
                 return Reason::no_payment;

@@ -123,6 +123,17 @@ std::string set_email(Shop& shop, std::string_view name, std::string_view email)
     return code_in(shop.staff.post("/v1/staff", filled(R"({"name": $, "email": $})", name, email)));
 }
 
+TEST_CASE("a clerk reads only the latest closing of a till", "[api][staff][till]") {
+    Shop shop({.settings = with_office});
+    const Client clerk = device_of(shop, "clerk");
+    for (int i = 0; i < 2; ++i)
+        clerk.new_key().post("/v1/tills/main/closings", R"({"counted": 100})").expect(201);
+    clerk.get("/v1/tills/main/closings/2/paper").expect(200);
+    clerk.get("/v1/tills/main/closings/1").expect(403);
+    clerk.get("/v1/tills/main/closings/1/paper").expect(403);
+    shop.staff.get("/v1/tills/main/closings/1").expect(200);
+}
+
 TEST_CASE("no route shows a person the key, code or token of another", "[api][staff]") {
     const std::string role = GENERATE("staff", "owner");
     Shop shop({.settings = with_mail + "[checkout]\npayment = stripe\n",

@@ -144,6 +144,61 @@ TEST_CASE_METHOD(Till, "a sale has at most 20 gift cards, and its key sells them
     shop.staff.get("/v1/gift-cards").expect(200, R"({"outstanding": 2000})");
 }
 
+TEST_CASE_METHOD(Till, "a late payment debits the card again, or else goes back", "[api][till]") {
+    const bool is_spent = GENERATE(false, true);
+    issue(2000).expect(201);
+    shop.staff.remove(order_online(5000).expect(201).header("Location") + "?force=true").expect(204);
+    const std::string late = stripe.sessions().back().id;
+    if (is_spent) send("/v1/gift-cards/1/movements", R"({"amount": -1, "method": "cash"})").expect(201);
+    REQUIRE(stripe.pay(late, shop.now()));
+    shop.run_for(base::seconds(120));
+    CHECK(balance() == (is_spent ? 1999 : 0));
+    CHECK(stripe.balance("eur") == (is_spent ? 0 : 3000));
+    CHECK(shop.staff.get("/v1/orders").json("/orders").as_array().size() == (is_spent ? 0U : 1U));
+}
+
+TEST_CASE_METHOD(Till, "store credit that was spent cannot be undone", "[api][till]") {
+    path = filled("/v1/orders/$", sell(1000).number("/order"));
+    post("returns", filled(R"({"refund": 1000, "method": "gift_card", "code": $})", code)).expect(201);
+    sell(300, filled(R"({"payments": [{"method": "gift_card", "code": $}]})", code)).expect(201);
+    post("undo").expect(409, R"({"type": "urn:bookstored:card-balance", "balance": 700})");
+    CHECK(balance() == 700);
+}
+
+TEST_CASE_METHOD(Till, "a repeated import does not revive the code of a lost card", "[api][till]") {
+    const std::string former = filled(R"({"code": $, "amount": 5000, "opening": true})", code);
+    send("/v1/gift-cards", former).expect(201);
+    for (const char* next : {"SECONDCODEOFIT", "THIRDCODEOFIT"})
+        send("/v1/gift-cards/1/replacement", filled(R"({"code": $})", next)).expect(201);
+    shop.restart_all();
+    look_up().expect(404);
+    send("/v1/gift-cards", former).expect(409);
+    issue(100).expect(201); // the lost card has turned up, and is used again
+    CHECK(balance() == 100);
+    look_up("THIRDCODEOFIT").expect(200, R"({"card": 1, "balance": 5000})");
+}
+
+TEST_CASE_METHOD(Till, "a balance, the movements of a till and the lists of tills have limits",
+                 "[api][till][limits]") {
+    issue(10'000'000'000).expect(201);
+    send("/v1/gift-cards/1/movements", R"({"amount": 1, "reason": "More"})")
+        .expect(409, R"({"type": "urn:bookstored:card-full"})");
+    for (int i = 0; i < 201; ++i)
+        send("/v1/tills/main/movements", R"({"amount": 1, "reason": "Coins"})").expect(201);
+    CHECK(shop.staff.get("/v1/tills/main")
+              .expect(200, R"({"expected": 201})")
+              .json("/movements")
+              .as_array()
+              .size() == 200);
+    for (int i = 0; i < 100; ++i)
+        send(filled("/v1/tills/till$/movements", i), R"({"amount": 1, "reason": "Coins"})").expect(201);
+    CHECK(shop.staff.get("/v1/tills").json("/tills").as_array().size() == 100);
+    for (int i = 0; i < 51; ++i)
+        send("/v1/tills/main/closings", R"({"counted": 0})").expect(201);
+    shop.staff.get("/v1/tills/main/closings").expect(200, R"({"next": 50})");
+    shop.staff.get("/v1/tills/main/closings?after=50").expect(200, R"({"closings": [{"closing": 51}]})");
+}
+
 TEST_CASE_METHOD(Till, "a restore keeps gift cards and closings", "[api][till]") {
     issue(5000).expect(201);
     send("/v1/tills/main/closings", R"({"counted": 700})").expect(201);

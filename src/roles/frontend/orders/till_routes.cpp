@@ -83,13 +83,24 @@ Handling close_till(const RouteContext& context, http::Request& request, TillPat
         .with("Idempotency-Key", terms.key);
 }
 
+/// Only owners may read a closing that is not its till's latest.
+Checking<TillClosing> read_closing(const RouteContext& context, const http::Request& request,
+                                   ReadClosings wanted) {
+    if (!http::is_owner(context.config.credentials, request)) {
+        const ReadClosings next{.name = wanted.name, .closing = wanted.closing + 1};
+        CO_TRY(later, co_await ask_ledger(context, method::read_closings, next, request.deadline));
+        if (!later.closings.empty()) co_return http::owners_only();
+    }
+    co_return co_await find_closing(context, std::move(wanted), request.deadline);
+}
+
 Handling show_closing(const RouteContext& context, http::Request& request, ClosingPath path) {
-    CO_TRY(found, co_await find_closing(context, static_cast<const ReadClosings&>(path), request.deadline));
+    CO_TRY(found, co_await read_closing(context, request, static_cast<const ReadClosings&>(path)));
     co_return Reply(found).with("Cache-Control", "no-store");
 }
 
 Handling print_closing(const RouteContext& context, http::Request& request, ClosingPath path) {
-    CO_TRY(found, co_await find_closing(context, static_cast<const ReadClosings&>(path), request.deadline));
+    CO_TRY(found, co_await read_closing(context, request, static_cast<const ReadClosings&>(path)));
     CO_TRY(view, co_await context.settings.read(step_deadline(context, request.deadline)));
     papers::Printer printer(paper_format(request));
     printer.add_closing(papers::Shop::of(context.config, view->settings), found);
