@@ -81,6 +81,28 @@ class GiftCards(counter_test.AtTheCounter):
         office.click('.notice a')
         self.paper('closing-paper', '220.00', '218.00', '68.00')
 
+    def test_scanning_a_card_keeps_the_sale_and_pays_for_no_other_customer(self) -> None:
+        office, code = self.office, 'WXYZWXYZWXYZ7777'
+        self.add('Kim', 900, isbn=isbn(2))
+        self.ask('POST', '/v1/sales', {'gift_cards': [{'code': code, 'amount': 3000}], 'payments': [{'method': 'cash'}]})
+        self.open_counter()
+        office.fill(**{'card-amount': '25\n'})
+        self.total('25.00')
+        office.scan(code)
+        office.find('.counter-cards [role=status]', '€30.00')
+        self.total('25.00')
+        self.assertNotIn(code, office.run('return JSON.stringify(performance.getEntriesByType("resource").map(({name}) => name))'))
+
+        office.click('button', 'Park this sale')
+        office.scan(code)
+        office.find('.counter-cards [role=status]', '€30.00')
+        office.scan(isbn(2))
+        self.total('9.00')
+        self.assertEqual('', office.run('return document.querySelector("[name=card-code]").value'))
+        office.click('button', 'Switch to that sale')
+        self.total('25.00')
+        office.find('.notice', 'Kim')
+
 
 if __name__ == '__main__':
     unittest.main()

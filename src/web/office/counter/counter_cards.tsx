@@ -1,9 +1,9 @@
 /** Gift cards at the counter: their balances, and those that a sale sells or tops up. */
 import type {JSX} from 'preact';
-import {useEffect, useState} from 'preact/hooks';
+import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {link} from '../../common/route';
 import {price} from '../../common/settings';
-import {Line} from '../scanning/scans';
+import {Line, book_of} from '../scanning/scans';
 import {card_name, is_code, look_up_card, new_code, plain_code} from '../shared/gift_cards';
 import {parse_isbn, parse_price, price_text} from '../shared/numbers';
 import {Trouble, useFresh} from '../shared/order_parts';
@@ -40,7 +40,9 @@ export function SoldCards(): JSX.Element | null {
 export function CardForm(): JSX.Element {
     const typed = card_code.use(), [asked, setAsked] = useState(''), [amount, setAmount] = useState(''), [is_checked, setChecked] = useState(false);
     const ask = (code: string): void => { card_code.value = code; setAsked(code); };
-    useScannedCard(list.state.use().lines, ask);
+    const {lines} = list.state.use();
+    useScannedCard(lines, ask);
+    useLayoutEffect(() => { card_code.value = ''; }, [lines.some(book_of)]); // the next customer must not pay with this card
     const is_asked = asked === typed && is_code(typed), found = useFresh(is_asked ? `card ${typed}` : null, options => look_up_card(typed, options));
     const card = is_asked && found.current ? found.value : undefined, money = parse_price(amount), is_bad = typed.trim() !== '' && !is_code(typed);
     const add = (): void => {

@@ -5,6 +5,7 @@ import {Refusal, random_key} from '../../common/request';
 import {signal} from '../../common/signal';
 import {after_success} from '../shared/actions';
 import {books_with_sku, is_special_copy} from './codes';
+import {is_secret_code} from '../shared/gift_cards';
 import {parse_isbn, parse_percent, parse_price} from '../shared/numbers';
 import {Change, Key, make, new_key, persist, personal, staff_request} from '../shared/session';
 import {t} from '../shared/texts';
@@ -81,7 +82,7 @@ async function books_by_code(lines: Line[]) {
     const found = new Map<string, Book[]>();
     for (const {code, scanned = code} of lines) {
         const with_isbn = books.filter(book => book.isbn === code);
-        found.set(code, with_isbn.length > 0 ? with_isbn : await books_with_sku(scanned));
+        found.set(code, with_isbn.length > 0 ? with_isbn : await is_secret_code(scanned) ? [] : await books_with_sku(scanned));
     }
     return found;
 }
@@ -151,7 +152,7 @@ export class ScanList {
     remove(id: string) {
         this.lines = this.lines.filter(line => line.id !== id);
         // The next customer gets neither the discount nor the tenders.
-        if (this.kind === 'counter' && this.lines.length === 0) this.clear();
+        if (this.kind === 'counter' && this.lines.length === 0 && (this.state.value.form?.['cards'] ?? '[]') === '[]') this.clear();
     }
 
     lower({id, copies}: Line, by: number) {

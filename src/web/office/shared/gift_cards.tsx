@@ -16,9 +16,12 @@ const made_codes = personal<string[]>('office-codes', [], Array.isArray, 'sessio
 export const plain_code = (typed: string): string => typed.replace(/[ -]/g, '').toUpperCase();
 export const is_code = (typed: string): boolean => /^[A-Z0-9]{6,64}$/.test(plain_code(typed));
 
+/** The web shop takes only such codes. */
+const is_hard_to_guess = (code: string): boolean => code.length >= 12 && code.replace(/\d/g, '').length >= 6;
+
 export function new_code(): string {
     const code = Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => signs[byte % signs.length]).join('');
-    if (code.replace(/\d/g, '').length < 6) return new_code(); // the web shop would refuse it
+    if (!is_hard_to_guess(code)) return new_code();
     made_codes.value = [...made_codes.value.slice(1 - remembered_max), code];
     return code;
 }
@@ -27,6 +30,10 @@ export const made_code = (last4 = ''): string | undefined => made_codes.value.fi
 
 export const look_up_card = (code: string, options: Options = {}): Promise<GiftCard> =>
     staff_request<GiftCard>('v1/gift-card-lookups', {...options, method: 'POST', body: {code}});
+
+/** True for the code of a card that pays online. It must not enter a URL, which proxies log. */
+export const is_secret_code = async (text: string): Promise<boolean> =>
+    is_code(text) && is_hard_to_guess(plain_code(text)) && look_up_card(text).then(() => true, () => false);
 
 export const card_name = ({last4 = ''}: Named): string => t.counter.card_name(last4);
 

@@ -110,6 +110,7 @@ export async function join(code: string) {
 /** The device forgets the token at once, also while the shop does not answer. */
 export function sign_out() {
     personal('office-settings', null, value => value === null).value = null; // the owner's draft
+    personal('office-codes', null, value => value === null, 'sessionStorage').value = null; // of new gift cards
     revoke(token.value);
     token.value = null;
 }
