@@ -44,7 +44,7 @@ public:
 private:
     static constexpr std::int64_t price = 1070, stripe_minimum = 50;
 
-    /// What a receipt says.
+    /// The facts on a receipt.
     struct Sale {
         std::int64_t order, cash, onto_card;
         std::size_t holder;

@@ -19,7 +19,7 @@ const std::map<std::string, Texts, std::less<>>& languages();
 
 /// The text at `path` in the language of `locale`, or else in English. Empty if neither has it.
 std::string text_in(const std::string& locale, std::string_view path);
-/// What customers read for a delivery without a label. Only the usual names are translated.
+/// The customers' name for a delivery without a label. Only the usual names are translated.
 std::string delivery_name(std::string name, const std::string& locale);
 
 /// In the order of the country's post, without empty lines. The last one names the country in `locale`.

@@ -145,8 +145,8 @@ struct Catalog;
 ///       the unpaid waiting orders that a client has placed on one day; `id` has the day and Quota::client
 ///   supply_histories(id, after, copies, changes)
 ///       the latest orders and deliveries of each book that was ever on order
-///   gift_cards(card, hash, last4, balance)
-///       all that the shop has ever issued. `hash` is a part of the SHA-256 of the code.
+///   gift_cards(card, hash, last4, balance, first_hash)
+///       all that the shop has ever issued. A hash is a part of the SHA-256 of the present or first code.
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)

@@ -41,7 +41,7 @@ struct GiftCard {
     bool operator==(const GiftCard&) const = default;
 };
 
-/// `balance` is that after the movement. It has `hash` only if the card gets its code with it.
+/// `balance` is the new balance. `hash` is set only for a new or replaced code.
 struct CardMovement : GiftCard {
     std::int64_t amount = 0;
     static constexpr auto fields() {

@@ -13,9 +13,9 @@ namespace bookstore::shop {
 /// JSON numbers are exact up to here.
 inline constexpr std::uint64_t entry_number_max = (std::uint64_t{1} << 53) - 1;
 
-/// What an entry changes, besides stocks. A sale is a plain purchase; an order is one that exists already.
-/// The settings include the staff and the owner's pages. Money is that of a till or a gift card, without an
-/// order.
+/// The thing that an entry changes, besides stocks. A sale is a plain purchase; an order is one that exists
+/// already. The settings include the staff and the owner's pages. Money is that of a till or a gift card,
+/// without an order.
 enum class Subject { stock, book, sale, reservation, order, payment, settings, money };
 
 struct EntryType : Word {

@@ -2,7 +2,7 @@
 /// \file
 /// Nobody can contradict clocks that are wrong together, and a restored shop lacks the last payments. So
 /// cancellations and erasures by age pause after a jump, a long stop or a restore
-/// (docs/design/partial-faults.md).
+/// (docs/design/failover.md#the-pause).
 #include <algorithm>
 
 #include <bookstore/roles/group/trusted_time.hpp>

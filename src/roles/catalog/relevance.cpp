@@ -159,7 +159,9 @@ std::uint64_t Relevance::rank(const StoredBook& book) const {
     return std::min(first_rank(match) + key.size(), series_rank(book).value_or(unranked));
 }
 
-/// A query that only labels match names a topic, a publisher or a variant.
+/// A book may have all words of a query and still not be the one that is meant. The search then adds books
+/// that differ only by fillers and two edits: "the year of ice" also finds "Year of Ice". A query that only
+/// labels match names a topic, a publisher or a variant.
 bool Relevance::may_be_chance(std::uint64_t best) const {
     if (names_volume()) return best >= first_rank(Match::series);
     const bool has_fillers = telling_.terms.size() < words_.terms.size();
@@ -177,7 +179,10 @@ std::optional<std::uint64_t> Relevance::near_rank(const StoredBook& book) const 
     return first_rank(fitted->second == 0 ? Match::but_for_fillers : Match::but_for_letters);
 }
 
-/// A series with a longer name, "Tom Rook and Friends", follows the series "Tom Rook".
+/// A book has no member for its series, so this reads the title: "Keys (Tom Rook, #2)" or "Tom Rook: Book
+/// Two". The volumes follow a book with exactly the series' title, in their order. A title that only ends in
+/// a number may be no volume, so "Room: A Novel" precedes "Room 13". A series with a longer name, "Tom Rook
+/// and Friends", follows the series "Tom Rook".
 std::optional<std::uint64_t> Relevance::series_rank(const StoredBook& book) const {
     const std::string title = boost::replace_all_copy(book.title, " - ", ":");
     std::string_view before;

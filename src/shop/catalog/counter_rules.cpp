@@ -253,6 +253,8 @@ OrderView OrderDecision::complete_sale(const std::vector<Payment>& payments,
     return order_;
 }
 
+/// Undoes the shipment and the payments, and cancels the order. It is refused after a count of the sale's
+/// books, because the count may include their copies.
 CatalogOutcome OrderDecision::void_sale(const StaffStep& handover) {
     if (order_.refunded > 0) return Refused{Reason::step_superseded};
     for (const OrderLine& line : order_.lines)

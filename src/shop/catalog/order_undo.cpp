@@ -124,6 +124,10 @@ void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, co
     }
 }
 
+/// A step that concerns money cannot be undone once the order's money or copies have changed: if a price is
+/// lowered and then paid, the staff must take that payment back first. Taking back a payment from before the
+/// step is an obstacle only if the order has other refunds, an earlier write-off, or money kept for returned
+/// copies.
 std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order) {
     using enum Refused::Reason;
     const StaffStep* step = last_step(order);
@@ -134,6 +138,8 @@ std::optional<Refused::Reason> obstacle_to_undo(const OrderView& order) {
     return std::nullopt;
 }
 
+/// Copies that were booked after a step which took copies off the shelf may be the order's copies or new
+/// ones, so only a count can tell. After other steps, a booking counts as a delivery or a loss.
 bool needs_count(const Catalog& catalog, const OrderView& order, const StaffStep& step) {
     return std::ranges::any_of(step.lines, [&](const StepLine& moved) {
         const CountedBook last = catalog.counted(moved.item);

@@ -61,6 +61,9 @@ std::int64_t copies_to_settle(const Catalog& catalog, const StoredBook& book) {
                     missing - catalog.holdings.ordered_copies(book.id) - book.reserved);
 }
 
+/// Until a shortfall is settled, an order that will lose a copy cannot be shipped. A shortfall of reserved
+/// copies lasts until the reservations end or copies come. A checkout that is paid meanwhile waits for the
+/// book, and a plain reservation without its copies is released when somebody buys it.
 void settle_shortfall(Catalog& catalog, const StoredBook& book, base::WallTime at) {
     const ShortBook missing = catalog.shortfall(book.id);
     const std::int64_t free = std::min(book.stock, missing.copies), settled = copies_to_settle(catalog, book);
@@ -153,6 +156,8 @@ QueueDelta& queue_again(Entry& entry, const OrderView& order, const OrderLine& l
 }
 
 /// The order's first deadline was the end of a day, so it moves by whole days.
+/// The catalog knows no time zones, so after a change to or from summer time the deadline is an hour off
+/// midnight.
 base::WallTime moved_deadline(base::WallTime at, std::int64_t pay_seconds, base::WallTime start,
                               std::string_view first_day) {
     constexpr std::int64_t day = 86'400;

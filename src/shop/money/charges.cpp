@@ -1,4 +1,25 @@
 // The charges of an order, and the purposes of its refunds and adjustments (docs/design/checkout.md).
+//
+// 1. An adjustment belongs in equal parts to the copies that the customer has or awaits. It can also lower
+//    the money that was kept for returned copies, but never a price that is refunded or owed already.
+// 2. Copies that come back while the order is unpaid leave the bill, and so do copies that never arrived. The
+//    shipping leaves it with the last copy. Copies that come back after the payment stay charged until they
+//    are refunded, unless the staff says that their refund is owed.
+// 3. A refund pays for the copies that it comes with, then for the shop's debt, and then for other returned
+//    copies. These parts keep their purpose. Refunding a partial payment leaves the charges unchanged.
+// 4. The rest of a refund lowers the shipping if copies came back, and then all charges in proportion. A
+//    later return, adjustment or lower tax gives it a purpose under rule 3; a later payment does not. For
+//    example, a refund of 5.00 lowers a book and a map. When the map comes back, all 5.00 count for the map.
+// 5. A write-off lowers all charges in proportion, but only by what is still unpaid. If 4.00 are written off
+//    and 3.00 arrive later, 1.00 stays written off. For rule 2, the order counts as paid only when the
+//    forgiven debt has arrived, too. A lower tax lowers the write-off; a higher one is owed. At a balance
+//    below 0, a write-off makes the surplus income without tax.
+//
+// A cancellation sets the charges to 0. A failed refund leaves them, so the shop owes the money. A lost
+// dispute leaves them, too: the missing money is an expense, and cannot be refunded. A corrected address
+// keeps them, with the new place's present rates, and changes only tax on top. Corrections in a row act like
+// the last one alone. If an order is underpaid, the money kept for returned copies pays the missing tax. The
+// shop never sends that money by itself; if it cancels such an order, the money is `refund_due`.
 
 #include <ranges>
 

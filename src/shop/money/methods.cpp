@@ -45,6 +45,8 @@ std::string method_of(const OrderView& order, const Refund& refund) {
     return refund.method.empty() ? method_of(order, Entry()) : refund.method;
 }
 
+/// A refund goes back by the methods that have brought the money, beginning with the last payment. Each
+/// method gets an entry of its own, and the first entry repays an overpayment.
 std::vector<Payment> ways_back(const OrderView& order, std::int64_t refund) {
     std::map<std::string, std::int64_t> held = money_by_method(order);
     std::vector<Payment> ways;

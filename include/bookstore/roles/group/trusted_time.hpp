@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The time on which the shop's hosts agree (docs/design/partial-faults.md).
+/// The time on which the shop's hosts agree (docs/design/failover.md#wrong-clocks).
 #include <atomic>
 #include <optional>
 #include <string>

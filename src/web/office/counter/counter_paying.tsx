@@ -27,7 +27,7 @@ const method_keys: Record<string, string> = {cash: 'F8', card: 'F9', voucher: 'F
 
 /** The answer to a dry run. */
 export type PricedSale = Pick<Order, 'lines' | 'tax' | 'total' | 'payments'> & {sale_total?: number};
-/** What a card that has paid still has. */
+/** The balance of a card that has paid. */
 function CardLeft({card}: {card: number}) {
     const found = useFresh(`card left ${card}`, options => staff_request<{gift_cards: GiftCard[]}>(`v1/gift-cards?after=${card - 1}&limit=1`, options)).value?.gift_cards[0];
     return found ? <p><a href={link({cards: card})}>{words.card_has(card_name(found), price(found.balance))}</a></p> : null;
