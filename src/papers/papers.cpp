@@ -43,6 +43,7 @@ boost::json::value shop_values(const Shop& all) {
     settings.deliveries.clear(); // these lists can be long, and no template needs them
     settings.taxes.clear();
     settings.redirects.clear();
+    settings.codes.clear();
     if (!settings.seller.empty() && settings.seller.front() == settings.name)
         settings.seller.erase(settings.seller.begin());
     settings.name.insert(0, all.name_prefix);
@@ -71,7 +72,7 @@ void add_sums(Values& values, const shop::OrderView& order) {
     std::vector<shop::InvoiceTax> rates;
     for (const shop::Share& share : shop::by_rate(order, shop::Basis::charged)) {
         charged += share.gross;
-        if (!share.rate.empty() && share.gross != 0)
+        if (!share.rate.empty() && !order.exempt && share.gross != 0)
             rates.push_back({share.rate, share.gross - share.tax, share.tax, share.gross});
     }
     const std::int64_t balance = shop::balance_of(order);
@@ -111,7 +112,10 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     values["shop"] = shop_values(settings);
     values["delivery_name"] = delivery_name(order.delivery, settings.locale);
     values["is"] = Values{{order.status, true}, {"collected", collected}, {"waiting", order.waits()}};
-    values["pays_on_collection"] = collected && order.is_open();
+    values["pays_on_collection"] = collected && order.is_open() && order.due_days == 0;
+    values["shows_list_prices"] = order.discount || !order.code.empty();
+    if (const shop::Invoice* invoice = order.invoice(); invoice != nullptr && order.due_days > 0)
+        values["due_at"] = json_of(invoice->due_at);
     if (order.pay_by && order.is_open()) {
         // Orders from below level 10 fall due in the course of a day.
         const std::string local = base::to_iso8601(base::local_time(*order.pay_by, settings.time_zone));
@@ -206,6 +210,9 @@ void describe_delivery(const shop::Settings& settings, roles::ShownOrder& order)
 void Printer::add_slip(const Shop& settings, const roles::ShownOrder& order) {
     Values values = order_values(settings, order);
     values["hold"] = shop::is_on_hold(order) && !order.is_withdrawn(); // a withdrawal has a line of its own
+    boost::json::array& lines = values["lines"].emplace_array();
+    for (const shop::OrderLine& line : shop::lines_by_item(order.lines)) // their prices do not matter here
+        lines.emplace_back(json_of(line)).as_object()["left"] = line.left();
     add(settings, "slip", std::move(values));
 }
 
@@ -255,7 +262,15 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
             {{"whole", true}, {"raises", invoice.total > 0}, {"received", invoice.total - invoice.due}});
     }
     values["shop"] = shop_values(issuer);
-    values["has_tax"] = !invoice.tax.empty();
+    if (order.exempt) values["tax"].emplace_array();
+    values["has_tax"] = !order.exempt && !invoice.tax.empty();
+    values["exempt"] = order.exempt;
+    values["code"] = order.code.text();
+    values["shows_list_prices"] = order.discount || !order.code.empty();
+    for (std::size_t i = 0; i < invoice.lines.size(); ++i)
+        if (const std::size_t sold = order.index_of(invoice.lines[i].item, invoice.lines[i].line);
+            sold < order.lines.size() && invoice.lines[i].quantity != 0)
+            values["lines"].as_array()[i].as_object()["list_cost"] = json_of(order.lines[sold].list_cost);
     values["order"] = number(order.number);
     values["ordered_at"] = json_of(order.at);
     values["currency"] = order.currency.empty() ? settings.currency : order.currency;
@@ -264,6 +279,32 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
     if (const auto address = billing ? billing->address : std::nullopt)
         values["address_lines"] = json_of(address_lines(*address, issuer.locale));
     add(issuer, "invoice", std::move(values));
+}
+
+void Printer::add_statement(const Shop& settings, const shop::Billing& recipient,
+                            const std::vector<roles::ShownOrder>& orders, base::WallTime now) {
+    Values values{{"at", json_of(now)}, {"currency", settings.currency}, {"shop", shop_values(settings)}};
+    values["customer"] = json_of(recipient);
+    if (recipient.address)
+        values["address_lines"] = json_of(address_lines(*recipient.address, settings.locale));
+    boost::json::array rows;
+    std::int64_t sum = 0, overdue = 0;
+    for (const roles::ShownOrder& order : orders) {
+        const shop::Invoice& invoice = *order.invoice();
+        const std::int64_t open = shop::amount_due(order);
+        rows.push_back(Values{{"number", invoice.number},
+                              {"issued_at", json_of(invoice.at)},
+                              {"order", number(order.number)},
+                              {"own_reference", order.person.value_or(shop::Customer()).reference.text()},
+                              {"due_at", json_of(invoice.due_at)},
+                              {"late", order.overdue},
+                              {"total", invoice.total},
+                              {"open", open}});
+        sum += open;
+        overdue += order.overdue ? open : 0;
+    }
+    values.insert({{"invoices", std::move(rows)}, {"sum", sum}, {"overdue_sum", overdue}});
+    add(settings, "statement", std::move(values));
 }
 
 void Printer::add_supplier_return(const Shop& settings, const roles::SupplierReturn& returned) {

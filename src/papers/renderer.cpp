@@ -17,6 +17,7 @@
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/outside/notifications.hpp>
 #include <bookstore/record/json_reader.hpp>
+#include <bookstore/shop/discounts.hpp>
 
 #include "papers/mustache.hpp"
 
@@ -115,6 +116,7 @@ public:
             return date(raw + "T00:00:00.000Z", icu::DateFormat::kNone, "UTC"); // a day
         if (format == "date") return date(raw, icu::DateFormat::kNone, time_zone);
         if (format == "time") return date(raw, icu::DateFormat::kShort, time_zone);
+        if (format == "percent" && raw == shop::exempt_rate) return text("papers.exempt_rate", scopes);
         const Numbers& formatter = numbers(format, format == "money" ? scopes.text("currency") : "");
         UErrorCode error = U_ZERO_ERROR;
         return utf8(formatter.formatDecimal(raw.empty() ? "0" : raw.c_str(), error).toTempString(error));

@@ -41,8 +41,13 @@ record::Parsed<shop::Customer> patched_customer(const shop::Customer& customer, 
         return {std::nullopt,
                 "billing cannot be corrected; name the recipient when you make or replace the invoice"};
     // The recipient of an invoice is all that an erasure leaves.
-    if (auto& after = patched.value; after && *after != shop::Customer::of(after->as_billing()))
-        after->corrections = customer.corrections;
+    auto& after = patched.value;
+    if (!after || (after->billing && *after == shop::Customer::of(*after->billing))) return patched;
+    if (after->name.empty() && !customer.name.empty()) return {std::nullopt, "name is missing"};
+    if (after->tax_exempt.empty() != customer.tax_exempt.empty())
+        return {std::nullopt,
+                "the reason in tax_exempt can be corrected, but an order stays exempt or taxed"};
+    after->corrections = customer.corrections;
     return patched;
 }
 

@@ -45,6 +45,7 @@ record::Problem Return::problem() const {
 
 record::Problem SellAtCounter::problem() const {
     if (lines.empty() && gift_cards.empty()) return "a sale needs lines or gift_cards";
+    if (lines.empty() && !code.empty()) return "a discount code needs lines; it does not apply to gift cards";
     if (std::ranges::count_if(payments,
                               [](const Tender& one) { return !one.amount && one.gift_card.empty(); }) > 1)
         return "only one payment may lack its amount";

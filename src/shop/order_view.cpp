@@ -68,6 +68,12 @@ void place(OrderView& order, const Entry& entry) {
             order.tendered = counter->tendered;
             order.change = counter->change;
         }
+        if (const auto& terms = sale->terms) {
+            order.discount = terms->discount;
+            order.code = terms->code;
+            order.exempt = terms->exempt;
+            order.due_days = terms->due_days;
+        }
         open_account(order);
         // The next entry adds the payment of the checkout's gift card.
         if (!order.payments.empty())
@@ -158,7 +164,8 @@ void mark_last_invoice(std::vector<Invoice>& papers, bool outdated) {
 /// `removes`: the copies that stop waiting leave the order.
 void count_waiting(OrderView& order, const QueueChange& queue, bool removes, std::int64_t sign) {
     for (const QueueDelta& change : queue.lines) {
-        const auto line = std::ranges::find(order.lines, change.item, &SoldLine::item);
+        const auto line =
+            order.lines.begin() + static_cast<std::ptrdiff_t>(order.index_of(change.item, change.line));
         if (line == order.lines.end()) continue;
         line->waiting += sign * change.waiting;
         line->arrives = sign > 0 ? change.arrives : change.former;
@@ -248,6 +255,21 @@ std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, cons
     std::ranges::transform(lines, all.begin(), [](const SoldLine& line) { return OrderLine{line}; });
     if (terms.sale) add_facts(all, *terms.sale);
     return all;
+}
+
+std::vector<OrderLine> lines_by_item(const std::vector<OrderLine>& lines) {
+    std::vector<OrderLine> items;
+    for (const OrderLine& line : lines) {
+        const auto same = std::ranges::find(items, line.item, &SoldLine::item);
+        if (same == items.end()) {
+            items.push_back(line);
+            continue;
+        }
+        same->quantity += line.quantity;
+        same->returned = same->returned.value_or(0) + line.returned.value_or(0);
+        same->waiting += line.waiting;
+    }
+    return items;
 }
 
 record::Problem OrderView::problem() const {
@@ -662,6 +684,11 @@ Refusal Refused::refusal() const {
         return {409, "card-full",
                 "The balance of the gift card would exceed " + std::to_string(amount_max) +
                     "; nothing was changed."};
+    case Reason::unclear_line:
+        return {
+            409, "unclear-line",
+            "The order waits for books, and has this item on several lines. Name the line of the copies that "
+            "are not restocked; nothing was changed."};
     case Reason::cost_above_price:
         return {400, "cost-above-price",
                 "The cost of a line must not be above the book's price; nothing was ordered."};

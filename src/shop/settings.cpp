@@ -7,6 +7,7 @@
 
 #include <unicode/uloc.h>
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/record/json_reader.hpp>
@@ -39,6 +40,17 @@ bool is_language_tag(const std::string& text) {
     const std::size_t language_bytes = std::min(text.find('-'), text.size());
     return U_SUCCESS(status) && std::cmp_equal(parsed, text.size()) && language_bytes >= 2 &&
            language_bytes <= 3;
+}
+
+/// 0 unless it is from 0 to 100.
+std::int64_t parse_percent(const std::string& text) {
+    const std::int64_t rate = base::parse_amount(text, 3).value_or(0);
+    return rate <= 100 * TaxRate::per_percent ? rate : 0;
+}
+
+bool has_tax_class(const std::vector<Tax>& taxes, const std::string& name) {
+    return std::ranges::any_of(
+        taxes, [&](const Tax& tax) { return base::lower_ascii(tax.tax_class) == base::lower_ascii(name); });
 }
 
 /// The rules of settings, from a request or from the configuration file.
@@ -120,6 +132,7 @@ public:
         check_money(settings);
         check_deliveries(settings.deliveries);
         check_taxes(settings.taxes);
+        check_codes(settings);
         if (record::to_json(settings).size() > Settings::json_bytes_max)
             fail({"", "too-large", "must not exceed " + std::to_string(Settings::json_bytes_max) + " bytes"});
     }
@@ -270,6 +283,35 @@ public:
             else
                 fail({path + "rate", "rate",
                       "must be from 0 to 100 with at most 3 decimals, such as 7 or 5.5"});
+        }
+    }
+
+    void check_codes(const Settings& settings) {
+        for (std::size_t i = 0; i < settings.codes.size(); ++i) {
+            const DiscountCode& one = settings.codes[i];
+            const std::string path = "codes." + std::to_string(i) + ".";
+            if (base::lower_ascii(one.code).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") !=
+                std::string::npos)
+                fail({path + "code", "code", "may have only the letters A to Z, digits, - and _"});
+            if (settings.find_code(one.code) != &one)
+                fail({path + "code", "duplicate", "is in an earlier line already", {}, {}, one.code});
+            if (one.percent.empty() ? one.amount.value_or(0) <= 0
+                                    : one.amount || parse_percent(one.percent) <= 0)
+                fail({path + (one.percent.empty() && one.amount ? "amount" : "percent"), "discount",
+                      "must be above 0; a code has either a percent up to 100, or an amount"});
+            for (const auto& [name, day] : {std::pair("from", one.from), std::pair("until", one.until)})
+                if (!day.empty() && !base::parse_day(day))
+                    fail({path + name, "day", "must be a day such as 2027-01-31"});
+            if (!one.until.empty() && one.until < one.from)
+                fail({path + "until", "day-order", "must not be before the first day"});
+            for (const std::string& name : one.except_tax_classes)
+                if (!settings.taxes.empty() && !has_tax_class(settings.taxes, name))
+                    fail({path + "except_tax_classes",
+                          "tax-class",
+                          "has " + name + ", which taxes lacks",
+                          {},
+                          {},
+                          name});
         }
     }
 

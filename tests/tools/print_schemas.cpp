@@ -12,6 +12,7 @@
 #include <bookstore/protocol/checkout_protocol.hpp>
 #include <bookstore/protocol/image_protocol.hpp>
 #include <bookstore/protocol/import_protocol.hpp>
+#include <bookstore/protocol/joint_payment.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 #include <bookstore/protocol/settings.hpp>
@@ -186,6 +187,9 @@ void add_checkout(Places& places) {
     places.response<roles::Overdue>("/v1/overdue get");
     places.response<roles::UnsentMails>("/v1/mails get");
     places.response<roles::frontend::SalesReport>("/v1/reports/sales get");
+    places.request<roles::json::JointPayment>("/v1/order-payments post");
+    places.response<roles::json::PaidOrders>("/v1/order-payments post");
+    places.refusal<shop::CodeRefused>();
 }
 
 void add_tills_and_cards(Places& places) {

@@ -31,7 +31,7 @@ namespace bookstore::base {
 ///  13 (release 0.5.0): sales at the counter, goods, vouchers, returns whose refund is owed, kept surpluses,
 ///      settled withdrawals, corrected tax classes, counts with a version, and orders to suppliers
 ///  14 (release 0.6.0): the shop's questions, embargoes of orders, adjustments with a refund, purchase
-///      prices, returns to suppliers, tills, and gift cards
+///      prices, returns to suppliers, tills, gift cards, discount codes, and the terms of schools
 /// Levels from 11 on also change rules for older commands. Those rules begin with shop::SwitchRules.
 inline constexpr std::uint64_t feature_level = 14;
 

@@ -44,6 +44,9 @@ public:
     /// Also for a credit note. It shows nothing that can change, except that `billing` may be erased.
     void add_invoice(const Shop& settings, const roles::ShownOrder& order, const shop::Invoice& invoice,
                      const std::optional<shop::Billing>& billing);
+    /// The open invoices of one customer. Each of `orders` has an invoice.
+    void add_statement(const Shop& settings, const shop::Billing& recipient,
+                       const std::vector<roles::ShownOrder>& orders, base::WallTime now);
     /// For the supplier. It has purchase prices.
     void add_supplier_return(const Shop& settings, const roles::SupplierReturn& returned);
     void add_closing(const Shop& settings, const roles::TillClosing& closing);

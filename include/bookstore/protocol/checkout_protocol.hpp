@@ -45,10 +45,15 @@ struct QuoteRequest {
     shop::Tariff tariff;
     shop::EntryNumber settings{}; ///< the outcome is NotReady unless the catalog has this version
     shop::Waits waits = {};
+    std::vector<shop::AgreedCost> costs = {};
+    record::Boxed<shop::AskedTerms> terms = {};
+    shop::ShopDay day{};
     static constexpr auto fields() {
         return list(&QuoteRequest::lines, &QuoteRequest::tariff,
                     field(&QuoteRequest::settings, {.since = 10}),
-                    field(&QuoteRequest::waits, record::optional_since(11)));
+                    field(&QuoteRequest::waits, record::optional_since(11)),
+                    field(&QuoteRequest::costs, {.since = 14}), field(&QuoteRequest::terms, {.since = 14}),
+                    field(&QuoteRequest::day, {.since = 14}));
     }
 };
 
@@ -116,7 +121,8 @@ struct ReadOrderAnswer {
 /// keep books from sale for months without a payment.
 inline std::vector<std::string> flags_at(const shop::OrderView& order, base::WallTime now) {
     std::vector<std::string> flags = shop::flags_of(order);
-    if (order.is_early() && order.is_unpaid() && now > shop::later_by(order.at, order.pay_seconds) &&
+    if (order.is_early() && order.is_unpaid() && order.due_days == 0 &&
+        now > shop::later_by(order.at, order.pay_seconds) &&
         std::ranges::any_of(order.lines, &shop::OrderLine::on_shelf))
         flags.emplace_back("holds_copies");
     return flags;
@@ -142,6 +148,7 @@ struct ShownOrder : shop::OrderView {
     std::optional<std::int64_t> due = {};                   ///< shop::amount_due(), unless that is 0
     /// For the staff: shop::adjustable_amounts() and shop::repayable_amounts().
     std::vector<std::int64_t> adjustable = {}, repayable = {};
+    bool overdue = false; ///< for the staff: see is_overdue()
     static constexpr auto fields() {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
@@ -165,7 +172,8 @@ struct ShownOrder : shop::OrderView {
                     field("embargo", &S::out_on, record::optional_since(14)),
                     field("due", &S::due, record::optional_since(14)),
                     field("adjustable", &S::adjustable, record::optional_since(14)),
-                    field("repayable", &S::repayable, record::optional_since(14)));
+                    field("repayable", &S::repayable, record::optional_since(14)),
+                    field("overdue", &S::overdue, record::optional_since(14)));
     }
 
     /// Adds what follows from the account.
@@ -184,7 +192,10 @@ struct ShownOrder : shop::OrderView {
         drop_outdated_change();
         out_on = embargo();
         if (const std::int64_t amount = shop::amount_due(*this); amount > 0) due = amount;
-        if (!for_staff) return clerk.clear();
+        if (!for_staff) {
+            clerk = "";
+            return;
+        }
         refund_max = shop::refund_max(*this);
         if (!by_totals || is_cancelled()) return;
         adjustable = shop::adjustable_amounts(*this);

@@ -101,6 +101,7 @@ struct CheckoutChoices {
     bool tax_by_address = false;                  ///< a quote needs `state` and `postal_code`
     std::vector<shop::Region> regions = {};       ///< of the countries whose addresses need one
     std::vector<std::string> staff_payments = {}; ///< empty below level 11
+    bool discounts = false;                       ///< the settings have discount codes
     static constexpr auto fields() {
         using C = CheckoutChoices;
         constexpr record::Rules optional{.optional = true};
@@ -113,7 +114,8 @@ struct CheckoutChoices {
             field("url", &C::url, optional), field("tax_classes", &C::tax_classes, optional),
             field("accounts", &C::accounts, optional), field("prices", &C::prices, optional),
             field("tax_by_address", &C::tax_by_address, optional), field("regions", &C::regions, optional),
-            field("staff_payments", &C::staff_payments, optional));
+            field("staff_payments", &C::staff_payments, optional),
+            field("discounts", &C::discounts, optional));
     }
 };
 

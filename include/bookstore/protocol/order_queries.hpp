@@ -25,7 +25,7 @@ struct ListOrders {
     std::uint64_t limit = 0;   ///< 1 to limits::page_orders_max
     bool with_mails = false;   ///< an unsent mail then flags its order, too
     std::string needs = {};    ///< payment, packing, books or embargo; frontends also know overdue and refund
-    std::string sought = {};   ///< parts of the customer's name, or the number of an invoice
+    std::string sought = {};   ///< parts of a name or a reference, or the number of an invoice
     bool with_tests = false;   ///< orders of Stripe's test mode need packing, too
     static constexpr auto fields() {
         using L = ListOrders;
@@ -47,8 +47,8 @@ inline bool has_need(const shop::OrderView& order, const std::optional<shop::Cus
     if (need == "payment" || need == "overdue")
         return order.is_unpaid() && !order.is_cancelled() && !order.is_withdrawn();
     const bool is_collected = order.country ? order.country->empty() : !customer || !customer->address;
-    return order.is_open() && (is_collected ? !order.ready_at : !order.is_unpaid()) && !order.is_early() &&
-           (with_tests || !order.is_test()) && !shop::is_on_hold(order);
+    return order.is_open() && (is_collected ? !order.ready_at : !order.is_unpaid() || order.due_days > 0) &&
+           !order.is_early() && (with_tests || !order.is_test()) && !shop::is_on_hold(order);
 }
 
 /// Also the document of GET /v1/orders.

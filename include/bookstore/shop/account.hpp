@@ -3,7 +3,7 @@
 /// \file
 /// The records that make an order an account (docs/design/checkout.md). ledger.hpp has their sums.
 
-#include <bookstore/shop/pricing.hpp>
+#include <bookstore/shop/discounts.hpp>
 
 namespace bookstore::shop {
 
@@ -282,7 +282,8 @@ struct SaleFacts {
     /// From the frontend, for Stripe, which refuses a repeated request with another text.
     std::string delivery_label = {};
     std::int64_t pay_seconds = 0; ///< see OrderView
-    std::optional<CounterFacts> counter = {};
+    record::Boxed<CounterFacts> counter = {};
+    record::Boxed<OrderTerms> terms = {};
     static constexpr auto fields() {
         using S = SaleFacts;
         return list(field("country", &S::country, {.max = 2, .optional = true}),
@@ -295,7 +296,8 @@ struct SaleFacts {
                     field("delivery_label", &S::delivery_label, hidden_since(11)),
                     field("pay_seconds", &S::pay_seconds, hidden_since(11)),
                     field("prepays", &S::prepays, optional_since(12)),
-                    field("counter", &S::counter, optional_since(13)));
+                    field("counter", &S::counter, optional_since(13)),
+                    field("terms", &S::terms, optional_since(14)));
     }
     bool operator==(const SaleFacts&) const = default;
 };

@@ -220,6 +220,8 @@ public:
 
     /// Quoted, or the refusal that a purchase would get.
     CatalogOutcome quote(const std::vector<Line>& lines, const Tariff& tariff, const Waits& waits = {}) const;
+    /// The same with the tariff, the waits, the costs, the terms and the day of `checkout`.
+    CatalogOutcome quote_checkout(const std::vector<Line>& lines, const NewCheckout& checkout) const;
     const Reservation* find_reservation(EntryNumber id) const;
     const Reservation* find_reservation(std::string_view key) const;
     /// The order that the reservation with this key has become after SwitchRules, or 0.

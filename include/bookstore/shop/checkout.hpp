@@ -200,6 +200,9 @@ struct AwaitedCopies {
 /// The lines of a checkout with the facts that `terms` records.
 std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, const CheckoutTerms& terms);
 
+/// One line for each item, with all its copies, and otherwise like the item's first.
+std::vector<OrderLine> lines_by_item(const std::vector<OrderLine>& lines);
+
 struct Refund {
     static constexpr std::int64_t count_max = 100; ///< of one order
 
@@ -357,7 +360,7 @@ struct OrderView {
     std::int64_t corrections = 0;          ///< its entries customer.changed
 
     // From level 13 on.
-    std::string clerk = {}; ///< see CounterFacts for these three
+    BoxedText clerk = {}; ///< see CounterFacts for these three
     std::optional<std::int64_t> tendered = {}, change = {};
     /// The refunds for returned copies that were left for later, and are not paid yet. Laid out like
     /// `charges`; empty: none. They count only as far as the shop has more money than it charges.
@@ -373,6 +376,10 @@ struct OrderView {
     /// The gift cards that were sold with it, and the money for them. They are no part of its account.
     Boxed<std::vector<CardMovement>> gift_cards = {};
     Boxed<std::vector<Payment>> gift_card_payments = {};
+    Boxed<Discount> discount = {}; ///< see OrderTerms for these four
+    BoxedText code = {};
+    bool exempt = false;
+    std::uint32_t due_days = 0;
 
     static constexpr auto fields() {
         using O = OrderView;
@@ -426,7 +433,10 @@ struct OrderView {
             field("tax_classes", &O::tax_classes, hidden_since(13)),
             field("unfunded", &O::unfunded, hidden_since(13)),
             field("gift_cards", &O::gift_cards, optional_since(14)),
-            field("gift_card_payments", &O::gift_card_payments, optional_since(14)));
+            field("gift_card_payments", &O::gift_card_payments, optional_since(14)),
+            field("discount", &O::discount, optional_since(14)), field("code", &O::code, optional_since(14)),
+            field("exempt", &O::exempt, optional_since(14)),
+            field("due_days", &O::due_days, optional_since(14)));
     }
     bool operator==(const OrderView&) const = default;
     record::Problem problem() const;

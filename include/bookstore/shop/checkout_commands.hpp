@@ -46,6 +46,7 @@ struct NewCheckout {
     std::vector<AgreedCost> costs = {};
     Waits waits = {};
     Boxed<CardCode> gift_card = {};
+    Boxed<AskedTerms> terms = {}; ///< if it is exempt, `tariff` has no rates
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
@@ -59,7 +60,8 @@ struct NewCheckout {
             field("settings", &C::settings, {.since = 10, .read_only = true}),
             field("costs", &C::costs, {.max = lines_rules.max, .since = 11}),
             field(&C::waits, optional_since(11)), field(&C::day, {.since = 14, .read_only = true}),
-            field(&C::gift_card, optional_since(14)), field(&C::rest_min, {.since = 14, .read_only = true}));
+            field(&C::gift_card, optional_since(14)), field(&C::rest_min, {.since = 14, .read_only = true}),
+            field("terms", &C::terms, optional_since(14)));
     }
     bool operator==(const NewCheckout&) const = default;
 };

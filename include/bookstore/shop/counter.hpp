@@ -8,31 +8,6 @@
 
 namespace bookstore::shop {
 
-/// Has one of its members. It includes the tax if the shop's prices do.
-struct Discount {
-    std::string percent = {};                ///< "10", "12.5"
-    std::optional<std::int64_t> amount = {}; ///< for all copies together
-
-    static constexpr auto fields() {
-        return list(field("percent", &Discount::percent, {.max = 20, .optional = true}),
-                    field("amount", &Discount::amount, {.min = 0, .optional = true}));
-    }
-    bool operator==(const Discount&) const = default;
-
-    record::Problem problem() const;
-};
-
-/// Copies with one price.
-struct PricedCopies {
-    std::size_t origin = 0; ///< the caller's index of their line
-    std::int64_t quantity = 0, cost = 0;
-};
-
-/// Divides a valid discount among the copies by largest remainder, in proportion to their prices. Copies of
-/// one origin that then differ become two elements. Nothing if the discount exceeds the price.
-std::optional<std::vector<PricedCopies>> discounted(const std::vector<PricedCopies>& copies,
-                                                    const Discount& discount);
-
 struct SaleLine {
     ItemId item{};
     std::int64_t quantity = 1;
@@ -96,6 +71,9 @@ struct SellAtCounter {
     std::optional<Issuer> invoice = {}; ///< the order gets an invoice
     ChangeTerms terms = {};             ///< has a key
     std::vector<CardSale> gift_cards = {};
+    std::string code = {};
+    bool exempt = false;        ///< `tariff` has no rates
+    std::uint64_t customer = 0; ///< has the reason for the exemption, and the reference
 
     static constexpr auto fields() {
         using S = SellAtCounter;
@@ -107,7 +85,9 @@ struct SellAtCounter {
             field("tendered", &S::tendered, amount), field("expected_total", &S::expected_total, amount),
             field("tariff", &S::tariff, own), field("currency", &S::currency, own),
             field("settings", &S::settings, own), field("invoice", &S::invoice, own), &S::terms,
-            field("gift_cards", &S::gift_cards, {.max = CardSale::count_max, .since = 14, .optional = true}));
+            field("gift_cards", &S::gift_cards, {.max = CardSale::count_max, .since = 14, .optional = true}),
+            field("code", &S::code, {.max = DiscountCode::text_rules.max, .since = 14, .optional = true}),
+            field(&S::exempt, {.since = 14}), field(&S::customer, {.since = 14, .read_only = true}));
     }
     bool operator==(const SellAtCounter&) const = default;
 

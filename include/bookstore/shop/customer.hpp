@@ -23,17 +23,34 @@ struct Address {
     record::Problem problem() const;
 };
 
+/// For the reason of an exemption from tax, and for the customer's own order number.
+inline constexpr record::Rules remark_rules{.max = 200, .since = 14, .optional = true};
+
+/// An order without a customer may still have those two, so the name may be missing.
+inline std::uint64_t level_of_name(std::string_view text) {
+    return text.empty() ? 14 : 1;
+}
+inline constexpr record::Rules person_rules{
+    .min = 1, .max = 200, .optional = true, .level_of = level_of_name};
+
 /// The recipient of an invoice and its credit notes.
 struct Billing {
     std::string name;
     std::optional<Address> address = {};
     std::string tax_number = {};
+    record::BoxedText tax_exempt = {}, reference = {}; ///< the customer's, when the invoice was made
     static constexpr auto fields() {
-        return list(field("name", &Billing::name, {.min = 1, .max = 200}),
+        return list(field("name", &Billing::name, person_rules),
                     field("address", &Billing::address, {.optional = true}),
-                    field("tax_number", &Billing::tax_number, {.max = 40, .optional = true}));
+                    field("tax_number", &Billing::tax_number, {.max = 40, .optional = true}),
+                    field("tax_exempt", &Billing::tax_exempt, remark_rules),
+                    field("reference", &Billing::reference, remark_rules));
     }
     bool operator==(const Billing&) const = default;
+    bool has_remarks() const { return !tax_exempt.empty() || !reference.empty(); }
+    record::Problem problem() const {
+        return name.empty() && !has_remarks() ? "name is missing" : record::Problem();
+    }
 };
 
 /// Writes a domain such as bücher.example as DNS has it (IDNA), and leaves other text as it is. Depends on
@@ -44,28 +61,39 @@ struct Customer {
     std::string name, email; ///< only the staff may leave out `email`
     std::optional<Address> address = {};
     std::string phone = {}, note = {};
-    std::optional<Billing> billing = {}; ///< never corrected, because an invoice may name this customer's id
+    record::Boxed<Billing> billing = {}; ///< never corrected, because an invoice may name this customer's id
     record::BoxedText corrections = {};  ///< the marks of the last ones: see correction_mark()
+    record::BoxedText tax_exempt = {}, reference = {}; ///< see remark_rules
 
     static std::uint64_t level_of_email(std::string_view text) { return text.empty() ? 10 : 1; }
     static constexpr auto fields() {
         constexpr std::uint64_t added = 10;
         return list(
-            field("name", &Customer::name, {.min = 1, .max = 200}),
+            field("name", &Customer::name, person_rules),
             field("email", &Customer::email,
                   {.min = 3, .max = 254, .optional = true, .level_of = level_of_email}),
             field("address", &Customer::address, {.optional = true}),
             field("phone", &Customer::phone, {.max = 40, .since = added, .optional = true}),
             field("note", &Customer::note, {.max = 1'000, .since = added, .optional = true, .lines = true}),
             field("billing", &Customer::billing, {.since = added, .optional = true}),
-            field("corrections", &Customer::corrections, hidden_since(14)));
+            field("corrections", &Customer::corrections, hidden_since(14)),
+            field("tax_exempt", &Customer::tax_exempt, remark_rules),
+            field("reference", &Customer::reference, remark_rules));
     }
     bool operator==(const Customer&) const = default;
     /// Has no more than an invoice needs.
     static Customer of(const Billing& billing) {
         return {.name = billing.name, .email = "", .billing = billing};
     }
-    Billing as_billing() const { return billing.value_or(Billing{name, address}); }
+    Billing own_billing() const { return {name, address, "", tax_exempt, reference}; }
+    Billing as_billing() const { return billing.value_or(own_billing()); }
+    /// `recipient` with this customer's reason and reference.
+    Billing with_remarks(Billing recipient) const {
+        recipient.tax_exempt = tax_exempt;
+        recipient.reference = reference;
+        return recipient;
+    }
+    bool has_remarks() const { return !tax_exempt.empty() || !reference.empty(); }
     void tidy() { email = ascii_email(std::move(email)); }
     /// The e-mail address is one plain mailbox, which is safe in a mail's header and envelope.
     record::Problem problem() const;

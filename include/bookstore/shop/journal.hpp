@@ -182,13 +182,15 @@ struct QueueDelta {
     std::string arrives = {}, former = {};    ///< OrderLine::arrives after and before the change
     std::optional<std::int64_t> awaited = {}; ///< sets OrderLine::awaited
     std::int64_t unclaimed = 0;               ///< lowers it
+    std::int64_t line = 0;                    ///< see line_rules
     static constexpr auto fields() {
         using Q = QueueDelta;
         return list(
             field("item", &Q::item, item_rules), field("waiting", &Q::waiting, delta_rules),
             field("orderable", &Q::orderable, delta_rules), field("arrives", &Q::arrives, {.optional = true}),
             field("former", &Q::former, {.optional = true}), field("awaited", &Q::awaited, hidden_since(12)),
-            field("unclaimed", &Q::unclaimed, hidden_since(12)));
+            field("unclaimed", &Q::unclaimed, hidden_since(12)),
+            field("line", &Q::line, {.min = 1, .max = line_rules.max, .since = 14, .optional = true}));
     }
     bool operator==(const QueueDelta&) const = default;
 };

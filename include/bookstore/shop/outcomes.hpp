@@ -419,12 +419,13 @@ struct Refused {
         card_for_card,
         too_many_cards,
         card_full,
+        unclear_line,
     };
     friend constexpr auto levels_of(Reason) {
         return std::array{8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  10u, 10u,
                           10u, 10u, 10u, 10u, 10u, 10u, 10u, 11u, 11u, 11u, 11u, 11u, 11u, 11u,
                           12u, 12u, 12u, 12u, 12u, 12u, 12u, 13u, 13u, 13u, 13u, 13u, 13u, 13u,
-                          13u, 13u, 13u, 13u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u};
+                          13u, 13u, 13u, 13u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u, 14u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }
@@ -540,13 +541,31 @@ struct CardBalance : GiftCard {
     }
 };
 
+/// Nothing changed, and the key can be used again.
+struct CodeRefused {
+    static constexpr std::uint64_t feature_level = 14;
+    static constexpr std::string_view unknown = "unknown", expired = "expired", below_minimum = "minimum",
+                                      not_applicable = "not-applicable";
+
+    std::string reason;
+    std::int64_t minimum = 0; ///< of the code, if the books cost less
+
+    static CodeRefused as(std::string_view why, std::int64_t least = 0) { return {std::string(why), least}; }
+    static constexpr auto fields() {
+        return list(field("reason", &CodeRefused::reason),
+                    field("minimum", &CodeRefused::minimum, {.optional = true}));
+    }
+    bool operator==(const CodeRefused&) const = default;
+    Refusal refusal() const;
+};
+
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
                  Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied, ImportRecord, UnknownImport,
                  PageChanged, PageRefused, CountOutdated, NeedsConfirmation, ReturnedToSupplier, MoneyBooked,
-                 CardBalance>;
+                 CardBalance, CodeRefused>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

@@ -49,6 +49,11 @@ struct Tariff {
     bool operator==(const Tariff&) const = default;
 
     std::int64_t shipping_for(const std::vector<SoldLine>& lines) const;
+    /// For an order that is exempt. Its prices stay, also where they include a tax.
+    void drop_tax() {
+        rates.clear();
+        on_top = false;
+    }
 };
 
 /// The part of a total that has one rate.

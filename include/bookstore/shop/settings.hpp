@@ -95,12 +95,13 @@ struct Settings : Seller {
     std::vector<std::int64_t> picks = {}; ///< ids of books
     std::int64_t new_arrivals = 0;        ///< how many of the newest books the home page shows
     // These stay empty while they have their default, which earlier releases then can read.
-    std::string prices = {};                                     ///< or "without-tax"
-    std::optional<std::vector<std::string>> staff_payments = {}; ///< nothing: staff_methods
-    std::vector<std::string> hours = {};                         ///< lines
-    std::vector<std::string> cover_origins = {}; ///< in addition to those of the configuration file
+    std::string prices = {};                             ///< or "without-tax"
+    Boxed<std::vector<std::string>> staff_payments = {}; ///< nothing: staff_methods
+    std::vector<std::string> hours = {};                 ///< lines
+    std::vector<std::string> cover_origins = {};         ///< in addition to those of the configuration file
     std::vector<Redirect> redirects = {};
-    std::optional<bool> withdrawal = {}; ///< false: pages and mails offer none
+    std::optional<bool> withdrawal = {};  ///< false: pages and mails offer none
+    std::vector<DiscountCode> codes = {}; ///< never public
 
     static constexpr std::array staff_methods{money_method::bank, money_method::cash, money_method::card};
 
@@ -133,7 +134,8 @@ struct Settings : Seller {
                     field("hours", &S::hours, {.max = text_lines.max, .since = 11, .optional = true}),
                     field("cover_origins", &S::cover_origins, {.max = 20, .since = 11, .optional = true}),
                     field("redirects", &S::redirects, {.max = 500, .since = 11, .optional = true}),
-                    field("withdrawal", &S::withdrawal, optional_since(12)));
+                    field("withdrawal", &S::withdrawal, optional_since(12)),
+                    field("codes", &S::codes, {.max = 200, .since = 14, .optional = true}));
     }
     bool operator==(const Settings&) const = default;
 
@@ -156,6 +158,8 @@ struct Settings : Seller {
     bool offers(std::string_view payment) const { return std::ranges::count(payments, payment) > 0; }
     /// The line of the delivery that serves `country`, or null. Pickups ignore the country.
     const Delivery* find_delivery(std::string_view delivery, std::string_view country) const;
+    /// Ignores case. Null also for a code whose first day follows `day`, which counts from 1970.
+    const DiscountCode* find_code(std::string_view code, std::int64_t day = INT64_MAX) const;
 };
 
 /// The part of an address that decides shipping and tax.

@@ -79,7 +79,7 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
     if (entry.type == type::refund_undone && shop::method_of(order, entry) == shop::money_method::stripe)
         return "it takes back a refund that Stripe has";
     if (entry.type == type::order_shipped && order.waits()) return "it waits for books";
-    for (const shop::OrderLine& line : order.lines)
+    for (const shop::OrderLine& line : shop::lines_by_item(order.lines))
         for (const auto& [item, delta] : entry.stock) {
             if (item != line.item) continue;
             if (entry.type == type::order_allocated && -delta > line.waiting)

@@ -15,12 +15,6 @@ using boost::asio::awaitable;
 
 using roles::json::SoldCards;
 
-/// "10%" or "1.50". The shop checks the percentage.
-boost::json::object parse_discount(const std::string& text, int decimals) {
-    if (text.ends_with('%')) return {{"percent", text.substr(0, text.size() - 1)}};
-    return {{"amount", parse_money("discount", text, decimals)}};
-}
-
 /// "voucher:10.00,gift_card=CODE,cash"
 boost::json::array parse_tenders(const std::string& text, int decimals) {
     std::vector<std::string> parts;
@@ -74,7 +68,7 @@ awaitable<int> sell_at_counter(Context& context) {
     }
     boost::json::object body;
     body["lines"] = std::move(lines);
-    if (const auto text = options.setting("discount")) body["discount"] = parse_discount(*text, decimals);
+    add_order_terms(options, decimals, body);
     if (const auto text = options.setting("pay")) body["payments"] = parse_tenders(*text, decimals);
     if (const auto text = options.setting("gift-cards"))
         body["gift_cards"] = parse_sold_cards(context, *text, decimals);
@@ -110,13 +104,28 @@ constexpr CommandOption counter_options[] = {
     {"gift-cards", "CODE:AMOUNT,...", "Sells gift cards, or tops them up. `new` makes a code."},
     till_option,
     {"tendered", "AMOUNT", "The cash that was handed over, for the change."},
-    {"discount", "AMOUNT|N%", "On the whole sale."},
+    discount_option,
+    discount_code_option,
+    tax_exempt_option,
+    reference_option,
     {"dry-run", "", "Only shows the total."},
     confirm_option,
     {"key", "K", "The same key again is the same sale, or refusal."},
 };
 
 } // namespace
+
+boost::json::object parse_discount(const std::string& text, int decimals) {
+    if (text.ends_with('%')) return {{"percent", text.substr(0, text.size() - 1)}};
+    return {{"amount", parse_money("discount", text, decimals)}};
+}
+
+void add_order_terms(const Options& options, int decimals, boost::json::object& body) {
+    if (const auto text = options.setting("discount")) body["discount"] = parse_discount(*text, decimals);
+    if (const auto text = options.setting("code")) body["code"] = *text;
+    if (const auto text = options.setting("tax-exempt")) body["tax_exempt"] = *text;
+    if (const auto text = options.setting("reference")) body["reference"] = *text;
+}
 
 const Command counter_command{
     .name = "counter",

@@ -9,6 +9,7 @@
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/money.hpp>
+#include <bookstore/protocol/joint_payment.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 
 #include "ctl/shop/books.hpp"
@@ -146,8 +147,36 @@ awaitable<int> send_with_money(Context& context, http::ClientRequest request, bo
     co_return co_await change_and_print(context, std::move(request), std::move(remedy));
 }
 
+/// The exit code is 1 if an order has taken no payment.
+awaitable<int> book_joint_payment(Context& context) {
+    for (const char* option : {"amount", "code", "for-returns", "undo"})
+        if (context.options.has(option))
+            throw UsageError("--" + std::string(option) + ": allowed for one order");
+    boost::json::object body = option_members(context.options);
+    boost::json::array& orders = body["orders"].emplace_array();
+    for (const std::string& argument : context.options.arguments)
+        orders.emplace_back(
+            parse_integer("order", argument, 1, static_cast<std::int64_t>(shop::order_number_max)));
+    auto request = request_to(http::Verb::post, "/v1/order-payments", boost::json::serialize(body));
+    request.headers.emplace_back("Idempotency-Key", purchase_key(context));
+    add_till(context, request);
+    const int decimals = co_await shown_decimals(context);
+    const std::string remedy = remedy_by_key(request);
+    const http::Response response = co_await send_order_change(context, request, remedy);
+    require_success(response);
+    const auto paid = parse<roles::json::PaidOrders>(response).orders;
+    if (context.json()) context.out << response.body << "\n";
+    for (const roles::json::PaidOrder& one : paid)
+        if (!context.json())
+            context.out << "Order " << decimal(one.order) << ": "
+                        << (one.amount ? "paid " + amount(*one.amount, decimals) : printable(one.problem))
+                        << "\n";
+    co_return std::ranges::all_of(paid, &std::string::empty, &roles::json::PaidOrder::problem) ? 0 : 1;
+}
+
 awaitable<int> book_payment(Context& context) {
     const Options& options = context.options;
+    if (options.arguments.size() > 1) return book_joint_payment(context);
     boost::json::object body = option_members(options);
     if (const auto answer = options.setting("for-returns")) {
         if (answer != "yes" && answer != "no") throw UsageError("--for-returns: allowed are yes and no");
@@ -286,15 +315,12 @@ boost::json::object person_members(std::span<const std::string> arguments,
     return patch;
 }
 
-boost::json::object customer_members(std::span<const std::string> arguments, EmptyField empty) {
-    return person_members(arguments, {"name", "email", "phone", "note"}, empty);
-}
-
 awaitable<int> correct_customer(Context& context) {
     http::ClientRequest request = request_to(http::Verb::patch, order_path(context) + "/customer");
     request.headers.emplace_back("Idempotency-Key", purchase_key(context));
     request.body = boost::json::serialize(
-        customer_members(std::span(context.options.arguments).subspan(1), EmptyField::removed));
+        person_members(std::span(context.options.arguments).subspan(1),
+                       {"name", "email", "phone", "note", "reference", "tax_exempt"}, EmptyField::removed));
     return change_and_print(context, std::move(request), "");
 }
 
@@ -328,7 +354,10 @@ awaitable<int> enter_order(Context& context) {
         boost::json::object line = wanted_line(argument.substr(0, at));
         if (at != std::string::npos) {
             const int decimals = co_await fetch_decimals(context.shop);
-            line["cost"] = parse_money("cost", argument.substr(at + 1), decimals);
+            if (argument.ends_with('%'))
+                line["discount"] = parse_discount(argument.substr(at + 1), decimals);
+            else
+                line["cost"] = parse_money("cost", argument.substr(at + 1), decimals);
         }
         if (context.options.has("special-order")) line["wait"] = true;
         lines.push_back(std::move(line));
@@ -337,8 +366,14 @@ awaitable<int> enter_order(Context& context) {
     boost::json::object body = option_members(context.options);
     body["lines"] = std::move(lines);
     body["payment"] = "later";
+    int discount_decimals = 0;
+    if (context.options.has("discount")) discount_decimals = co_await fetch_decimals(context.shop);
+    add_order_terms(context.options, discount_decimals, body);
+    if (const auto days = context.options.setting("due-days"))
+        body["due_days"] = parse_integer("due-days", *days, 1, shop::OrderTerms::due_days_rules.max);
     if (context.options.has("special-order")) body["special_order"] = true;
-    if (!fields.empty()) body["customer"] = customer_members(fields, EmptyField::left_out);
+    if (!fields.empty())
+        body["customer"] = person_members(fields, {"name", "email", "phone", "note"}, EmptyField::left_out);
     auto request = request_to(http::Verb::post, "/v1/checkouts", boost::json::serialize(body));
     request.headers.emplace_back("Idempotency-Key", purchase_key(context));
 
@@ -394,6 +429,11 @@ constexpr CommandOption code_option{"code", "CODE", "The gift card, for --method
 constexpr CommandOption sell_options[] = {
     {"delivery", "NAME", "One of the shop's deliveries, such as pickup or post."},
     {"special-order", "", "The order waits for the copies that the stock lacks, of any book."},
+    discount_option,
+    discount_code_option,
+    tax_exempt_option,
+    reference_option,
+    {"due-days", "N", "It is packed unpaid; its invoice is due after N days."},
     {"key", "K", "The same key again is the same order; at least 20 characters."},
 };
 
@@ -480,7 +520,7 @@ const Command sell_command{
     .details =
         "For the telephone: `sell 3x2 5 name=Ann phone=0123 --delivery=pickup`. The\n"
         "fields are those of `customer`. A collection needs none, and no order needs an e-mail address.\n"
-        "`3x2@8.50` gives each of the two copies a lower price.\n"
+        "`3x2@8.50` gives each of the two copies a lower price, and `3x2@10%` a discount.\n"
         "The order is unpaid: continue with `paid` and `ship`.\n"
         "Needs a checkout, and the admin credential when the shop has one.\n",
     .options = sell_options,
@@ -491,16 +531,18 @@ const Command sell_command{
 
 const Command paid_command{
     .name = "paid",
-    .synopsis = "NUMBER [--amount=AMOUNT]",
+    .synopsis = "NUMBER... [--amount=AMOUNT]",
     .summary = "Records a payment, or takes it back.",
     .details =
         "For money that came by transfer or at the counter, also after the shipment. Too little leaves\n"
         "the order unpaid; give too much back with `return --money-only`. An order that was cancelled\n"
         "for lack of payment opens again if its copies are free. With --amount the money is booked in\n"
         "every state of the order, and what is not owed becomes the shop's debt.\n"
+        "With several numbers, each order gets a payment of all that it owes.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = paid_options,
     .arguments_min = 1,
+    .arguments_max = roles::json::JointPayment::orders_max,
     .run = &book_payment,
 };
 
@@ -619,13 +661,14 @@ const Command customer_command{
     .name = "customer",
     .synopsis = "NUMBER FIELD=VALUE...",
     .summary = "Corrects the name, e-mail or address of an order.",
-    .details = "Fields: name, email, phone, note, line1, line2, postal_code, city, state, country. An empty\n"
-               "value removes an optional one. The tax follows the address. A new e-mail address gets\n"
-               "the confirmation, and the former one a notice.\n"
-               "Needs the admin credential when the shop has one.\n",
+    .details =
+        "Fields: name, email, phone, note, reference, tax_exempt, line1, line2, postal_code, city, state,\n"
+        "country. An empty value removes an optional one. The tax follows the address. A new e-mail\n"
+        "address gets the confirmation, and the former one a notice.\n"
+        "Needs the admin credential when the shop has one.\n",
     .options = customer_options,
     .arguments_min = 2,
-    .arguments_max = 11,
+    .arguments_max = 13,
     .run = &correct_customer,
 };
 
@@ -654,11 +697,11 @@ std::int64_t parse_money(const std::string& option, const std::string& text, int
 }
 
 std::vector<const Command*> order_commands() {
-    return {&orders_command,    &counter_command, &sell_command,     &paid_command,    &ready_command,
-            &ship_command,      &cancel_command,  &return_command,   &adjust_command,  &undo_command,
-            &settle_command,    &slip_command,    &receipt_command,  &invoice_command, &customer_command,
-            &erase_command,     &sales_command,   &payments_command, &mails_command,   &till_command,
-            &gift_cards_command};
+    return {&orders_command,   &counter_command,   &sell_command,    &paid_command,     &ready_command,
+            &ship_command,     &cancel_command,    &return_command,  &adjust_command,   &undo_command,
+            &settle_command,   &slip_command,      &receipt_command, &invoice_command,  &statement_command,
+            &customer_command, &erase_command,     &sales_command,   &payments_command, &mails_command,
+            &till_command,     &gift_cards_command};
 }
 
 } // namespace bookstore::ctl

@@ -130,7 +130,7 @@ std::string label_of(const SalesRow& row) {
     if (row.item != ItemId{}) return row.title + " (" + decimal(row.item) + ")";
     if (!row.method.empty()) return row.method;
     return (row.country.empty() ? "" : row.country + ", ") +
-           (row.rate == "none" ? row.rate : row.rate + " %");
+           (row.rate == "none" || row.rate == shop::exempt_rate ? row.rate : row.rate + " %");
 }
 
 std::string show_sales(const Sales& sales, const Style& style) {

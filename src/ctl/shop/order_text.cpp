@@ -85,7 +85,7 @@ std::string facts_of(const ShownOrder& order, int decimals) {
         if (!value.empty()) text += "  " + padded(name, name_width) + "  " + printable(value) + "\n";
     };
     add("state", order_state_text(order));
-    add("clerk", order.clerk);
+    add("clerk", order.clerk.text());
     add("payment",
         order.at_counter ? "at the counter" : boost::trim_copy(order.method + " " + order.payment_id));
     if (order.pay_by && order.is_open() && order.is_unpaid() && !order.is_withdrawn())
@@ -113,6 +113,13 @@ std::string facts_of(const ShownOrder& order, int decimals) {
                                              .append(" ")
                                              .append(one.reason)));
     }
+    add("code", order.code.text());
+    if (order.due_days > 0)
+        add("due",
+            std::to_string(order.due_days) + " days after its invoice" + (order.overdue ? ", overdue" : ""));
+    if (order.exempt)
+        add("exempt",
+            order.person && !order.person->tax_exempt.empty() ? order.person->tax_exempt.text() : "yes");
     add("delivery", order.delivery);
     add("tracking", order.tracking);
     if (const auto& person = order.person) {
@@ -124,6 +131,7 @@ std::string facts_of(const ShownOrder& order, int decimals) {
         }
         postal.insert(postal.begin(), person->name);
         add("customer", boost::join(postal, ", "));
+        add("reference", person->reference.text());
         add("e-mail", person->email);
         add("phone", person->phone);
         add("note", boost::replace_all_copy(person->note, "\n", " "));
@@ -185,6 +193,13 @@ constexpr CommandOption slip_options[] = {
     {"to-pack", "", "The slips of the orders that wait to be packed."},
     paper_format_option,
 };
+
+boost::asio::awaitable<int> show_statement(Context& context) {
+    co_await print_paper(context, order_path(context) + "/statement", paper_type(context));
+    co_return 0;
+}
+
+constexpr CommandOption statement_options[] = {paper_format_option};
 
 constexpr CommandOption receipt_options[] = {paper_format_option};
 
@@ -285,6 +300,18 @@ const Command slip_command{
     .options = slip_options,
     .arguments_max = 1,
     .run = &show_slips,
+};
+
+const Command statement_command{
+    .name = "statement",
+    .synopsis = "NUMBER",
+    .summary = "Shows the open invoices of an order's customer.",
+    .details =
+        "In the shop's language. It has the orders with the same e-mail address, or without one, with the\n"
+        "same name. Needs the admin credential when the shop has one.\n",
+    .options = statement_options,
+    .arguments_min = 1,
+    .run = &show_statement,
 };
 
 const Command receipt_command{

@@ -9,7 +9,7 @@
 namespace bookstore::ctl {
 
 extern const Command orders_command, slip_command, receipt_command, sales_command, payments_command,
-    mails_command, counter_command, till_command, gift_cards_command;
+    mails_command, counter_command, till_command, gift_cards_command, statement_command;
 /// Those and the commands that change an order, as the help lists them.
 std::vector<const Command*> order_commands();
 
@@ -35,6 +35,15 @@ std::string paper_type(const Context& context);
 boost::asio::awaitable<void> print_paper(Context& context, std::string target, std::string type);
 inline constexpr CommandOption paper_format_option{"format", "text|html",
                                                    "Plain text, or a page for a browser: text."};
+
+inline constexpr CommandOption discount_option{"discount", "AMOUNT|N%", "On all the books."},
+    discount_code_option{"code", "CODE", "A discount code."},
+    tax_exempt_option{"tax-exempt", "REASON", "The order has no tax; its papers print the reason."},
+    reference_option{"reference", "TEXT", "The customer's own order number."};
+/// "10%" or "1.50". The shop checks the percentage. Throws UsageError.
+boost::json::object parse_discount(const std::string& text, int decimals);
+/// Adds the members for those four options. Throws UsageError.
+void add_order_terms(const Options& options, int decimals, boost::json::object& body);
 
 inline constexpr CommandOption till_option{"till", "NAME", "The till that has the money: main."};
 /// Adds the header for --till, if that is given. Throws UsageError.

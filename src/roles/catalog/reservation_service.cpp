@@ -92,7 +92,13 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
     const shop::Settings* saved = replica_.state().settings();
     if (wanted.settings != (saved == nullptr ? shop::EntryNumber{} : saved->version))
         co_return shop::CatalogOutcome(shop::NotReady());
-    co_return replica_.state().quote(wanted.lines, wanted.tariff, wanted.waits);
+    co_return replica_.state().quote_checkout(wanted.lines, {.method = "",
+                                                             .delivery = "",
+                                                             .tariff = wanted.tariff,
+                                                             .day = wanted.day,
+                                                             .costs = wanted.costs,
+                                                             .waits = wanted.waits,
+                                                             .terms = wanted.terms});
 }
 
 Call<shop::CatalogOutcome> ReservationService::quote_sale(shop::SellAtCounter sale,

@@ -143,7 +143,7 @@ std::vector<http::Route> FrontendNode::routes() {
     for (AddRoutes* add : {book_routes, reservation_routes, checkout_routes, order_change_routes,
                            order_list_routes, customer_routes, settings_routes, staff_routes, paper_routes,
                            mail_routes, image_routes, page_routes, sale_routes, supply_routes, value_routes,
-                           lookup_routes, till_routes, gift_card_routes})
+                           lookup_routes, till_routes, gift_card_routes, debt_routes})
         add(routes, routes_);
     original_routes(routes, monitor_, cache_);
     pages_.add_routes(routes);

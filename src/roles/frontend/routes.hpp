@@ -31,7 +31,7 @@ struct RouteContext {
 using AddRoutes = void(Routes& routes, const RouteContext& context);
 AddRoutes book_routes, image_routes, reservation_routes, checkout_routes, order_change_routes,
     order_list_routes, customer_routes, paper_routes, mail_routes, settings_routes, staff_routes, page_routes,
-    sale_routes, supply_routes, value_routes, lookup_routes, till_routes, gift_card_routes;
+    sale_routes, supply_routes, value_routes, lookup_routes, till_routes, gift_card_routes, debt_routes;
 /// POST /v1/orders with a body that names a reservation.
 http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context);
 

@@ -95,7 +95,7 @@ public:
     bool matches(const shop::CustomerRow& row) const {
         if (!row.data || has_only_recipient(row)) return false;
         constexpr std::size_t phone_digits_min = 4;
-        return matches(row.data->name) ||
+        return matches(row.data->name) || (!row.data->reference.empty() && matches(row.data->reference)) ||
                (phone_.size() >= phone_digits_min && has_phone(phone_digits(row.data->phone)));
     }
 
@@ -297,7 +297,7 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
 Call<std::optional<shop::Billing>> CustomerService::read_billing(std::uint64_t id, base::TimePoint deadline) {
     CO_CHECK(co_await replica_.read_barrier(deadline));
     CO_TRY(found, co_await read_customer(replica_, id, deadline));
-    co_return found.value_or(shop::Customer()).billing;
+    co_return found.value_or(shop::Customer()).billing.unboxed();
 }
 
 awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t id,

@@ -97,7 +97,7 @@ Call<InvoicePage> LedgerCache::invoices(ReadInvoices wanted, base::TimePoint dea
     if (!asked && asked.error() != Errc::timed_out) co_return asked.error();
     for (ListedInvoice& invoice : page->invoices) {
         CO_TRY(customer, co_await read_customer(context_.replica, invoice.billing_id, deadline));
-        invoice.billing = customer.value_or(shop::Customer()).billing;
+        invoice.billing = customer.value_or(shop::Customer()).billing.unboxed();
     }
     co_return std::move(*page);
 }

@@ -276,11 +276,10 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
 /// The rates of a purchase or a reservation without a checkout; nothing: it records none.
 std::optional<Tariff> plain_tariff(const Catalog& catalog);
 /// See NamedTotal::extras.
-std::int64_t extras_for(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff,
-                        const std::vector<AgreedCost>& costs = {});
+std::int64_t extras_for(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff);
+CatalogOutcome preview(const Catalog& catalog, const std::vector<Line>& lines, const NewCheckout& checkout);
 /// Sets a missing TotalChanged::total where the lines and the shipping do not tell it.
-CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff,
-                          const std::vector<AgreedCost>& costs = {});
+CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff);
 /// The rates of `lines`, whose books exist.
 Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff,
                      const std::vector<std::string>& corrected = {});
@@ -294,6 +293,16 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command);
 CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command);
 CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment);
 CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
+
+// ---- discount_rules.cpp ----
+
+/// The lines after their own discounts, that of `terms` and its code; or the refusal. Their books exist.
+PricedLines lowered_lines(const Catalog& catalog, const std::vector<SaleLine>& lines, const OrderTerms& terms,
+                          ShopDay day);
+/// The same for the lines of a checkout, at their list prices.
+PricedLines agreed_lines(const Catalog& catalog, std::vector<SoldLine> lines, const NewCheckout& checkout);
+/// `terms` with the code as the settings spell it. Nothing if they are empty.
+Boxed<OrderTerms> recorded_terms(const Catalog& catalog, OrderTerms terms);
 
 // ---- counter_rules.cpp ----
 
@@ -348,7 +357,7 @@ void note_supply(Catalog& catalog, EntryNumber entry, StockDelta copies);
 
 CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry);
 /// Issues the invoice that the checkout of a published entry asks for, if the entry has placed its order.
-void invoice_new_order(Catalog& catalog, const Entry& placed);
+void invoice_new_order(Catalog& catalog, const Entry& placed, ShopDay day = {});
 /// Gives a waiting order the free copies of `book`. Without any, it tells the order of Book::arrives.
 /// During a shortfall, it takes the order's copies instead.
 void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, base::WallTime at);
@@ -369,7 +378,8 @@ bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& ord
 
 /// Whether a line may wait for `copies` of the book.
 bool may_wait(const StoredBook& book, std::int64_t copies, bool special);
-/// Enters the copies that the stock lacks into the `facts` of `lines`. False: there are none.
+/// Enters the copies that the stock lacks into the `facts` of `lines`. False: there are none. Of an item with
+/// several lines, the first ones wait, and the last ones are served first.
 bool note_waiting(const Catalog& catalog, const std::vector<SoldLine>& lines, std::vector<LineFacts>& facts);
 /// Sets Entry::queue of an entry that makes, orders or releases a checkout with these lines. `sign` is that
 /// of the change to Book::orderable.
@@ -378,7 +388,7 @@ void queue_checkout(const Catalog& catalog, Entry& entry, const std::vector<Sold
 /// The same for an entry that changes a waiting order. Starts the time to pay when the order is complete.
 void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order);
 /// The same for a line that waits for `copies` more.
-QueueDelta& queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
+QueueDelta& queue_again(Entry& entry, const OrderView& order, std::size_t index, const StoredBook& book,
                         std::int64_t copies);
 /// The deadline of an order that was placed `at`, and whose `pay_seconds` begin at `start`, or on `first_day`
 /// if that is a later day.
@@ -423,8 +433,9 @@ inline constexpr std::string_view test_series = "TEST-";
 std::string next_invoice_number(Catalog& catalog, base::WallTime local_time, bool is_test);
 /// The figures that the order's papers lack to show its charges.
 Invoice missing_figures(const OrderView& order);
-/// Adds the day of supply and the state of the payment.
-void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base::WallTime> shipped_at);
+/// Adds the day of supply and the state of the payment. `day` is its date, or 0.
+void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base::WallTime> shipped_at,
+                      ShopDay day);
 
 // ---- checkout_entries.cpp ----
 

@@ -340,7 +340,7 @@ CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
 /// After any other outcome, the key can be used again. The table `sales` has the key of Sold.
 bool is_final(const CatalogOutcome& outcome) {
     return !std::holds_alternative<Sold>(outcome) && !std::holds_alternative<MemoryFull>(outcome) &&
-           !std::holds_alternative<CountOutdated>(outcome) &&
+           !std::holds_alternative<CountOutdated>(outcome) && !std::holds_alternative<CodeRefused>(outcome) &&
            !std::holds_alternative<ConditionFailed>(outcome) &&
            !std::holds_alternative<InvalidCommand>(outcome) && !std::holds_alternative<Outdated>(outcome) &&
            !std::holds_alternative<NotReady>(outcome) && !std::holds_alternative<Denied>(outcome) &&

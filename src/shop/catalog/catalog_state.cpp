@@ -162,14 +162,13 @@ bool CatalogState::may_be_outdated() const {
 
 CatalogOutcome CatalogState::quote(const std::vector<Line>& lines, const Tariff& tariff,
                                    const Waits& waits) const {
+    return quote_checkout(lines, {.method = "", .delivery = "", .tariff = tariff, .waits = waits});
+}
+
+CatalogOutcome CatalogState::quote_checkout(const std::vector<Line>& lines,
+                                            const NewCheckout& checkout) const {
     if (!impl_->is_open() || impl_->may_be_outdated()) return NotReady{};
-    if (problem_with(lines) || record::check(tariff)) return InvalidCommand{};
-    PricedLines priced = price_lines(*impl_, lines, waits);
-    if (auto* refusal = std::get_if<CatalogOutcome>(&priced)) return std::move(*refusal);
-    std::vector<LineFacts> facts;
-    Quote quote = quote_for(*impl_, std::get<std::vector<SoldLine>>(std::move(priced)), tariff, &facts);
-    if (note_waiting(*impl_, quote.lines, facts)) quote.facts = std::move(facts);
-    return Quoted{std::move(quote)};
+    return shop::preview(*impl_, lines, checkout);
 }
 
 CatalogOutcome CatalogState::quote(const SellAtCounter& sale) const {

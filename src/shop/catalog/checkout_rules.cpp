@@ -18,8 +18,12 @@ Entry entry_by(const Author& author, std::string_view type) {
 }
 
 void take_copies(Entry& entry) {
-    for (std::size_t i = 0; i < entry.lines.size(); ++i)
-        entry.stock.push_back({entry.lines[i].item, -taken_copies(entry, i)});
+    for (std::size_t i = 0; i < entry.lines.size(); ++i) {
+        // The lines of one item follow each other.
+        if (i == 0 || entry.lines[i - 1].item != entry.lines[i].item)
+            entry.stock.push_back({entry.lines[i].item});
+        entry.stock.back().delta -= taken_copies(entry, i);
+    }
 }
 
 // ---- Gift cards ----
@@ -113,18 +117,20 @@ void count_waiting_order(Catalog& catalog, std::uint32_t client, base::WallTime 
         counts.erase(counts.front().id);
 }
 
+/// `price` is that of the books.
 std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout& checkout,
-                                      const std::vector<SoldLine>& lines, base::WallTime now) {
+                                      const std::vector<Line>& lines, std::int64_t price,
+                                      base::WallTime now) {
     const Holdings::Count& count = checkout.method == payment_method::later
                                        ? catalog.holdings.unpaid_orders()
                                        : catalog.holdings.open_checkouts();
     const Quota& quota = checkout.quota;
-    const bool pays_now = checkout.method != payment_method::later && total_of(lines) > 0;
+    const bool pays_now = checkout.method != payment_method::later && price > 0;
     const std::int64_t free_orders = pays_now ? 0 : catalog.holdings.free_orders().of(quota.client);
     if (quota.client_max > 0 && count.of(quota.client) + free_orders >= quota.client_max)
         return Refused{Reason::client_limit};
     if (quota.all_max > 0 && count.all >= quota.all_max) return Refused{Reason::shop_limit};
-    const auto is_early = [&](const SoldLine& line) {
+    const auto is_early = [&](const Line& line) {
         return line.quantity > catalog.inventory.find(line.item)->on_sale() ||
                !embargo_of(catalog, line.item, checkout.day).empty();
     };
@@ -139,32 +145,48 @@ bool is_valid(const Reserve& command) {
     const auto& checkout = command.checkout;
     return is_idempotency_key(command.key) && !record::check(command) &&
            (!checkout || std::ranges::count(payment_method::words, checkout->method, &Word::text) > 0) &&
-           (!checkout || (!record::check(checkout->costs) && (checkout->sale || checkout->waits == Waits())));
+           (!checkout ||
+            (!record::check(checkout->costs) && (checkout->sale || checkout->waits == Waits()))) &&
+           (!checkout || !checkout->terms ||
+            (checkout->sale &&
+             (checkout->terms->due_days == 0 || checkout->method == payment_method::later)));
 }
 
-std::vector<SoldLine> at_agreed_costs(std::vector<SoldLine> lines, const std::vector<AgreedCost>& costs) {
-    for (SoldLine& line : lines)
-        if (const auto agreed = std::ranges::find(costs, line.item, &AgreedCost::item); agreed != costs.end())
-            line.cost = agreed->cost;
-    return lines;
+/// The lines whose books exist.
+std::vector<SoldLine> at_list_prices(const Catalog& catalog, const std::vector<Line>& lines) {
+    std::vector<SoldLine> priced;
+    for (const Line& line : lines)
+        if (const StoredBook* book = catalog.inventory.find(line.item))
+            priced.push_back({line.item, "", line.quantity, book->cost});
+    return priced;
 }
 
-bool raises_a_price(const std::vector<SoldLine>& lines, const std::vector<AgreedCost>& costs) {
-    return !std::ranges::equal(at_agreed_costs(lines, costs), lines, std::less_equal(), &SoldLine::cost,
-                               &SoldLine::cost);
-}
-
-std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff,
-                       const std::vector<AgreedCost>& costs) {
-    if (!tariff.on_top && costs.empty()) return total_of(lines) + tariff.shipping_for(lines);
+std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff) {
+    if (!tariff.on_top) return total_of(lines) + tariff.shipping_for(lines);
     std::vector<LineFacts> facts;
-    return quote_for(catalog, at_agreed_costs(lines, costs), tariff, &facts).total;
+    return quote_for(catalog, lines, tariff, &facts).total;
 }
 
-ExpectedTotal expected_in(const Catalog& catalog, const Reserve& command, const Tariff& tariff,
-                          const std::vector<AgreedCost>& costs) {
+/// The total of lines at their list prices, after all that the checkout agrees. Nothing if its discounts or
+/// its code are refused: that refusal says more than another total.
+std::optional<std::int64_t> agreed_total(const Catalog& catalog, std::vector<SoldLine> lines,
+                                         const NewCheckout& checkout) {
+    if (!checkout.terms) { // a cost above the price is refused only after the total
+        for (const AgreedCost& agreed : checkout.costs | std::views::reverse)
+            if (const auto line = std::ranges::find(lines, agreed.item, &SoldLine::item); line != lines.end())
+                line->cost = agreed.cost;
+        return total_for(catalog, lines, checkout.tariff);
+    }
+    const PricedLines agreed = agreed_lines(catalog, std::move(lines), checkout);
+    const auto* lowered = std::get_if<std::vector<SoldLine>>(&agreed);
+    return lowered == nullptr ? std::nullopt : std::optional(total_for(catalog, *lowered, checkout.tariff));
+}
+
+ExpectedTotal expected_in(const Catalog& catalog, const Reserve& command, const NewCheckout& checkout) {
     if (!command.expected_total || MUTANT("ignores-expected-total")) return std::nullopt;
-    return NamedTotal{*command.expected_total, extras_for(catalog, command.lines, tariff, costs)};
+    const std::vector<SoldLine> listed = at_list_prices(catalog, command.lines);
+    const auto total = agreed_total(catalog, listed, checkout);
+    return total ? ExpectedTotal({*command.expected_total, *total - total_of(listed)}) : std::nullopt;
 }
 
 /// Publishes the entry that takes the copies.
@@ -195,9 +217,12 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
         Boxed<CardShare> share = card_share(catalog, *wanted, quote.total);
         const bool is_free = sale && quote.total == (share ? share->amount : 0); // nothing is left to pay
         const bool pays_late = is_early && wanted->method == payment_method::later;
-        if (sale && pays_late && !is_free) sale->pay_seconds = wanted->seconds;
+        const bool lapses = !is_free && (!wanted->terms || wanted->terms->due_days == 0);
+        if (sale && wanted->terms)
+            sale->terms = recorded_terms(catalog, static_cast<const OrderTerms&>(*wanted->terms));
+        if (sale && pays_late && lapses) sale->pay_seconds = wanted->seconds;
         if (pays_late) entry.expires_at = moved_deadline(entry.at, wanted->seconds, entry.at, embargo);
-        if (is_free || (pays_late && waits)) entry.expires_at.reset();
+        if (!lapses || (pays_late && waits)) entry.expires_at.reset();
         catalog.client = wanted->quota.client;
         entry.checkout = CheckoutTerms{
             wanted->method, wanted->delivery, quote.shipping,  std::move(quote.tax), wanted->currency,
@@ -215,7 +240,7 @@ Reservation reserve(Catalog& catalog, const Reserve& command, std::vector<SoldLi
     publish(catalog, entry, true);
     catalog.client = 0;
     if (entry.order != OrderNumber{}) pay_new_order(catalog, entry, false);
-    invoice_new_order(catalog, entry);
+    invoice_new_order(catalog, entry, command.checkout ? command.checkout->day : ShopDay{});
     return entry.order == OrderNumber{} ? reservation_of(entry) : closed_by(reservation_of(entry), entry);
 }
 
@@ -261,8 +286,9 @@ bool can_order_late(const Catalog& catalog, const Reservation& reservation, base
     const CardShare share = reservation.checkout.value_or(CheckoutTerms()).gift_card.value_or(CardShare());
     return !refuse_debit(catalog, share.card, share.amount) &&
            now <= later_by(reservation.closed_at, ConfirmPayment::late_seconds_max) &&
-           std::ranges::all_of(
-               lines_with_facts(reservation.lines, reservation.checkout.value_or(CheckoutTerms())), is_free);
+           std::ranges::all_of(lines_by_item(lines_with_facts(
+                                   reservation.lines, reservation.checkout.value_or(CheckoutTerms()))),
+                               is_free);
 }
 
 } // namespace
@@ -315,21 +341,32 @@ std::optional<Tariff> plain_tariff(const Catalog& catalog) {
     return catalog.file_tariff.empty() ? std::nullopt : std::optional(catalog.file_tariff.front().value);
 }
 
-std::int64_t extras_for(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff,
-                        const std::vector<AgreedCost>& costs) {
-    std::vector<SoldLine> priced;
-    for (const Line& line : lines)
-        if (const StoredBook* book = catalog.inventory.find(line.item))
-            priced.push_back({line.item, "", line.quantity, book->cost});
-    return total_for(catalog, priced, tariff, costs) - total_of(priced);
+std::int64_t extras_for(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff) {
+    const std::vector<SoldLine> priced = at_list_prices(catalog, lines);
+    return total_for(catalog, priced, tariff) - total_of(priced);
 }
 
-CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff,
-                          const std::vector<AgreedCost>& costs) {
+CatalogOutcome with_total(const Catalog& catalog, CatalogOutcome refusal, const Tariff& tariff) {
     if (auto* changed = std::get_if<TotalChanged>(&refusal);
-        changed != nullptr && !changed->total && (tariff.on_top || !costs.empty()))
-        changed->total = total_for(catalog, changed->lines, tariff, costs);
+        changed != nullptr && !changed->total && tariff.on_top)
+        changed->total = total_for(catalog, changed->lines, tariff);
     return refusal;
+}
+
+CatalogOutcome preview(const Catalog& catalog, const std::vector<Line>& lines, const NewCheckout& checkout) {
+    if (problem_with(lines) || record::check(checkout.tariff) || record::check(checkout.costs) ||
+        record::check(checkout.terms))
+        return InvalidCommand{};
+    PricedLines priced = price_lines(catalog, lines, checkout.waits);
+    if (auto* listed = std::get_if<std::vector<SoldLine>>(&priced))
+        priced = agreed_lines(catalog, std::move(*listed), checkout);
+    if (auto* refusal = std::get_if<CatalogOutcome>(&priced)) return std::move(*refusal);
+    std::vector<LineFacts> facts;
+    Quote quote =
+        quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(priced)), checkout.tariff, &facts);
+    if (note_waiting(catalog, quote.lines, facts) || checkout.terms || !checkout.costs.empty())
+        quote.facts = std::move(facts);
+    return Quoted{std::move(quote)};
 }
 
 Taxation taxation_of(const Catalog& catalog, const std::vector<SoldLine>& lines, const Tariff& tariff,
@@ -353,10 +390,12 @@ bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
     const PricedLines priced = price_lines(catalog, command.lines, checkout.waits);
     const auto* lines = std::get_if<std::vector<SoldLine>>(&priced);
     if (lines == nullptr) return MUTANT("asks-without-stock");
-    const auto expected = expected_in(catalog, command, checkout.tariff, checkout.costs);
-    return (!expected || expected->for_books() == total_of(*lines)) &&
-           !raises_a_price(*lines, checkout.costs) && !lacks_room(catalog) &&
-           !exceeded_quota(catalog, checkout, *lines, command.author.at);
+    const auto expected = expected_in(catalog, command, checkout);
+    const PricedLines agreed = agreed_lines(catalog, *lines, checkout);
+    const auto* lowered = std::get_if<std::vector<SoldLine>>(&agreed);
+    return (!expected || expected->for_books() == total_of(*lines)) && lowered != nullptr &&
+           !lacks_room(catalog) &&
+           !exceeded_quota(catalog, checkout, command.lines, total_of(*lowered), command.author.at);
 }
 
 CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
@@ -370,24 +409,30 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
 
     if (checkout != nullptr)
         if (auto refusal = refuse_by_settings(catalog, *checkout)) return std::move(*refusal);
-    const Tariff tariff = checkout != nullptr ? checkout->tariff : plain_tariff(catalog).value_or(Tariff());
-    const auto costs = checkout != nullptr ? checkout->costs : std::vector<AgreedCost>();
+    NewCheckout plain;
+    if (checkout == nullptr) plain.tariff = plain_tariff(catalog).value_or(Tariff());
+    const NewCheckout& terms = checkout != nullptr ? *checkout : plain;
     auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at},
-                                   expected_in(catalog, command, tariff, costs),
-                                   checkout != nullptr ? checkout->waits : Waits());
-    if (auto* refusal = std::get_if<CatalogOutcome>(&lines))
-        return with_total(catalog, std::move(*refusal), tariff, costs);
+                                   expected_in(catalog, command, terms), terms.waits);
+    if (auto* listed = std::get_if<std::vector<SoldLine>>(&lines))
+        lines = agreed_lines(catalog, std::move(*listed), terms);
+    if (auto* refusal = std::get_if<CatalogOutcome>(&lines)) {
+        if (auto* changed = std::get_if<TotalChanged>(refusal);
+            changed != nullptr && !changed->total && !terms.costs.empty())
+            changed->total = agreed_total(catalog, changed->lines, terms);
+        return with_total(catalog, std::move(*refusal), terms.tariff);
+    }
     auto& priced = std::get<std::vector<SoldLine>>(lines);
-    if (!costs.empty() && raises_a_price(priced, costs)) return Refused{Reason::cost_above_price};
     catalog.holdings.make_room();
     if (lacks_room(catalog)) return MemoryFull{};
     if (checkout != nullptr) {
         if (auto refusal = refuse_card(catalog, *checkout)) return std::move(*refusal);
-        if (const auto refusal = exceeded_quota(catalog, *checkout, priced, command.author.at))
+        if (const auto refusal =
+                exceeded_quota(catalog, *checkout, command.lines, total_of(priced), command.author.at))
             return *refusal;
         if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
     }
-    return Reserved{reserve(catalog, command, at_agreed_costs(std::move(priced), costs), tariff)};
+    return Reserved{reserve(catalog, command, std::move(priced), terms.tariff)};
 }
 
 // A full journal stops neither a release nor a payment: the number of reservations limits their entries.

@@ -7,25 +7,15 @@ namespace {
 
 /// The lines after all discounts, or the refusal.
 PricedLines counter_lines(const Catalog& catalog, const SellAtCounter& sale) {
-    std::vector<PricedCopies> all;
-    for (std::size_t i = 0; i < sale.lines.size(); ++i) {
-        const SaleLine& line = sale.lines[i];
+    for (const SaleLine& line : sale.lines) {
         const StoredBook* book = catalog.inventory.find(line.item);
         if (book == nullptr || (book->unlisted && !book->at_counter)) return UnknownItem{line.item};
-        const auto copies = discounted({{i, line.quantity, line.cost.value_or(book->cost)}},
-                                       line.discount.value_or(Discount()));
-        if (!copies) return Refused{Reason::discount_above_price};
-        all.insert(all.end(), copies->begin(), copies->end());
+        // A line's own refusal precedes those of later lines.
+        if (!discounted({{0, line.quantity, line.cost.value_or(book->cost)}},
+                        line.discount.value_or(Discount())))
+            return Refused{Reason::discount_above_price};
     }
-    const auto lowered = discounted(all, sale.discount.value_or(Discount()));
-    if (!lowered) return Refused{Reason::discount_above_price};
-    if (std::ssize(*lowered) > lines_rules.max) return Refused{Reason::too_many_lines};
-    std::vector<SoldLine> lines;
-    for (const auto& [origin, quantity, cost] : *lowered) {
-        const StoredBook& book = *catalog.inventory.find(sale.lines[origin].item);
-        lines.push_back({book.id, book.title, quantity, cost});
-    }
-    return lines;
+    return lowered_lines(catalog, sale.lines, {sale.discount, sale.code}, day_of(sale.terms));
 }
 
 /// The deltas of the tracked books, each once.
@@ -148,7 +138,9 @@ bool SellAtCounter::has_made(const Reservation& reservation) const {
 CatalogOutcome preview(const Catalog& catalog, const SellAtCounter& sale) {
     if (!decides_checkouts(catalog) || sale.settings.version != catalog.settings_version()) return NotReady{};
     if (record::check(sale)) return InvalidCommand{};
-    if (catalog.rules_level() < 14 && (!sale.gift_cards.empty() || uses_gift_card(sale))) return NotReady{};
+    const bool has_terms = !sale.code.empty() || sale.exempt || sale.customer != 0;
+    if (catalog.rules_level() < 14 && (!sale.gift_cards.empty() || uses_gift_card(sale) || has_terms))
+        return NotReady{};
     CatalogOutcome priced = quote_goods(catalog, sale);
     auto* quoted = std::get_if<Quoted>(&priced);
     if (quoted == nullptr) return priced;
@@ -193,11 +185,13 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     terms.tax = std::move(quote.tax);
     terms.currency = sale.currency;
     terms.settings = sale.settings;
+    terms.customer = sale.customer;
     terms.sale = SaleFacts{.lines = std::move(quote.facts),
                            .by_totals = true,
                            .tax_area = sale.tariff.area,
                            .added_tax = std::move(quote.added_tax),
-                           .counter = std::move(counter)};
+                           .counter = std::move(counter),
+                           .terms = recorded_terms(catalog, {{}, sale.code, sale.exempt})};
     entry.type = entry_type::order_placed;
     entry.order = OrderNumber{number(catalog.shop.orders) + 1};
     entry.lines = std::move(quote.lines);
@@ -249,7 +243,7 @@ OrderView OrderDecision::complete_sale(const std::vector<Payment>& payments,
         pay(payment);
     step_ = StaffStep{std::string(step_kind::shipment)};
     track(entry_type::order_shipped, "");
-    if (issuer) invoice(*issuer, 0);
+    if (issuer) invoice(*issuer, order_.customer);
     return order_;
 }
 

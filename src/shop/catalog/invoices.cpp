@@ -37,7 +37,8 @@ void add_missing_lines(std::vector<InvoiceLine>& lines, const OrderView& order, 
 
 std::vector<InvoiceTax> missing_tax(const OrderView& order) {
     std::vector<InvoiceTax> missing;
-    const std::vector<TaxPart> parts = order.tax.value_or(std::vector<TaxPart>());
+    std::vector<TaxPart> parts = order.tax.value_or(std::vector<TaxPart>());
+    if (order.exempt) parts = {{std::string(exempt_rate)}};
     const std::vector<Share> shares = by_rate(order, Basis::charged);
     for (std::size_t r = 0; r < parts.size(); ++r) {
         std::int64_t gross = shares[r].gross, tax = shares[r].tax;
@@ -99,7 +100,8 @@ Invoice missing_figures(const OrderView& order) {
     return missing;
 }
 
-void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base::WallTime> shipped_at) {
+void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base::WallTime> shipped_at,
+                      ShopDay day) {
     paper.whole = true;
     paper.supplied_at = shipped_at;
     if (paper.is_credit_note()) return;
@@ -107,6 +109,13 @@ void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base
     if (order.status == order_status::completed && !shipped_at) paper.supplied_at = paper.at;
     paper.due = std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
     if (paper.due > 0 && !order.waits()) paper.due_at = std::max(order.pay_by.value_or(paper.at), paper.at);
+    if (order.due_days > 0) { // noon lies in the right day, whether or not that has summer time
+        constexpr std::int64_t day_seconds = 86'400;
+        const std::int64_t offset = paper.issuer.utc_offset_seconds;
+        if (day == ShopDay{}) day = shop_day_at(later_by(paper.at, offset), "UTC");
+        const std::int64_t due = static_cast<std::int64_t>(day) + order.due_days;
+        paper.due_at = later_by({}, due * day_seconds + day_seconds / 2 - offset);
+    }
     for (const Payment& payment : order.payments)
         if (const base::WallTime at = payment.method == money_method::stripe ? order.at : payment.at;
             at != base::WallTime{})

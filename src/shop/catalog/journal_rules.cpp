@@ -172,7 +172,8 @@ void undo(Catalog& catalog, const Entry& entry) {
 std::vector<ItemId> changed_books(const Entry& entry) {
     std::vector<ItemId> items = entry.items();
     if (items.empty()) // an order of reserved copies has no deltas
-        std::ranges::transform(entry.lines, std::back_inserter(items), &SoldLine::item);
+        std::ranges::unique_copy(entry.lines | std::views::transform(&SoldLine::item),
+                                 std::back_inserter(items));
     for (const QueueDelta& change : entry.queue_deltas())
         if (change.waiting != 0 && std::ranges::count(items, change.item) == 0) items.push_back(change.item);
     return items;

@@ -50,8 +50,8 @@ public:
     CatalogOutcome decide(const ChangeOrder& command);
     /// See serve_order().
     CatalogOutcome serve(const StoredBook& book);
-    /// The order's papers add up to 0.
-    CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing);
+    /// The order's papers add up to 0. Without a `day`, the invoice has that of the command.
+    CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing, ShopDay day = {});
 
     void change_embargo(ItemId item, const std::string& day);
 
@@ -108,7 +108,8 @@ private:
     /// decide.
     std::int64_t unasked_refund() const;
 
-    /// For a book that never arrives. Money that the staff has to send stays a debt.
+    /// For a book that never arrives. Money that the staff has to send stays a debt. Here and in take_away(),
+    /// `line` has all copies of its item.
     CatalogOutcome remove_waiting(const OrderLine& line);
     CatalogOutcome take_away(const OrderLine& line, const StoredBook& book, const ShortBook& missing);
     /// Such an order must not get copies before one that is paid. Returns `outcome` if the order stays.
@@ -183,6 +184,7 @@ private:
     std::optional<Issuer> issuer_;             ///< of a new invoice
     std::uint64_t billing_ = 0; ///< of an invoice that replaces another; 0: the recipient stays
     std::optional<base::WallTime> shipped_at_;
+    ShopDay day_{};
     bool has_rules_11_ = false;     ///< the rules of level 11 apply
     bool by_totals_ = false;        ///< the order has OrderView::by_totals, or gets it with the next entry
     std::optional<StaffStep> step_; ///< that the next entry begins

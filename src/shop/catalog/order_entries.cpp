@@ -165,7 +165,7 @@ void OrderDecision::issue(Invoice paper, const Issuer& issuer, std::uint64_t bil
     paper.billing = billing;
     if (order_.status != order_status::completed && catalog_.rules_level() >= 12)
         shipped_at_.reset(); // undone
-    if (has_rules_11_) complete_invoice(paper, order_, shipped_at_);
+    if (has_rules_11_) complete_invoice(paper, order_, shipped_at_, day_);
     Entry made = entry(entry_type::invoice_issued);
     made.invoice = std::move(paper);
     commit(std::move(made));

@@ -216,8 +216,8 @@ CatalogOutcome OrderDecision::change_tax(const ChangeOrder& command) {
     const std::vector<SoldLine> lines(order_.lines.begin(), order_.lines.end());
     for (const SoldLine& line : lines)
         if (catalog_.inventory.find(line.item) == nullptr) return UnknownItem{line.item};
-    const Tariff tariff{order_.shipping.value_or(0), given.rates, 0, 0,
-                        !order_.added_tax.empty(),   given.area};
+    Tariff tariff{order_.shipping.value_or(0), given.rates, 0, 0, !order_.added_tax.empty(), given.area};
+    if (order_.exempt) tariff.drop_tax();
     Taxation taxation = taxation_of(catalog_, lines, tariff, order_.tax_classes);
     taxation.country = command.text;
     taxation.unrated = command.unrated;

@@ -82,11 +82,13 @@ CatalogOutcome OrderDecision::decide(const ChangeOrder& command) {
     issuer_ = command.issuer.unboxed();
     billing_ = command.billing;
     shipped_at_ = command.shipped_at;
+    day_ = command.terms.day;
     return with_credit_note([&] { return act(command, payment); });
 }
 
 CatalogOutcome OrderDecision::serve(const StoredBook& book) {
-    const OrderLine line = *std::ranges::find(order_.lines, book.id, &SoldLine::item);
+    const std::vector<OrderLine> items = lines_by_item(order_.lines);
+    const OrderLine& line = *std::ranges::find(items, book.id, &SoldLine::item);
     // A shortfall lasts while reservations have its copies. Waiting orders are served meanwhile.
     if (const ShortBook missing = catalog_.shortfall(book.id); missing.copies > 0 && line.on_shelf() > 0)
         return take_away(line, book, missing);
@@ -94,14 +96,19 @@ CatalogOutcome OrderDecision::serve(const StoredBook& book) {
     if (book.stock == 0 && arrives == arrives_never)
         return with_credit_note([&] { return remove_waiting(line); });
     Entry made = entry(book.stock > 0 ? entry_type::order_allocated : entry_type::order_rescheduled);
-    if (book.stock > 0)
+    if (book.stock > 0) {
         made.stock = {{book.id, -std::min(book.stock, line.waiting)}};
-    else
-        made.queue = QueueChange{{{book.id, 0, 0, arrives, line.arrives}}};
+        return commit(std::move(made));
+    }
+    QueueChange& told = made.queue.emplace();
+    for (std::size_t i = order_.index_of(book.id); i < order_.lines.size(); i = order_.next_of_item(i))
+        if (order_.lines[i].waiting > 0)
+            told.lines.push_back({book.id, 0, 0, arrives, order_.lines[i].arrives, {}, 0, order_.line_at(i)});
     return commit(std::move(made));
 }
 
-CatalogOutcome OrderDecision::invoice(const Issuer& issuer, std::uint64_t billing) {
+CatalogOutcome OrderDecision::invoice(const Issuer& issuer, std::uint64_t billing, ShopDay day) {
+    if (day != ShopDay{}) day_ = day;
     issue(has_rules_11_ ? missing_figures(order_) : invoice_between(without_charges(order_), order_), issuer,
           billing);
     return done();
@@ -196,7 +203,7 @@ std::string OrderDecision::describe_reopening(Entry& made) const {
 OutOfStock OrderDecision::reopen() {
     Entry made = entry(entry_type::order_reopened);
     OutOfStock missing;
-    for (const OrderLine& line : order_.lines) {
+    for (const OrderLine& line : lines_by_item(order_.lines)) {
         const StoredBook* book = catalog_.inventory.find(line.item);
         const std::int64_t stock = book == nullptr ? 0 : book->on_sale();
         if (stock < line.left()) missing.items.push_back({line.item, stock});
@@ -238,6 +245,13 @@ std::optional<Reason> OrderDecision::take_copies_back(const Return& wanted, Entr
     auto named = order_.lines_for(wanted.lines.value_or(std::vector<ReturnedLine>()));
     if (!named) return Reason::not_in_order;
     made.returned = std::move(*named);
+    // The first lines of an item are those that wait, but without restocking the staff means copies that have
+    // come.
+    const auto is_unclear = [&](const ReturnedLine& back) {
+        return back.line == 0 && order_.line_at(order_.index_of(back.item)) != 0;
+    };
+    if (!wanted.restock && order_.waits() && wanted.lines && std::ranges::any_of(*wanted.lines, is_unclear))
+        return Reason::unclear_line;
     if (order_.is_open() && !order_.has_account()) return Reason::not_completed;
     // The refund of a cancelled order may have failed.
     const bool money_only = wanted.lines && wanted.lines->empty();
@@ -300,7 +314,10 @@ std::int64_t OrderDecision::unasked_refund() const {
 CatalogOutcome OrderDecision::remove_waiting(const OrderLine& line) {
     if (copies_left(order_) == line.waiting)
         return cancel(std::string(QueueChange::unavailable), true, unasked_refund(), true);
-    const std::vector<ReturnedLine> copies{{line.item, line.waiting}};
+    std::vector<ReturnedLine> copies;
+    for (std::size_t i = order_.index_of(line.item); i < order_.lines.size(); i = order_.next_of_item(i))
+        if (order_.lines[i].waiting > 0)
+            copies.push_back({line.item, order_.lines[i].waiting, order_.line_at(i)});
     return take_back(
         {copies, true,
          has_room_for_refund(order_)
@@ -312,11 +329,15 @@ CatalogOutcome OrderDecision::remove_waiting(const OrderLine& line) {
 
 CatalogOutcome OrderDecision::take_away(const OrderLine& line, const StoredBook& book,
                                         const ShortBook& missing) {
-    const std::int64_t copies = std::min(missing.copies, line.on_shelf());
+    std::int64_t copies = std::min(missing.copies, line.on_shelf());
     Entry made = entry(entry_type::order_deallocated);
     made.stock = {{book.id, 0}};
     made.shortfall = Shortfall{{{book.id, -copies}}, missing.mistaken};
-    queue_again(made, order_, line, book, copies);
+    for (std::size_t i = order_.index_of(book.id); i < order_.lines.size(); i = order_.next_of_item(i)) {
+        const std::int64_t own = std::min(copies, order_.lines[i].on_shelf());
+        if (own > 0) queue_again(made, order_, i, book, own);
+        copies -= own;
+    }
     Booking booking;
     if (missing.mistaken && order_.may_prepay && !order_.prepays) booking.prepays = true;
     return commit(std::move(made), std::move(booking));
@@ -369,7 +390,7 @@ CatalogOutcome OrderDecision::note_correction(const std::string& members) {
     return commit(std::move(made), {.outdates_invoice = billing_ != 0 && catalog_.rules_level() >= 14});
 }
 
-void invoice_new_order(Catalog& catalog, const Entry& placed) {
+void invoice_new_order(Catalog& catalog, const Entry& placed, ShopDay day) {
     if (!placed.checkout) return;
     const CheckoutTerms& checkout = *placed.checkout;
     const std::optional<SaleFacts>& sale = checkout.sale;
@@ -378,7 +399,7 @@ void invoice_new_order(Catalog& catalog, const Entry& placed) {
     Entry terms;
     terms.at = placed.at;
     OrderDecision(catalog, held->state, std::move(terms), false)
-        .invoice(sale->invoice.value_or(Issuer()), checkout.customer);
+        .invoice(sale->invoice.value_or(Issuer()), checkout.customer, day);
 }
 
 void serve_order(Catalog& catalog, OrderNumber order, const StoredBook& book, base::WallTime at) {

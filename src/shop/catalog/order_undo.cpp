@@ -53,9 +53,36 @@ StaffStep by_item(StaffStep step) {
         } else {
             same->returned += moved.returned;
             same->shelf += moved.shelf;
+            same->ahead = std::max(same->ahead, moved.ahead);
         }
     }
     return step;
+}
+
+/// Lets the lines of `book` wait for `waiting` more copies, and takes back what the step gave to
+/// Book::orderable.
+void restore_queue(Entry& entry, const OrderView& order, const StoredBook& book, std::int64_t waiting) {
+    std::int64_t orderable = book.orderable;
+    for (std::size_t i = order.index_of(book.id); i < order.lines.size(); i = order.next_of_item(i)) {
+        const OrderLine& line = order.lines[i];
+        StepLine moved;
+        for (const StepLine& one : entry.step->lines)
+            if (order.index_of(one.item, one.line) == i) moved = one;
+        const std::int64_t lacking =
+            line.left() + moved.returned - copies_put_aside(order, line) - line.waiting;
+        const std::int64_t own =
+            order.next_of_item(i) == order.lines.size() ? waiting : std::min(waiting, lacking);
+        waiting -= own;
+        if (own == 0 && moved.orderable == 0) continue;
+        QueueDelta& change = queue_again(entry, order, i, book, own);
+        change.orderable = -std::min(moved.orderable, orderable);
+        // Others have ordered the rest, so the line must not give it back a second time.
+        const std::int64_t claim = line.awaited.value_or(0) - line.unsupplied;
+        if (moved.orderable > orderable)
+            change.unclaimed =
+                claim + moved.unsupplied - orderable - std::clamp<std::int64_t>(claim, 0, line.waiting);
+        orderable += change.orderable;
+    }
 }
 
 /// False: the shelf lacks the copies that the step has added to it, or the line would wait in vain. `line`
@@ -80,15 +107,7 @@ bool restore_line(const Catalog& catalog, Entry& entry, const OrderView& order, 
     if (stock != book->stock) set_stock(entry, *book, stock, true);
     const std::int64_t waiting = wanted - copies - line.waiting;
     if (waiting > 0 && book->book().arrives == arrives_never) return false;
-    if (waiting != 0 || moved->orderable != 0) {
-        QueueDelta& change = queue_again(entry, order, line, *book, waiting);
-        change.orderable = -std::min(moved->orderable, book->orderable);
-        // Others have ordered the rest, so the line must not give it back a second time.
-        const std::int64_t claim = line.awaited.value_or(0) - line.unsupplied;
-        if (moved->orderable > book->orderable)
-            change.unclaimed = claim + moved->unsupplied - book->orderable -
-                               std::clamp<std::int64_t>(claim, 0, line.waiting);
-    }
+    restore_queue(entry, order, *book, waiting);
     return stock >= -copies_in_orders(catalog, line.item);
 }
 
@@ -112,13 +131,15 @@ void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, co
         if (const auto change = std::ranges::find(unassigned, line.item, &StockDelta::item);
             change != unassigned.end()) {
             const bool is_last = before.next_of_item(i) == before.lines.size();
-            const std::int64_t part =
-                is_last ? change->delta : std::min(change->delta, moved.returned - moved.shelf);
+            // Copies of an open checkout that have not arrived put nothing back.
+            const std::int64_t most =
+                (before.is_open() && !before.at_counter ? 0 : moved.returned) - moved.shelf;
+            const std::int64_t part = is_last ? change->delta : std::min(change->delta, most);
             moved.shelf += part;
             change->delta -= part;
         }
         for (const QueueDelta& change : entry.queue_deltas())
-            moved.orderable += change.item == line.item ? change.orderable : 0;
+            moved.orderable += before.index_of(change.item, change.line) == i ? change.orderable : 0;
         if (moved.shelf < 0) moved.ahead = copies_ahead(catalog, line.item, before.number);
         if (moved.returned > 0 || before.status != after.status) step.lines.push_back(moved);
     }
@@ -157,15 +178,9 @@ bool describe_undoing(const Catalog& catalog, Entry& entry, const OrderView& ord
         undone.adjustment = order.adjustments.back();
     entry.step = step;
     const StaffStep merged = by_item(step);
-    for (std::size_t i = 0; i < order.lines.size(); ++i) {
-        OrderLine line = order.lines[i];
-        if (order.index_of(line.item) != i) continue;
-        for (std::size_t next = order.next_of_item(i); next < order.lines.size();
-             next = order.next_of_item(next))
-            line.quantity += order.lines[next].left();
-        if (!restore_line(catalog, entry, order, line, merged)) return false;
-    }
-    return true;
+    return std::ranges::all_of(lines_by_item(order.lines), [&](const OrderLine& line) {
+        return restore_line(catalog, entry, order, line, merged);
+    });
 }
 
 } // namespace bookstore::shop

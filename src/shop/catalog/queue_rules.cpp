@@ -4,6 +4,7 @@
 #include <bookstore/base/time_zone.hpp>
 
 #include "shop/catalog/catalog.hpp"
+#include "shop/money/arithmetic.hpp"
 
 namespace bookstore::shop {
 namespace {
@@ -22,16 +23,20 @@ std::int64_t orderable_delta(const Catalog& catalog, const OrderLine& line, std:
     return book == nullptr || line.special ? 0 : std::min(copies, room_for_orderable(*book));
 }
 
-/// The waiting copies of `line` that `entry` supplies or removes.
-std::int64_t leaving_copies(const Entry& entry, const OrderLine& line) {
+/// The waiting copies of the line at `index` that `entry` supplies or removes.
+std::int64_t leaving_copies(const Entry& entry, const OrderView& order, std::size_t index) {
+    const OrderLine& line = order.lines[index];
     if (entry.type == entry_type::order_cancelled) return line.waiting;
-    if (entry.type == entry_type::order_allocated)
-        return entry.stock.front().item == line.item ? -entry.stock.front().delta : 0;
-    const auto back = std::ranges::find(entry.returned, line.item, &ReturnedLine::item);
-    if (back == entry.returned.end()) return 0;
-    // Without restocking, the staff means the copies that have come, such as a damaged one.
-    return std::clamp<std::int64_t>(back->quantity - (entry.stock.empty() ? line.on_shelf() : 0), 0,
-                                    line.waiting);
+    std::int64_t copies = 0;
+    if (entry.type == entry_type::order_allocated) {
+        if (entry.stock.front().item == line.item) copies = -entry.stock.front().delta;
+        for (std::size_t i = order.next_of_item(index); i < order.lines.size(); i = order.next_of_item(i))
+            copies -= order.lines[i].waiting;
+    } else if (!entry.returned.empty()) {
+        // Without restocking, the staff means the copies that have come, such as a damaged one.
+        copies = copies_by_line(order, entry.returned)[index] - (entry.stock.empty() ? line.on_shelf() : 0);
+    }
+    return std::clamp<std::int64_t>(copies, 0, line.waiting);
 }
 
 /// OrderLine::awaited for a line that lacks it.
@@ -103,12 +108,20 @@ bool may_wait(const StoredBook& book, std::int64_t copies, bool special) {
 }
 
 bool note_waiting(const Catalog& catalog, const std::vector<SoldLine>& lines, std::vector<LineFacts>& facts) {
+    std::int64_t lacking = 0; // of the item, in this line and the next ones
+    bool special = false;
     for (std::size_t i = 0; i < facts.size(); ++i) {
         const StoredBook& book = *catalog.inventory.find(lines[i].item);
-        if (lines[i].quantity <= book.on_sale()) continue;
-        facts[i].waiting = lines[i].quantity - book.on_sale();
+        if (i == 0 || lines[i - 1].item != book.id) {
+            lacking = -book.on_sale();
+            for (std::size_t same = i; same < lines.size() && lines[same].item == book.id; ++same)
+                lacking += lines[same].quantity;
+            special = lacking > book.orderable;
+        }
+        if (lacking <= 0) continue;
+        lacking -= facts[i].waiting = std::min(lacking, lines[i].quantity);
         facts[i].arrives = book.book().arrives;
-        facts[i].special = facts[i].waiting > book.orderable;
+        facts[i].special = special;
     }
     return std::ranges::any_of(facts, &LineFacts::waiting);
 }
@@ -127,8 +140,9 @@ void queue_checkout(const Catalog& catalog, Entry& entry, const std::vector<Sold
 
 void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order) {
     bool complete = entry.type != entry_type::order_cancelled;
-    for (const OrderLine& line : order.lines) {
-        const std::int64_t copies = leaving_copies(entry, line);
+    for (std::size_t i = 0; i < order.lines.size(); ++i) {
+        const OrderLine& line = order.lines[i];
+        const std::int64_t copies = leaving_copies(entry, order, i);
         complete = complete && copies == line.waiting;
         if (copies == 0) continue;
         // Copies that the line had from the stock at first were never taken from Book::orderable.
@@ -137,19 +151,21 @@ void queue_change(const Catalog& catalog, Entry& entry, const OrderView& order) 
             entry.type == entry_type::order_allocated ? 0 : std::clamp<std::int64_t>(ordered, 0, copies);
         add_delta(entry, {line.item, -copies, orderable_delta(catalog, line, given_back),
                           copies < line.waiting ? line.arrives : "", line.arrives,
-                          catalog.rules_level() >= 12 ? first_awaited(order, line) : std::nullopt});
+                          catalog.rules_level() >= 12 ? first_awaited(order, line) : std::nullopt, 0,
+                          order.line_at(i)});
     }
     if (!complete || !entry.queue) return;
     entry.queue->complete = true;
     entry.expires_at = deadline_after_wait(catalog, entry, order);
 }
 
-QueueDelta& queue_again(Entry& entry, const OrderView& order, const OrderLine& line, const StoredBook& book,
+QueueDelta& queue_again(Entry& entry, const OrderView& order, std::size_t index, const StoredBook& book,
                         std::int64_t copies) {
+    const OrderLine& line = order.lines[index];
     QueueChange& queue = entry.queue ? *entry.queue : entry.queue.emplace();
     const bool waits = line.waiting + copies > 0;
-    queue.lines.push_back(
-        {line.item, copies, 0, waits ? book.book().arrives : "", line.arrives, first_awaited(order, line)});
+    queue.lines.push_back({line.item, copies, 0, waits ? book.book().arrives : "", line.arrives,
+                           first_awaited(order, line), 0, order.line_at(index)});
     if (waits) queue.pay_by = order.pay_by;
     if (waits) queue.ready_at = order.ready_at;
     return queue.lines.back();
@@ -173,11 +189,10 @@ std::optional<base::WallTime> deadline_after_wait(const Catalog& catalog, const 
                                                   const OrderView& order) {
     if (order.pay_seconds <= 0) return std::nullopt;
     std::string first_day;
-    for (const OrderLine& line : order.lines) {
-        const StoredBook* book = catalog.inventory.find(line.item);
-        const auto back = std::ranges::find(entry.returned, line.item, &ReturnedLine::item);
-        const bool stays = line.left() > (back == entry.returned.end() ? 0 : back->quantity);
-        if (catalog.rules_level() < 12 || book == nullptr || !stays) continue;
+    const std::vector<std::int64_t> back = copies_by_line(order, entry.returned);
+    for (std::size_t i = 0; i < order.lines.size(); ++i) {
+        const StoredBook* book = catalog.inventory.find(order.lines[i].item);
+        if (catalog.rules_level() < 12 || book == nullptr || order.lines[i].left() <= back[i]) continue;
         // `published` also counts on the day itself, so that the end of an embargo moves no deadline.
         const Book whole = book->book();
         if (base::parse_day(whole.arrives)) first_day = std::max(first_day, whole.arrives);

@@ -264,6 +264,7 @@ void resume_staff(Catalog& catalog, Entry& restored) {
 std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const NewCheckout& checkout) {
     if (checkout.settings.version != catalog.settings_version() && !MUTANT("trusts-frontend-tariff"))
         return NotReady{};
+    if (checkout.terms && catalog.rules_level() < 14) return NotReady{};
     const Settings* saved = catalog.settings();
     if (saved != nullptr && saved->paused && checkout.quota.client != 0)
         return Denied{Denied::Reason::paused};

@@ -209,7 +209,7 @@ Charges amounts_on(const OrderView& order, Basis basis) {
 
 std::vector<Share> shares_of(const OrderView& order, const Charges& amounts, Basis basis) {
     std::vector<TaxPart> parts = order.tax.value_or(std::vector<TaxPart>());
-    if (parts.empty()) parts.push_back({"", 0, order.total});
+    if (parts.empty()) parts.push_back({std::string(order.exempt ? exempt_rate : ""), 0, order.total});
     auto shares = (records_rates(order) ? by_recorded_rate : by_estimated_rate)(order, parts, amounts, basis);
     for (std::size_t r = 0; r < parts.size(); ++r) {
         Share& share = shares[r];

@@ -3,6 +3,7 @@
 /// \file
 /// The JSON documents of reservations and checkouts in docs/openapi.json.
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 #include <bookstore/protocol/till_protocol.hpp>
 
@@ -36,20 +37,50 @@ struct ReservedOrder {
     }
 };
 
-struct WantedLine : shop::Line {
-    bool wait = false; ///< for the copies that the stock lacks
+struct CartLine : shop::Line {
+    bool wait = false;                     ///< for the copies that the stock lacks
+    std::optional<std::int64_t> cost = {}; ///< only from the staff, and not above the book's
+    std::optional<shop::Discount> discount = {};
     static constexpr auto fields() {
-        return Line::fields() + list(field("wait", &WantedLine::wait, {.optional = true}));
+        return Line::fields() +
+               list(field("wait", &CartLine::wait, {.optional = true}),
+                    field("cost", &CartLine::cost, {.min = 0, .max = shop::amount_max, .optional = true}),
+                    field("discount", &CartLine::discount, {.optional = true}));
+    }
+};
+
+/// Only from the staff. They are personal data, so the customer has them, and no command of the catalog.
+struct Remarks {
+    std::string tax_exempt = {}, reference = {};
+    static constexpr auto fields() {
+        constexpr record::Rules text{.max = shop::remark_rules.max, .optional = true};
+        return list(field("tax_exempt", &Remarks::tax_exempt, text),
+                    field("reference", &Remarks::reference, text));
+    }
+    bool has_remarks() const { return !tax_exempt.empty() || !reference.empty(); }
+    std::optional<shop::Customer> with_remarks(std::optional<shop::Customer> given) const {
+        if (!has_remarks()) return given;
+        shop::Customer person = std::move(given).value_or(shop::Customer());
+        person.tax_exempt = tax_exempt;
+        person.reference = reference;
+        if (person.billing) person.billing = person.with_remarks(*person.billing);
+        return person;
     }
 };
 
 /// The part that quotes and checkouts share.
-template <typename Line>
-struct Cart {
-    std::vector<Line> lines;
+struct Cart : Remarks {
+    std::vector<CartLine> lines;
     bool special_order = false; ///< shop::Waits::special
     std::string gift_card = {}; ///< its code
+    std::optional<shop::Discount> discount = {};
+    std::string code = {};
 
+    static constexpr auto terms_fields() {
+        return list(field("discount", &Cart::discount, {.optional = true}),
+                    field("code", &Cart::code, shop::DiscountCode::text_rules)) +
+               Remarks::fields();
+    }
     record::Problem problem() const {
         const record::Problem found = shop::problem_with(copies());
         return found || gift_card.empty() ? found : shop::problem_with_code(gift_card);
@@ -60,14 +91,27 @@ struct Cart {
     std::vector<shop::Line> copies() const { return {lines.begin(), lines.end()}; }
     shop::Waits waits() const {
         shop::Waits all{{}, special_order};
-        for (const Line& line : lines)
+        for (const CartLine& line : lines)
             if (line.wait) all.items.push_back(line.item);
         return all;
+    }
+    std::vector<shop::AgreedCost> costs() const {
+        std::vector<shop::AgreedCost> agreed;
+        for (const CartLine& line : lines)
+            if (line.cost) agreed.push_back({line.item, *line.cost});
+        return agreed;
+    }
+    /// Nothing if the request asks for none.
+    record::Boxed<shop::AskedTerms> terms_with(std::uint32_t due_days) const {
+        shop::AskedTerms asked{{discount, base::lower_ascii(code), !tax_exempt.empty(), due_days}};
+        for (const CartLine& line : lines)
+            if (line.discount) asked.lines.push_back({line.item, *line.discount});
+        return asked == shop::AskedTerms() ? std::nullopt : record::Boxed(std::move(asked));
     }
 };
 
 /// POST /v1/quotes.
-struct NewQuote : Cart<WantedLine> {
+struct NewQuote : Cart {
     std::string delivery = {}, country = {}, state = {}, postal_code = {};
     std::string payment = {}; ///< of the rest that a gift card leaves; empty: Stripe, if the shop offers it
     static constexpr auto fields() {
@@ -78,16 +122,19 @@ struct NewQuote : Cart<WantedLine> {
                     field("postal_code", &NewQuote::postal_code, {.max = 20, .optional = true}),
                     field("special_order", &NewQuote::special_order, {.optional = true}),
                     field("gift_card", &NewQuote::gift_card, {.optional = true}),
-                    field("payment", &NewQuote::payment, {.max = 100, .optional = true}));
+                    field("payment", &NewQuote::payment, {.max = 100, .optional = true})) +
+               terms_fields();
     }
 };
 
 struct QuotedLine : shop::SoldLine {
     std::int64_t waiting = 0;
     std::string arrives = {};
+    std::optional<std::int64_t> list_cost = {};
     static constexpr auto fields() {
         return SoldLine::fields() + list(field("waiting", &QuotedLine::waiting, {.optional = true}),
-                                         field("arrives", &QuotedLine::arrives, {.optional = true}));
+                                         field("arrives", &QuotedLine::arrives, {.optional = true}),
+                                         field("list_cost", &QuotedLine::list_cost, {.optional = true}));
     }
 };
 
@@ -95,27 +142,22 @@ struct ShownQuote : shop::Quote {
     std::vector<QuotedLine> shown_lines = {};
     std::optional<shop::CardShare> gift_card = {};
     std::optional<std::int64_t> due = {}; ///< after the gift card
+    std::string code = {};                ///< as the settings spell it
     static constexpr auto fields() {
         return list(field("lines", &ShownQuote::shown_lines, shop::lines_rules)) +
                record::slice<1>(Quote::fields()) +
                list(field("gift_card", &ShownQuote::gift_card, {.optional = true}),
-                    field("due", &ShownQuote::due, {.optional = true}));
-    }
-};
-
-struct CheckoutLine : WantedLine {
-    std::optional<std::int64_t> cost = {}; ///< only from the staff, and not above the book's
-    static constexpr auto fields() {
-        return WantedLine::fields() + list(field("cost", &CheckoutLine::cost,
-                                                 {.min = 0, .max = shop::amount_max, .optional = true}));
+                    field("due", &ShownQuote::due, {.optional = true}),
+                    field("code", &ShownQuote::code, {.optional = true}));
     }
 };
 
 /// POST /v1/checkouts. `delivery` and `payment` may be left out when the shop has only one.
-struct NewCheckout : Cart<CheckoutLine> {
+struct NewCheckout : Cart {
     std::string delivery = {}, payment = {};
     std::optional<std::int64_t> expected_total = {};
     std::optional<shop::Customer> customer = {}; ///< only the staff may leave it out
+    std::int64_t due_days = 0;
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules name{.max = 100, .optional = true};
@@ -124,14 +166,22 @@ struct NewCheckout : Cart<CheckoutLine> {
                     field("expected_total", &C::expected_total, {.min = 0, .optional = true}),
                     field("customer", &C::customer, {.optional = true}),
                     field("special_order", &C::special_order, {.optional = true}),
-                    field("gift_card", &C::gift_card, {.optional = true}));
+                    field("gift_card", &C::gift_card, {.optional = true}),
+                    field("due_days", &C::due_days, shop::OrderTerms::due_days_rules)) +
+               terms_fields();
     }
 
-    std::vector<shop::AgreedCost> costs() const {
-        std::vector<shop::AgreedCost> agreed;
-        for (const CheckoutLine& line : lines)
-            if (line.cost) agreed.push_back({line.item, *line.cost});
-        return agreed;
+    /// `customer` with the remarks. An order without a customer gets one who has only those.
+    std::optional<shop::Customer> person() const { return with_remarks(customer); }
+    record::Boxed<shop::AskedTerms> terms() const { return terms_with(static_cast<std::uint32_t>(due_days)); }
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
+    record::Problem problem() const {
+        if (customer && (customer->has_remarks() || (customer->billing && customer->billing->has_remarks())))
+            return "tax_exempt and reference belong beside lines, not into customer";
+        if (customer && customer->name.empty()) return "name is missing";
+        if (due_days > 0 && !payment.empty() && payment != shop::payment_method::later)
+            return "due_days needs the payment later";
+        return Cart::problem();
     }
 };
 
@@ -148,7 +198,7 @@ struct NewTender {
 };
 
 /// POST /v1/sales.
-struct NewSale : shop::SellAtCounter {
+struct NewSale : shop::SellAtCounter, Remarks {
     std::vector<NewTender> tenders = {};
     std::vector<SoldCard> cards = {};
     static constexpr auto fields() {
@@ -156,11 +206,15 @@ struct NewSale : shop::SellAtCounter {
                list(
                    field("payments", &NewSale::tenders, {.max = shop::Tender::count_max, .optional = true})) +
                record::slice<3, 2>(SellAtCounter::fields()) +
-               list(field("gift_cards", &NewSale::cards,
-                          {.max = shop::CardSale::count_max, .optional = true}));
+               list(
+                   field("gift_cards", &NewSale::cards, {.max = shop::CardSale::count_max, .optional = true}),
+                   field("code", &NewSale::code, shop::DiscountCode::text_rules)) +
+               Remarks::fields();
     }
     /// The command gets only the hashes of the codes.
     void tidy() {
+        code = base::lower_ascii(code);
+        exempt = !tax_exempt.empty();
         for (const NewTender& one : tenders)
             payments.push_back({one.method, one.amount, shop::CardCode::of(one.code)});
         for (const SoldCard& one : cards)
@@ -192,6 +246,7 @@ struct ShownCheckout : shop::CheckoutTerms {
     std::int64_t total = 0;
     std::vector<std::int64_t> added_tax = {};
     std::optional<std::int64_t> due = {}; ///< after a gift card
+    std::string code = {};
     static constexpr auto fields() {
         using C = ShownCheckout;
         constexpr record::Rules optional{.optional = true};
@@ -199,7 +254,8 @@ struct ShownCheckout : shop::CheckoutTerms {
                     field("order", &C::order, optional), field("payment_url", &C::payment_url, optional),
                     field("expires_at", &C::expires_at, optional), field("lines", &C::lines),
                     field("total", &C::total), field("added_tax", &C::added_tax, optional),
-                    field("gift_card", &C::gift_card, optional), field("due", &C::due, optional)) +
+                    field("gift_card", &C::gift_card, optional), field("due", &C::due, optional),
+                    field("code", &C::code, optional)) +
                record::slice<0, record::original_count<CheckoutTerms>>(CheckoutTerms::fields());
     }
 };

@@ -38,6 +38,7 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
                               checkout.total};
     shown.lines = shop::lines_with_facts(checkout.lines, shown);
     if (shown.sale) shown.added_tax = shown.sale->added_tax;
+    if (shown.sale && shown.sale->terms) shown.code = shown.sale->terms->code;
     if (shown.gift_card) shown.due = shown.total - shown.paid_by_card();
     if (checkout.is_open()) {
         shown.payment_url = checkout.payment_url;
@@ -57,14 +58,41 @@ json::ShownQuote shown_quote(const shop::Quote& quote) {
     json::ShownQuote shown{quote};
     shown.facts.resize(quote.lines.size());
     for (std::size_t i = 0; i < quote.lines.size(); ++i)
-        shown.shown_lines.push_back({quote.lines[i], shown.facts[i].waiting, shown.facts[i].arrives});
+        shown.shown_lines.push_back(
+            {quote.lines[i], shown.facts[i].waiting, shown.facts[i].arrives, shown.facts[i].list_cost});
     return shown;
 }
 
-Checked<void> check_waits(const RouteContext& context, const http::Request& request,
-                          const shop::Waits& waits) {
-    if (waits.special && !is_staff(context.config, request))
-        return http::problem(400, "only the staff may place a special_order");
+/// Refuses the staff's members from others, and those that the shop's feature level lacks.
+Checking<void> check_members(const RouteContext& context, const http::Request& request,
+                             const json::Cart& cart, bool has_due_days) {
+    const bool has_discount =
+        cart.discount ||
+        std::ranges::any_of(cart.lines, [](const json::CartLine& line) { return line.discount.has_value(); });
+    const bool has_terms = has_discount || cart.has_remarks() || has_due_days;
+    if (!is_staff(context.config, request)) {
+        if (cart.special_order) co_return http::problem(400, "only the staff may place a special_order");
+        if (!cart.costs().empty()) co_return http::problem(400, "only the staff may give a line a cost");
+        if (has_terms)
+            co_return http::problem(400,
+                                    "only the staff may give a discount, tax_exempt, reference or due_days");
+    }
+    if (has_terms || !cart.code.empty()) CO_CHECK(co_await context.levels.require(14, request.deadline));
+    co_return Checked<void>();
+}
+
+/// Refuses a discount code that the shop does not know, and limits the codes that strangers can try.
+Checked<void> check_code(const RouteContext& context, const http::Request& request,
+                         const shop::Settings& settings, const std::string& code) {
+    if (code.empty() || is_staff(context.config, request)) return {};
+    const std::string client = http::network_of(request.client);
+    const base::TimePoint now = context.node.scheduler.now();
+    if (const base::Duration wait = context.wrong_codes.begin(client, now); wait > base::Duration::zero())
+        return too_many_codes(wait);
+    if (settings.find_code(code, static_cast<std::int64_t>(context.link.today(settings.time_zone))) ==
+        nullptr)
+        return change_response(shop::CodeRefused::as(shop::CodeRefused::unknown), 0);
+    context.wrong_codes.forgive(client, now);
     return {};
 }
 
@@ -98,16 +126,22 @@ Handling under_current_settings(const RouteContext& context, base::TimePoint dea
 
 Attempting quote_under(const RouteContext& context, const shop::Settings& settings,
                        const json::NewQuote& body, const http::Request& request) {
-    CO_CHECK(check_waits(context, request, body.waits()));
+    CO_CHECK(co_await check_members(context, request, body, false));
+    CO_CHECK(check_code(context, request, settings, body.code));
+    if (!body.costs().empty()) CO_CHECK(co_await context.levels.require(14, request.deadline));
     const auto tariff = tariff_for(
         settings, body.delivery,
         {boost::to_upper_copy(body.country, std::locale::classic()), body.state, body.postal_code});
     if (!tariff.value) co_return http::problem(400, tariff.problem);
-    QuoteRequest wanted{body.copies(), *tariff.value, settings.version, body.waits()};
+    QuoteRequest wanted{body.copies(), *tariff.value, settings.version,
+                        body.waits(),  body.costs(),  body.terms_with(0)};
+    if (!body.tax_exempt.empty()) wanted.tariff.drop_tax();
+    if (!body.code.empty()) wanted.day = context.link.today(settings.time_zone);
     CO_TRY(priced, co_await context.link.quote(std::move(wanted), request.deadline));
     const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome);
     if (quoted == nullptr) co_return Attempt(change_response(priced.outcome, 0), priced.other_settings);
     json::ShownQuote shown = shown_quote(quoted->quote);
+    if (const shop::DiscountCode* code = settings.find_code(body.code)) shown.code = code->code;
     if (body.gift_card.empty()) co_return shown;
     const std::vector<std::string> payments = usable_payments(context.config, settings);
     if (!body.payment.empty() && body.payment != shop::payment_method::later &&
@@ -170,8 +204,7 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     const std::uint32_t client = caller.client;
     if (!caller.is_staff && (!wanted.customer || wanted.customer->email.empty()))
         return {std::nullopt, wanted.customer ? "email is missing" : "customer is missing"};
-    if (!caller.is_staff && !wanted.costs().empty())
-        return {std::nullopt, "only the staff may give a line a cost"};
+    if (wanted.due_days > 0) wanted.payment = shop::payment_method::later;
     const std::vector<std::string> payments = usable_payments(config, settings);
     if (wanted.payment.empty() && payments.size() == 1) wanted.payment = payments.front();
     const bool later = wanted.payment == shop::payment_method::later;
@@ -193,13 +226,15 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     shop::NewCheckout checkout{wanted.payment, wanted.delivery, *tariff.value, config.currency,
                                config.checkout.url};
     checkout.seconds = later ? seconds_to_pay(settings, caller.now) : config.checkout.hold / base::seconds(1);
-    checkout.anonymous = !wanted.customer;
+    checkout.anonymous = !wanted.person();
     checkout.sale = sale_facts(config, settings, wanted, to.country, caller.now);
     if (const shop::Delivery* line = settings.find_delivery(wanted.delivery, to.country);
         line != nullptr && !later)
         checkout.sale->delivery_label = line->label;
     checkout.costs = wanted.costs();
     checkout.waits = wanted.waits();
+    checkout.terms = wanted.terms();
+    if (!wanted.tax_exempt.empty()) checkout.tariff.drop_tax();
     checkout.gift_card = wanted.card();
     if (checkout.gift_card) checkout.rest_min = rest_min_for(config, !later);
     checkout.settings.version = settings.version;
@@ -218,7 +253,7 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
 Checking<std::uint64_t> store_customer(const RouteContext& context, shop::StoreCustomer command,
                                        base::TimePoint deadline) {
     CO_TRY(outcome, co_await context.link.store(command, deadline));
-    const shop::Billing copy{command.customer.name, command.customer.address};
+    const shop::Billing copy = command.customer.own_billing();
     if (std::holds_alternative<shop::KeyReused>(outcome) && command.customer.as_billing() == copy) {
         shop::StoreCustomer earlier = command;
         earlier.compare_only = true;
@@ -305,12 +340,13 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
         .key = earlier.key, .lines = wanted.copies(), .expected_total = wanted.expected_total};
     asked.checkout = {.method = made.method,
                       .delivery = wanted.delivery.empty() ? made.delivery : wanted.delivery,
-                      .anonymous = !wanted.customer,
+                      .anonymous = !wanted.person(),
                       .costs = wanted.costs(),
                       .waits = wanted.waits(),
-                      .gift_card = wanted.card()};
+                      .gift_card = wanted.card(),
+                      .terms = wanted.terms()};
     if (!asked.has_made(earlier)) co_return refusal_response(shop::KeyReused().refusal());
-    co_return co_await reopen_checkout(context, std::move(earlier), std::move(customer), !wanted.customer,
+    co_return co_await reopen_checkout(context, std::move(earlier), std::move(customer), !wanted.person(),
                                        deadline);
 }
 
@@ -409,7 +445,7 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
             "random, visible ASCII characters.",
             "bad-idempotency-key");
     if (!body) co_return body.error();
-    CO_CHECK(check_waits(context, request, body->waits()));
+    CO_CHECK(co_await check_members(context, request, *body, body->due_days > 0));
     const bool staff = is_staff(node.config, request);
     const bool trusted = staff && !node.config.credentials.administrators.empty();
     const Caller caller{trusted ? 0 : client_number(node.config, request), staff, node.scheduler.wall_now()};
@@ -423,12 +459,15 @@ Attempting checkout_under(const RouteContext& context, const shop::Settings& set
         refusal = http::problem(
             429, "One checkout can have at most " + std::to_string(settings.copies_max) + " copies.",
             "too-many");
+    if (!refusal)
+        if (const auto known_code = check_code(context, request, settings, body->code); !known_code)
+            refusal = known_code.error();
     if (!refusal && !body->gift_card.empty()) {
         const auto card = co_await look_up_card(context, request, body->gift_card);
         if (!card) refusal = card.error();
     }
     shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)),
-                                 body->customer.value_or(shop::Customer()), caller.now,
+                                 body->person().value_or(shop::Customer()), caller.now,
                                  trusted ? 0 : settings.mails_per_address_max};
     if (customer.customer.email.empty()) customer.per_address_max = 0;
     Attempt attempt;

@@ -49,7 +49,7 @@ std::optional<std::string> reduce_to_recipient(const shop::OrderView& order,
     if (!customer || !customer->billing ||
         std::ranges::count(order.issued(), order.customer, &shop::Invoice::billing) == 0)
         return std::nullopt;
-    return R"({"email":null,"address":null,"phone":null,"note":null,"name":)" +
+    return R"({"email":null,"address":null,"phone":null,"note":null,"tax_exempt":null,"reference":null,"name":)" +
            record::to_json(customer->billing->name) + "}";
 }
 
@@ -85,6 +85,8 @@ std::vector<std::string> corrected_members(const shop::Customer& before, const s
     if (before.address != after.address) names.emplace_back("address");
     if (before.phone != after.phone) names.emplace_back("phone");
     if (before.note != after.note) names.emplace_back("note");
+    if (before.tax_exempt != after.tax_exempt) names.emplace_back("tax_exempt");
+    if (before.reference != after.reference) names.emplace_back("reference");
     return names;
 }
 
@@ -205,6 +207,8 @@ Handling correct_customer(const RouteContext& context, http::Request& request, O
     const bool has_mark = !terms.key.empty() && context.link.feature_level() >= 14;
     const std::string mark = has_mark ? correction_mark(terms.key, request.body) : "";
     const shop::Customer before = found->customer.value_or(shop::Customer());
+    if (record::has_member(request.body, "reference"))
+        CO_CHECK(co_await context.levels.require(14, request.deadline));
     if (use_of_key(before, mark) == KeyUse::none) {
         CO_CHECK(check_version(request, *found));
         CO_CHECK(co_await check_address(context, request, *found));

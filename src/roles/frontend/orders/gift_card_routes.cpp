@@ -120,9 +120,7 @@ Checking<shop::GiftCard> look_up_card(const RouteContext& context, const http::R
     const base::TimePoint now = context.node.scheduler.now();
     if (is_stranger) {
         if (const base::Duration wait = context.wrong_codes.begin(client, now); wait > base::Duration::zero())
-            co_return http::problem(429, "Too many wrong codes were tried. Try again later.",
-                                    "too-many-codes")
-                .with("Retry-After", std::to_string(std::chrono::ceil<std::chrono::seconds>(wait).count()));
+            co_return too_many_codes(wait);
         if (!shop::is_hard_to_guess(code)) co_return unknown_card();
     }
     const FindCards wanted{shop::CardCode::of(code)};

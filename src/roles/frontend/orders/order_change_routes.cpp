@@ -62,23 +62,24 @@ Checking<std::uint64_t> store_billing(const RouteContext& context, shop::OrderNu
     co_return base::Errc::overloaded;
 }
 
-/// The recipient for an invoice that replaces the one in `found`: the customer as corrected since, if that
-/// invoice names the customer. Otherwise 0, and the recipient stays. `former` is the address before a
-/// correction that is under way.
+/// The recipient for an invoice that replaces the one in `found`: with the customer's present reason and
+/// reference, and with the name and address as corrected since, if that invoice names the customer. 0: the
+/// recipient stays. `former` is the address before a correction that is under way.
 Checking<std::uint64_t> corrected_billing(const RouteContext& context, const ReadOrderAnswer& found,
                                           std::optional<shop::Address> former, base::TimePoint deadline) {
-    if (!found.order) co_return std::uint64_t{0};
+    if (!found.order || !found.customer || found.erased) co_return std::uint64_t{0};
     const shop::OrderView& order = *found.order;
+    const shop::Customer& customer = *found.customer;
     const shop::Invoice* invoice = order.invoice();
-    const shop::Customer customer = found.customer.value_or(shop::Customer());
-    if (invoice == nullptr || !(invoice->outdated || former) || customer.name.empty() || found.erased)
-        co_return std::uint64_t{0};
+    if (invoice == nullptr || (order.corrections == 0 && !former)) co_return std::uint64_t{0};
     CO_TRY(stored, co_await context.link.ask(method::read_billing, invoice->billing, deadline));
-    shop::Billing billing = stored.value_or(shop::Billing());
-    if (!invoice->outdated && (billing.name != customer.name || billing.address != former))
-        co_return std::uint64_t{0};
-    billing.name = customer.name;
-    billing.address = customer.address;
+    const shop::Billing before = stored.value_or(shop::Billing());
+    shop::Billing billing = customer.with_remarks(before);
+    if (invoice->outdated || (former && before.name == customer.name && before.address == former)) {
+        billing.name = customer.name;
+        billing.address = customer.address;
+    }
+    if (billing == before || billing.problem()) co_return std::uint64_t{0};
     co_return co_await store_billing(context, order.number, std::move(billing), deadline);
 }
 
@@ -92,6 +93,7 @@ Checking<void> add_invoice_terms(const RouteContext& context, const shop::Settin
                                  const ReadOrderAnswer& found, shop::ChangeOrder& command,
                                  base::TimePoint deadline) {
     command.issuer = issuer_of(settings, command.terms.author.at);
+    if (found.order && found.order->due_days > 0) command.terms.day = context.link.today(settings.time_zone);
     CO_TRY(billing, co_await corrected_billing(context, found, std::nullopt, deadline));
     command.billing = billing;
     co_return Checked<void>();
@@ -114,39 +116,48 @@ Checked<void> add_tax_rates(const shop::Settings& settings, const shop::OrderVie
     return {};
 }
 
+/// Gives the order an invoice, unless it has one that the command does not replace. `given`: its recipient,
+/// if that is not the customer.
+Checking<ReadOrderAnswer> make_invoice(const RouteContext& context, shop::ChangeOrder& command,
+                                       std::optional<shop::Billing>& given, base::TimePoint deadline) {
+    CO_TRY(found, co_await read_with_customer(context, command.order, deadline));
+    CO_TRY(view, co_await context.settings.read(deadline));
+    CO_CHECK(co_await add_invoice_terms(context, view->settings, found, command, deadline));
+    const bool replaces = command.action == shop::ChangeOrder::Action::replace_invoice && found.order &&
+                          found.order->invoice() != nullptr;
+    const shop::Customer customer = found.customer.value_or(shop::Customer());
+    if (given) given = customer.with_remarks(*given);
+    std::optional<shop::Billing> recipient = given;
+    if (!recipient && !replaces && found.customer)
+        recipient = found.erased ? customer.as_billing() : customer.with_remarks(customer.as_billing());
+    if (recipient && !recipient->problem()) {
+        CO_TRY(stored, co_await store_billing(context, command.order, *recipient, deadline));
+        command.billing = stored;
+    }
+    co_return co_await make_order_change(context, command, deadline);
+}
+
 Handling change_order(const RouteContext& context, const http::Request& request, shop::ChangeOrder command,
                       int status) {
-    using enum shop::ChangeOrder::Action;
-    CO_CHECK(prepare_change(context, request, command));
-    if (command.action == ship || command.action == ready) {
-        CO_TRY(view, co_await context.settings.read(request.deadline));
-        command.terms.day = context.link.today(view->settings.time_zone);
-    }
-    // An order that opens again, or gets other rates, gets a new invoice.
-    if (command.action == pay || command.action == undo || command.action == correct_tax_class) {
-        CO_TRY(view, co_await context.settings.read(request.deadline));
-        const shop::Settings& settings = view->settings;
-        const auto found = co_await read_with_customer(context, command.order, request.deadline);
-        if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
-        const auto& order = found->order;
-        if (!order) co_return unknown_order();
-        if (command.action == correct_tax_class)
-            CO_CHECK(add_tax_rates(settings, *order, found->customer, command));
-        if (command.payment)
-            CO_CHECK(set_time(*command.payment, *order, settings.time_zone, command.terms.author.at));
-        CO_CHECK(co_await add_invoice_terms(context, settings, *found, command, request.deadline));
-    }
-    if (command.action == withdraw) {
-        const ReadOrder wanted{command.order};
-        CO_TRY(found, co_await context.link.read(wanted, request.deadline));
-        if (const auto& order = found.order; !order || !may_read(context.config, request, order->key))
-            co_return http::problem(
-                404, "There is no such order, or it is somebody else's. Send its Idempotency-Key.",
-                "unknown-order");
-        command.terms.key.clear(); // the checkout has used it
-    }
+    using Action = shop::ChangeOrder::Action;
+    CO_CHECK(co_await complete_change(context, request, command));
+    const bool ships = command.action == Action::ship;
     shop::OrderChanged change;
     CO_TRY(made, co_await make_order_change(context, std::move(command), request.deadline, &change));
+    // Without an invoice, the order would never fall due.
+    if (const auto& order = made.order;
+        ships && order && order->due_days > 0 && order->invoice() == nullptr) {
+        shop::ChangeOrder invoice{Action::invoice, order->number};
+        invoice.terms.author = author_of(context.node, request);
+        std::optional<shop::Billing> recipient;
+        auto billed = co_await make_invoice(context, invoice, recipient, request.deadline);
+        if (!billed)
+            co_return http::problem_from(
+                base::Errc::outcome_unknown,
+                "The order has left, but may lack its invoice. Repeat the request with "
+                "the same Idempotency-Key, or make the invoice.");
+        made = std::move(*billed);
+    }
     co_return shown_order(context, std::move(made), request, status, change);
 }
 
@@ -155,18 +166,9 @@ Handling issue_invoice(const RouteContext& context, const http::Request& request
                        json::NewInvoice wanted, int status) {
     if (wanted.replace) command.action = shop::ChangeOrder::Action::replace_invoice;
     CO_CHECK(prepare_change(context, request, command));
-    CO_TRY(found, co_await read_with_customer(context, command.order, request.deadline));
-    CO_TRY(view, co_await context.settings.read(request.deadline));
-    CO_CHECK(co_await add_invoice_terms(context, view->settings, found, command, request.deadline));
-    std::optional<shop::Billing> recipient = wanted.billing;
-    const bool replaces = wanted.replace && found.order && found.order->invoice() != nullptr;
-    if (!recipient && !replaces && found.customer) recipient = found.customer->as_billing();
-    if (recipient) {
-        CO_TRY(stored, co_await store_billing(context, command.order, *recipient, request.deadline));
-        command.billing = stored;
-    }
-
-    CO_TRY(made, co_await make_order_change(context, command, request.deadline));
+    if (wanted.billing && wanted.billing->has_remarks())
+        co_return http::problem(400, "An invoice takes tax_exempt and reference from the order's customer.");
+    CO_TRY(made, co_await make_invoice(context, command, wanted.billing, request.deadline));
     const auto& order = made.order;
     const shop::Invoice* invoice = order ? order->invoice() : nullptr;
     if (invoice == nullptr) co_return order_change_failure(base::Errc::outcome_unknown, true);
@@ -308,6 +310,40 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
     route(post, "/v1/payments/{payment_id}/settlement", for_staff, &change_stray_payment);
 }
 
+Checking<void> complete_change(const RouteContext& context, const http::Request& request,
+                               shop::ChangeOrder& command) {
+    using enum shop::ChangeOrder::Action;
+    CO_CHECK(prepare_change(context, request, command));
+    if (command.action == ship || command.action == ready) {
+        CO_TRY(view, co_await context.settings.read(request.deadline));
+        command.terms.day = context.link.today(view->settings.time_zone);
+    }
+    // An order that opens again, or gets other rates, gets a new invoice.
+    if (command.action == pay || command.action == undo || command.action == correct_tax_class) {
+        CO_TRY(view, co_await context.settings.read(request.deadline));
+        const shop::Settings& settings = view->settings;
+        const auto found = co_await read_with_customer(context, command.order, request.deadline);
+        if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
+        const auto& order = found->order;
+        if (!order) co_return unknown_order();
+        if (command.action == correct_tax_class)
+            CO_CHECK(add_tax_rates(settings, *order, found->customer, command));
+        if (command.payment)
+            CO_CHECK(set_time(*command.payment, *order, settings.time_zone, command.terms.author.at));
+        CO_CHECK(co_await add_invoice_terms(context, settings, *found, command, request.deadline));
+    }
+    if (command.action == withdraw) {
+        const ReadOrder wanted{command.order};
+        CO_TRY(found, co_await context.link.read(wanted, request.deadline));
+        if (const auto& order = found.order; !order || !may_read(context.config, request, order->key))
+            co_return http::problem(
+                404, "There is no such order, or it is somebody else's. Send its Idempotency-Key.",
+                "unknown-order");
+        command.terms.key.clear(); // the checkout has used it
+    }
+    co_return Checked<void>();
+}
+
 Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::ChangeOrder command,
                                             base::TimePoint deadline, shop::OrderChanged* change) {
     // The catalog knows only versions. It refuses an outdated tag, unless the key has made its change
@@ -345,7 +381,7 @@ Checking<void> follow_country(const RouteContext& context, const http::Request& 
     const std::string& to = place.country;
     const auto tariff = tariff_for(settings, "", place).value;
     const bool is_exact = record::has_member(request.body, "address");
-    const bool unrated = lacks_tax_rate(settings, place);
+    const bool unrated = !order.exempt && lacks_tax_rate(settings, place);
     if (!tariff ||
         (from == to && (!is_exact || (tariff->area == order.tax_area && (unrated || !order.unrated)))))
         co_return Checked<void>();
@@ -355,6 +391,7 @@ Checking<void> follow_country(const RouteContext& context, const http::Request& 
     command.terms.author = author_of(context.node, request);
     command.terms.expected.emplace(1, order.version); // a late copy must not undo a later correction
     command.issuer = issuer_of(settings, command.terms.author.at);
+    if (order.due_days > 0) command.terms.day = context.link.today(settings.time_zone);
     command.tariff = tariff;
     command.unrated = unrated;
     command.billing = billing;

@@ -96,7 +96,7 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
     } while (searches && found.orders.empty() && found.next && clock.now() < stop);
     std::erase_if(found.orders, [&, now = context.node.scheduler.wall_now()](const ShownOrder& order) {
         return !has_need(order, order.person, filter.needs, filter.with_tests) ||
-               (filter.needs == "overdue" && order.pay_by.value_or(now) >= now);
+               (filter.needs == "overdue" && !is_overdue(order, now));
     });
     const auto view = co_await context.settings.read_or_last();
     for (ShownOrder& order : found.orders)
@@ -248,6 +248,14 @@ void order_list_routes(Routes& routes, const RouteContext& context) {
     route(get, "/v1/reports/sales", {http::Access::administrator}, &start_report);
 }
 
+bool is_overdue(const shop::OrderView& order, base::WallTime now) {
+    if (!has_need(order, std::nullopt, "payment", true)) return false;
+    if (order.due_days == 0) return order.pay_by.value_or(now) < now;
+    const shop::Invoice* invoice = order.invoice();
+    return invoice != nullptr && base::local_day(invoice->due_at.value_or(now), invoice->issuer.time_zone) <
+                                     base::local_day(now, invoice->issuer.time_zone);
+}
+
 void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
                     const http::Request& request) {
     if (request.person) order.key.clear();
@@ -262,6 +270,7 @@ void complete_order(const RouteContext& context, const shop::Settings& settings,
         step != nullptr && std::ranges::count(actions, "undo") > 0)
         order.undoes = step->kind;
     if (order.is_checkout()) order.actions = std::move(actions);
+    order.overdue = is_overdue(order, context.node.scheduler.wall_now());
     order.flags = flags_at(order, context.node.scheduler.wall_now());
 }
 

@@ -13,6 +13,11 @@ inline shop::Destination destination_of(const shop::Customer& customer) {
     const shop::Address address = customer.address.value_or(shop::Address());
     return {address.country, address.state, address.postal_code};
 }
+/// The answer to a stranger who has tried too many wrong codes, and has to `wait`.
+inline http::Response too_many_codes(base::Duration wait) {
+    return http::problem(429, "Too many wrong codes were tried. Try again later.", "too-many-codes")
+        .with("Retry-After", std::to_string(std::chrono::ceil<std::chrono::seconds>(wait).count()));
+}
 /// The gift card with this code. Limits the codes that strangers can try.
 Checking<shop::GiftCard> look_up_card(const RouteContext& context, const http::Request& request,
                                       std::string code);
@@ -29,6 +34,11 @@ inline constexpr std::uint64_t order_versions_max = 1'000'000;
 /// The order that `found` has, with its entity tag.
 http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, const http::Request& request,
                            int status = 200, const shop::OrderChanged& change = {});
+/// Whether the day for the payment of an unpaid order has passed.
+bool is_overdue(const shop::OrderView& order, base::WallTime now);
+/// Adds all that the catalog needs besides the request's members, or refuses the change.
+Checking<void> complete_change(const RouteContext& context, const http::Request& request,
+                               shop::ChangeOrder& command);
 /// Returns the order as the command has left it.
 Checking<ReadOrderAnswer> make_order_change(const RouteContext& context, shop::ChangeOrder command,
                                             base::TimePoint deadline, shop::OrderChanged* change = nullptr);

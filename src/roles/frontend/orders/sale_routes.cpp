@@ -1,5 +1,8 @@
 // Sales at the counter.
 
+#include <bookstore/base/hash.hpp>
+#include <bookstore/shop/quoted_key.hpp>
+
 #include "roles/frontend/orders/checkout_json.hpp"
 #include "roles/frontend/orders/order_routes.hpp"
 
@@ -54,6 +57,17 @@ Handling sell_cards(const RouteContext& context, shop::SellAtCounter sale, base:
     co_return Reply(sold, 201).with("Idempotency-Key", sale.terms.key);
 }
 
+/// Returns the id of a sale's reason and reference. A refused sale leaves its key free for other ones, and
+/// data that no order uses is erased.
+Checking<std::uint64_t> store_remarks(const RouteContext& context, shop::Customer remarks,
+                                      const shop::ChangeTerms& terms, base::TimePoint deadline) {
+    const std::string both = std::string(shop::unquoted_key(terms.key)) + "\n" + record::encode(remarks);
+    const shop::StoreCustomer command{base::hash64(both), std::move(remarks), terms.at};
+    CO_TRY(outcome, co_await context.link.store(command, deadline));
+    if (const auto* stored = std::get_if<shop::CustomerStored>(&outcome)) co_return stored->id;
+    co_return base::Errc::overloaded;
+}
+
 Handling sell_at_counter(const RouteContext& context, http::Request& request, json::NewSale body,
                          SaleOptions options, Confirmation answers, shop::ChangeTerms terms) {
     if (terms.expected) co_return http::problem(400, "A sale takes neither If-Match nor If-None-Match.");
@@ -61,8 +75,12 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
     const shop::Settings& settings = view->settings;
     const auto tariff = tariff_for(settings, "", shop::Destination());
     if (!tariff.value) co_return http::problem(400, tariff.problem);
+    std::optional<shop::Customer> remarks = body.with_remarks(std::nullopt);
+    if (remarks && body.lines.empty()) co_return http::problem(400, "tax_exempt and reference need lines");
+    if (remarks) CO_CHECK(co_await context.levels.require(14, request.deadline));
     shop::SellAtCounter sale = std::move(static_cast<shop::SellAtCounter&>(body));
     sale.tariff = *tariff.value;
+    if (sale.exempt) sale.tariff.drop_tax();
     sale.currency = context.config.currency;
     sale.settings.version = settings.version;
     if (!settings.is_saved()) sale.settings.seller = static_cast<const shop::Seller&>(settings);
@@ -76,10 +94,15 @@ Handling sell_at_counter(const RouteContext& context, http::Request& request, js
     if (sale.lines.empty()) co_return co_await sell_cards(context, std::move(sale), request.deadline);
 
     if (settings.always_invoices()) sale.invoice = issuer_of(settings, sale.terms.at);
+    if (remarks) {
+        if (sale.invoice) remarks->billing = remarks->own_billing();
+        CO_TRY(id, co_await store_remarks(context, *remarks, sale.terms, request.deadline));
+        sale.customer = id;
+    }
     const std::string key = sale.terms.key;
     auto made = co_await make_sale(context, std::move(sale), request.deadline);
     if (!made) co_return http::Response(made.error()).with("Idempotency-Key", key);
-    ReadOrderAnswer found{*made};
+    ReadOrderAnswer found{*made, std::move(remarks)};
     co_return shown_order(context, std::move(found), request, 201)
         .with("Location", "/v1/orders/" + std::to_string(number(made->number)))
         .with("Idempotency-Key", key);

@@ -37,10 +37,11 @@ auto read_days(http::Parameters& given, bool required) {
 
 // ---- Rows ----
 
-/// "5.5" is below "19", and SalesPart::no_rate below all.
+/// "5.5" is below "19", and the rates that are no number are below all.
 bool is_lower_rate(const SalesPart& a, const SalesPart& b) {
     const auto rank = [](std::string_view rate) {
-        return std::tuple(rate != SalesPart::no_rate, std::min(rate.find('.'), rate.size()), rate);
+        return std::tuple(rate != SalesPart::no_rate && rate != shop::exempt_rate,
+                          std::min(rate.find('.'), rate.size()), rate);
     };
     return rank(a.rate) < rank(b.rate);
 }

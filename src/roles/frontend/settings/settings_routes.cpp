@@ -46,6 +46,7 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
                                            .privacy_url = settings.privacy_url,
                                            .url = config.checkout.url};
     shown.checkout->accounts = true;
+    shown.checkout->discounts = !settings.codes.empty();
     shown.checkout->prices = settings.prices;
     shown.checkout->staff_payments = staff_payments_of(settings);
     shown.checkout->tax_by_address =
@@ -160,11 +161,13 @@ struct SampleSale {
     shop::SoldLine book{shop::ItemId{1}, "Sample", 1, 1'800};
     std::string tax_class = {};
     shop::Destination to = {}; ///< without a country: the counter
+    std::string code = {};     ///< whose discount applies, whatever its conditions are
     void read(http::Parameters& given) {
         given.number("cost", book.cost, {.min = 0, .max = shop::Tariff::price_max});
         tax_class = given.text({"class"}).value_or("");
         to.country = given.text({"country"}).value_or("");
         to.state = given.text({"state"}).value_or("");
+        code = given.text({"code"}).value_or("");
     }
 };
 
@@ -185,6 +188,12 @@ Handling quote_sample(const RouteContext& context, http::Request& request, Sampl
         co_return http::problem(404, "No delivery serves this country.");
     const auto tariff = shop::tariff_for(settings, best == nullptr ? std::string() : best->name, sale.to);
     if (!tariff.value) co_return http::problem(400, tariff.problem);
+    if (const shop::DiscountCode* code = settings.find_code(sale.code)) {
+        const auto copies = shop::discounted({{0, 1, sale.book.cost}}, *code);
+        sale.book.cost = copies ? copies->front().cost : 0;
+    } else if (!sale.code.empty()) {
+        co_return change_response(shop::CodeRefused::as(shop::CodeRefused::unknown), 0);
+    }
     const shop::Quote quote = shop::make_quote({sale.book}, {sale.tax_class}, *tariff.value);
     co_return quote;
 }
