@@ -489,6 +489,16 @@ class Office:
         self.send('POST', '/v1/sales', {'gift_cards': [{'code': 'FORMER-CARD', 'amount': 500}],
                                         'payments': [{'method': 'cash'}]})
 
+        self.send('PATCH', '/v1/settings', {'codes': [{'code': 'Spring', 'amount': 101, 'until': '2099-01-01'}]})
+        self.send('POST', '/v1/books', {'id': 12, 'title': 'Set text', 'topic': 'gs', 'cost': 900, 'stock': 3})
+        self.sell({'lines': [{'item': 12}], 'code': 'spring', 'tax_exempt': 'Library', 'payments': [{'method': 'cash'}]})
+        school = self.send('POST', '/v1/checkouts', {
+            'lines': [{'item': 12, 'quantity': 4, 'wait': True}], 'special_order': True, 'delivery': 'post',
+            'customer': {'name': 'School', 'address': address}, 'discount': {'percent': '20'}, 'code': 'spring',
+            'tax_exempt': 'Public school', 'reference': 'PO-4711', 'due_days': 30})['order']
+        self.send('POST', '/v1/stock-changes', {'changes': [{'item': 12, 'delta': 2}]})
+        self.send('POST', f'/v1/orders/{school}/shipment')
+
     def use(self, days: int) -> None:
         """Nothing listens at the mail server's port, so the mails stay in the outbox."""
         self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',

@@ -41,7 +41,7 @@ BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1
           'returnToSupplier': LINES, 'writeCsvFile': {'rows': [{'cells': [{'text': 'Tides'}]}]},
           'moveCash': {'amount': 1, 'reason': 'Change'}, 'closeTill': {'counted': 1}, 'lookUpGiftCard': {'code': 'KEEPS-ITS-OWN-CODE'},
           'issueGiftCard': lambda: {'code': uuid.uuid4().hex, 'amount': 900}, 'replaceGiftCard': lambda: {'code': uuid.uuid4().hex},
-          'moveGiftCardBalance': {'amount': -1, 'method': 'cash'},
+          'moveGiftCardBalance': {'amount': -1, 'method': 'cash'}, 'payOrders': {'orders': [1]},
           'correctTaxClass': {'item': 1, 'tax_class': 'books'},
           'adjustOrder': {'item': 1, 'amount': -1}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
@@ -55,7 +55,7 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about',
             'rows': 'all=take', 'cost': 900, 'class': 'books', 'country': 'DE', 'state': 'SH',
             'lines': '1:1', 'keep': 'invoices', 'basis': 'supply', 'sku': 'Z-4', 'purpose': 'catalogue', 'waiting': 'true',
-            'card': 1, 'closing': 1, 'last4': 'CODE', 'Bookstore-Till': 'side',
+            'card': 1, 'closing': 1, 'last4': 'CODE', 'code': '', 'Bookstore-Till': 'side',
             'supplier': 'Quay', 'confirm': 'open-order', 'test': 'true', 'at': '2026-01-31', 'unsold_since': '2026-01-31'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
@@ -191,6 +191,13 @@ REFUSALS = [
     ('getPaper', 404, dict(paper='none')),
     ('getSlips', 404, dict(orders=99_999)),
     ('suggestRefund', 404, dict(number=99_999)),
+    ('getStatement', 404, dict(number=99_999)),
+    ('getStatement', 409, dict(number=1)),
+    ('payOrders', 404, dict(body={'orders': [99_999]})),
+    ('payOrders', 413, dict(body=LARGE)),
+    ('payOrders', 415, dict(body='a=1', headers=FORM)),
+    ('createQuote', 422, dict(body={**LINES, 'code': 'none'})),
+    ('quoteSample', 422, dict(code='none')),
     ('withdrawOrder', 404, {'Idempotency-Key': 'guess'}),
     ('withdrawOrder', 409, {'number': 1, 'Idempotency-Key': 'the-first'}),
     ('withdrawOrder', 412, {'If-Match': '"999999"'}),
@@ -210,7 +217,7 @@ UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('re
            ('lookUpGiftCard', 429), ('createQuote', 429),     # tests/unit/api/till_test.cpp
            ('lookUpBook', 501),     # lookups_test.py
            ('reportBackupBegun', 503), ('reportBackupStored', 503), ('reportDailyBackup', 503), ('readBookFile', 503), ('reportSales', 422),
-           ('reportStock', 422), ('reportMargins', 422)}
+           ('reportStock', 422), ('reportMargins', 422), ('getStatement', 422)}
 
 
 def resolved(thing):
@@ -250,6 +257,8 @@ class OpenApi(unittest.TestCase):
             self.ask('payOrder', 'frontend', number=(number := self.checkout()['order']))
             self.refund = self.ask('returnOrder', 'frontend', number=number, body={'lines': [], 'refund': 1}).json()['refunds'][0]['id']
             return number
+        if name == 'number' and operation == 'getStatement' and self.has_majority:
+            return self.checkout()['order']
         if name == 'number' and operation == 'returnOrder':
             return self.ask('createOrder', 'frontend').json()['order']
         if name == 'number' and operation == 'settleWithdrawal':

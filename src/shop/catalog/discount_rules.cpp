@@ -9,8 +9,6 @@
 namespace bookstore::shop {
 namespace {
 
-using Copies = std::vector<PricedCopies>;
-
 bool has_name(const std::vector<std::string>& names, std::string_view name) {
     return std::ranges::count(names, base::lower_ascii(name), &base::lower_ascii) > 0;
 }
@@ -27,15 +25,15 @@ bool applies_to(const DiscountCode& code, const StoredBook& book, const Settings
 }
 
 /// Lowers the copies that the code applies to. An amount above their price makes them free.
-std::optional<CodeRefused> apply_code(const Catalog& catalog, const std::vector<SaleLine>& lines, Copies& all,
-                                      const std::string& text, ShopDay day) {
+std::optional<CodeRefused> apply_code(const Catalog& catalog, const std::vector<SaleLine>& lines,
+                                      std::vector<PricedCopies>& all, const std::string& text, ShopDay day) {
     const Settings* settings = catalog.settings();
     const auto today = static_cast<std::int64_t>(day);
     const DiscountCode* code = settings == nullptr ? nullptr : settings->find_code(text, today);
     if (code == nullptr) return CodeRefused::as(CodeRefused::unknown);
     if (const auto last = base::parse_day(code->until); last && last->time_since_epoch().count() < today)
         return CodeRefused::as(CodeRefused::expired);
-    Copies covered;
+    std::vector<PricedCopies> covered;
     std::int64_t price = 0;
     for (const PricedCopies& some : std::exchange(all, {})) {
         const bool applies = applies_to(*code, *catalog.inventory.find(lines[some.origin].item), *settings);
@@ -55,7 +53,7 @@ std::optional<CodeRefused> apply_code(const Catalog& catalog, const std::vector<
 PricedLines lowered_lines(const Catalog& catalog, const std::vector<SaleLine>& lines, const OrderTerms& terms,
                           ShopDay day) {
     const Refused too_much{Refused::Reason::discount_above_price};
-    Copies all;
+    std::vector<PricedCopies> all;
     for (std::size_t i = 0; i < lines.size(); ++i) {
         const SaleLine& line = lines[i];
         const std::int64_t cost = line.cost.value_or(catalog.inventory.find(line.item)->cost);

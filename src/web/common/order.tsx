@@ -9,6 +9,20 @@ interface Edition { variant?: string; condition?: string }
 export const edition_label = ({variant, condition}: Edition) => [variant, condition].filter(Boolean).join(', ');
 export const full_title = (book: Edition & {title: string}) => edition_label(book) ? `${book.title} (${edition_label(book)})` : book.title;
 
+/** One line for each book. A discount may have split it into lines with different prices. */
+export function by_item<Line extends {item: number; quantity: number; waiting?: number}>(lines: Line[]): Line[] {
+    const items = new Map<number, Line>();
+    for (const line of lines) {
+        const same = items.get(line.item);
+        items.set(line.item, same ? {...same, quantity: same.quantity + line.quantity, waiting: (same.waiting ?? 0) + (line.waiting ?? 0)} : line);
+    }
+    return [...items.values()];
+}
+
+/** How far the lines are below their list prices. */
+export const saving_of = (lines: {cost: number; list_cost?: number; quantity: number}[]): number =>
+    lines.reduce((sum, {cost, list_cost = cost, quantity}) => sum + Math.max(list_cost - cost, 0) * quantity, 0);
+
 interface Priced extends Pick<Order, 'total' | 'reduced_total' | 'shipping' | 'tax' | 'added_tax'> { lines: {cost: number; quantity: number}[] }
 
 /** The tax on top of the prices, with a label that names its rates. Undefined if the prices include tax. */

@@ -9,6 +9,7 @@ import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {locale, price} from '../common/settings';
 import {about, address_fields, billing_fields, choices, countries_of, days_text, delivery_name, fields_of, has_checkout, is_optional, label_of, load_choices, mistake_in, offers_of, offers_withdrawal, part_of, payments_for, with_choices} from './choices';
+import {CodeEntry, code_problem, set_code} from './discount_code';
 import {GiftCardEntry, card_problem} from './gift_card';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
 import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, useCannotSell, waits} from './parts';
@@ -158,6 +159,7 @@ export function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refu
     const books = useAnswer(paths.join(), (_, options) => Promise.all(paths.map(path => request<Book>(path, options)))).value;
     const left = (item: number) => (short.find(line => line.item === item)?.stock ?? Infinity) + (books?.find(({id}) => id === item)?.orderable ?? 0);
     const available = lines.map(line => ({...line, quantity: Math.min(line.quantity, left(line.item))}));
+    const is_about_code = code_problem(problem) ?? (problem.type === 'urn:bookstored:too-many-codes' && form.value.code);
     const take_available = () => {
         ordering.value = {state: 'idle'};
         set_lines(available);
@@ -167,10 +169,11 @@ export function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refu
             {now.state === 'refused' && now.is_certain && <p><strong>{t.not_ordered}</strong></p>}
             {problem.short
                 ? lines.filter(line => left(line.item) < line.quantity).map(line => <p key={line.item}>{t.short_of(full_title(line), left(line.item))}</p>)
-                : <p>{problem.type === 'urn:bookstored:unknown-item' ? t.remove_unlisted : card_problem(problem) ?? problem.detail}</p>}
+                : <p>{problem.type === 'urn:bookstored:unknown-item' ? t.remove_unlisted : code_problem(problem) ?? card_problem(problem) ?? problem.detail}</p>}
             <p class="buttons">
                 {problem.short && available.some(line => line.quantity > 0) && <button type="button" class="button compact" onClick={take_available}>{t.take_available}</button>}
-                {card_problem(problem) ? <button type="button" class="button compact" onClick={() => change('gift_card', '')}>{t.gift_card.remove}</button>
+                {is_about_code ? <button type="button" class="button compact" onClick={() => set_code('')}>{t.code.remove}</button>
+                    : card_problem(problem) ? <button type="button" class="button compact" onClick={() => change('gift_card', '')}>{t.gift_card.remove}</button>
                     : <a class="button compact" href="?cart">{t.change_cart}</a>}
             </p>
         </Notice>
@@ -192,7 +195,7 @@ function Outcome({quote}: {quote: Quote | undefined}) {
         'urn:bookstored:stripe-away': t.stripe_away,
         'urn:bookstored:payment-refused': t.payment_refused,
     };
-    return <Notice kind="warn"><p><strong>{now.is_certain ? t.not_ordered : t.not_accepted}</strong></p><p>{reasons[now.problem.type] ?? card_problem(now.problem) ?? now.problem.detail}</p></Notice>;
+    return <Notice kind="warn"><p><strong>{now.is_certain ? t.not_ordered : t.not_accepted}</strong></p><p>{reasons[now.problem.type] ?? code_problem(now.problem) ?? card_problem(now.problem) ?? now.problem.detail}</p></Notice>;
 }
 
 /** The fields of the address that decide the tax. */
@@ -203,8 +206,8 @@ function useQuote(filled: Form, offered: CheckoutChoices, is_wanted: boolean) {
     const {delivery, country} = filled;
     const place = Object.fromEntries(tax_fields(filled, offered).filter(field => !mistake_in(field, filled)).map(field => [field, tidy(filled[field] ?? '')]));
     const {key, lines} = cart.use(), card = filled.gift_card && {gift_card: filled.gift_card, payment: filled.payment};
-    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), delivery, ...country && {country}, ...place, ...card};
-    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify([place, card])}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), delivery, ...country && {country}, ...place, ...card, code: filled.code || undefined};
+    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country} ${JSON.stringify([place, card, filled.code])}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
 }
 
 function CheckoutForm({offered}: {offered: CheckoutChoices}) {
@@ -247,6 +250,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                     {filled.country !== '' && <Address {...part} />}
                     <Billing {...part} />
                     <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} /></fieldset>
+                    <CodeEntry />
                     <GiftCardEntry code={filled.gift_card} change={code => change('gift_card', code)} />
                     <div class="entries"><TextField field="note" {...part} /></div>
                 </fieldset>

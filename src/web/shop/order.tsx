@@ -57,7 +57,7 @@ function NextSteps({order, offered, collected}: Shown) {
         email && t.next.mail(email),
         is_waiting && t.order_waits,
         order.embargo && t.embargo(new Date(order.embargo).toLocaleDateString(locale, {dateStyle: 'long', timeZone: 'UTC'})),
-        order.payment === 'unpaid' && !collected && t.next.pay,
+        order.payment === 'unpaid' && !collected && !order.due_days && t.next.pay,
         [collected ? t.next.prepare : t.next.ship, email && t.next.told, days && `${t.delivery_time} ${days_text(days)}`].filter(Boolean).join(' '),
     ].filter(Boolean);
     return (
@@ -69,13 +69,13 @@ function NextSteps({order, offered, collected}: Shown) {
 
 function HowToPay({order, offered, collected}: Shown) {
     const bank = offered?.bank_details ?? [];
-    const at_counter = collected && order.status === 'open';
+    const at_counter = collected && order.status === 'open' && !order.due_days;
     const ask = at_counter ? (bank.length > 0 ? t.please_pay_either : t.please_pay_there) : bank.length > 0 ? t.please_transfer : t.please_pay;
     return (
         <Fact title={t.how_to_pay}>
             <p>{ask(prices_in(order)(order.due!))}</p>
             {bank.length > 0 && <div class="bank"><Lines of={[...bank, `${t.reference} ${t.order(order.order)}`]} /></div>}
-            {waits(order.lines) ? <p>{t.pay_when_complete}</p> : order.embargo && <p>{t.pay_when_out}</p>}
+            {order.due_days ? <p>{t.pay_after_invoice(order.due_days)}</p> : waits(order.lines) ? <p>{t.pay_when_complete}</p> : order.embargo && <p>{t.pay_when_out}</p>}
             {order.pay_by && order.status === 'open' && <p>{t.pay_by(date(order.pay_by))}</p>}
         </Fact>
     );
@@ -86,7 +86,7 @@ function Delivery({order: {delivery = '', delivery_label, status, customer, addr
         <Fact title={delivery_label ?? delivery_name(delivery)}>
             {collected && <Lines of={offered?.pickup} />}
             {collected && status === 'open' && <p>{t.name_the_number}</p>}
-            {customer?.address && <Lines of={[customer.name, ...address_lines ?? []]} />}
+            {customer?.address && <Lines of={[customer.name ?? '', ...address_lines ?? []]} />}
             {tracking && <p>{t.tracking} {tracking_url ? <a href={tracking_url} rel="noreferrer">{tracking}</a> : <strong>{tracking}</strong>}</p>}
         </Fact>
     );
@@ -152,8 +152,9 @@ function Details(shown: Shown) {
                 </Fact>
             )}
             {has_delivery && <Delivery {...shown} />}
-            {customer && <Fact title={t.contact}><Lines of={[customer.name, customer.email ?? '', customer.phone ?? ''].filter(Boolean)} /></Fact>}
+            {customer && <Fact title={t.contact}><Lines of={[customer.name ?? '', customer.email ?? '', customer.phone ?? ''].filter(Boolean)} /></Fact>}
             {customer?.billing && <Fact title={t.billing}><Lines of={billing_lines(customer.billing)} /></Fact>}
+            {customer?.reference && <Fact title={t.own_reference}><Lines of={[customer.reference]} /></Fact>}
             {customer?.note && <Fact title={t.fields['note']!}><Lines of={[customer.note]} /></Fact>}
             {shown.offered && order.payment && <Withdrawal order={order} />}
         </div>

@@ -2,7 +2,7 @@
  *  repeated until the shop itself answers: see "One checkout, whatever happens" in docs/design/web.md. */
 import type {Book, Checkout, Problem, Quote} from '../common/api';
 import {tidy} from '../common/customer';
-import {full_title} from '../common/order';
+import {by_item, full_title} from '../common/order';
 import {Refusal, request, request_keyed, send_once} from '../common/request';
 import {route} from '../common/route';
 import {retention_ms} from '../common/settings';
@@ -49,7 +49,7 @@ export const is_outdated = (payment: Payment, lines: Line[]) =>
 export function place_order(filled: Form, quote: Quote) {
     if (attempt.value || unfinished(payments.value) || cart.value.lines.length === 0) return;
     if (cart.value.key.length < key_length_min) set_lines(cart.value.lines);
-    quote.lines.forEach(({item, cost}) => set_cost(item, cost));
+    quote.lines.forEach(({item, cost, list_cost = cost}) => set_cost(item, list_cost));
     attempt.value = {key: cart.value.key, since: Date.now(), form: filled, quote};
     resume_checkout();
 }
@@ -66,10 +66,11 @@ function body_of({form: filled, quote}: Attempt) {
     const billing = recipient && {name: recipient, tax_number, address: billed};
     return {
         // The customer has agreed to wait only where the quote said so.
-        lines: quote.lines.map(({item, quantity, waiting}) => ({item, quantity, ...waiting && {wait: true}})),
+        lines: by_item(quote.lines).map(({item, quantity, waiting}) => ({item, quantity, ...waiting && {wait: true}})),
         delivery: filled.delivery,
         payment: filled.payment,
         expected_total: quote.total,
+        code: quote.code,
         gift_card: quote.gift_card?.amount ? filled.gift_card : undefined,
         customer: {name, email, phone, note, billing, ...filled.country && {address: {...address, country: filled.country}}},
     };
@@ -121,7 +122,7 @@ function refuse({key, form: filled, quote}: Attempt, {problem, decided}: Refusal
 }
 
 function accept(checkout: Checkout, key: string) {
-    const payment = {checkout: checkout.checkout, key, lines: checkout.lines, is_sent: false};
+    const payment = {checkout: checkout.checkout, key, lines: by_item(checkout.lines), is_sent: false};
     const url = checkout.payment_url;
     if (checkout.status === 'open') {
         payments.value = [payment, ...others(payment)];
@@ -147,7 +148,7 @@ function take_from_cart(lines: Line[]) {
 /** The checkout is ordered or expired. */
 function close(payment: Payment, {order, total, lines}: Checkout) {
     if (order === undefined) return drop(payment, 'expired');
-    remember({order, key: payment.key, checkout: payment.checkout, at: new Date().toISOString(), total, expected: total, titles: lines.map(full_title)});
+    remember({order, key: payment.key, checkout: payment.checkout, at: new Date().toISOString(), total, expected: total, titles: by_item(lines).map(full_title)});
     if (!payment.is_sent) take_from_cart(payment.lines);
     payments.value = others(payment);
     form.value = empty_form;

@@ -3,7 +3,7 @@ import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Quote} from '../common/api';
 import {Cover} from '../common/cover';
-import {added_tax, full_title} from '../common/order';
+import {added_tax, full_title, saving_of} from '../common/order';
 import {Notice} from '../common/parts';
 import {request} from '../common/request';
 import {Currency, locale, prices_in, rate_text} from '../common/settings';
@@ -88,7 +88,8 @@ export function Arrival({quantity, waiting = 0, arrives = '', published = ''}: W
 }
 
 interface Amounts extends Currency {
-    lines: (Line & WaitingLine & {returned?: number})[];
+    lines: (Line & WaitingLine & {returned?: number; list_cost?: number})[];
+    code?: string;
     total: number;
     reduced_total?: number;
     gift_card?: {last4: string; amount: number}; ///< of a quote or a checkout
@@ -115,25 +116,26 @@ export function Bill(amounts: Amounts) {
     return (
         <div class="bill" aria-busy={is_stale}>
             <ul>
-                {lines.map(({item, title, variant, cost, quantity, waiting, arrives, returned = 0}) => {
-                    const seen = before.find(line => line.item === item), former = seen?.cost ?? cost;
+                {lines.map(({item, title, variant, cost, list_cost = cost, quantity, waiting, arrives, returned = 0}, at) => {
+                    const seen = before.find(line => line.item === item), former = seen?.cost ?? list_cost;
                     const draw = (book?: Book) => (
                         <li>
                             <Cover id={item} title={title} cover={book?.cover} />
                             <div>
                                 <p dir="auto">{full_title({title, variant: variant ?? seen?.variant})}</p>
-                                <p class="soft small number">{quantity} × {price(cost)}{returned > 0 && ` · ${(status === 'completed' ? t.returned : t.removed)(returned)}`}</p>
+                                <p class="soft small number">{quantity} × {price(cost)}{list_cost > cost && <> <s>{price(list_cost)}</s></>}{returned > 0 && ` · ${(status === 'completed' ? t.returned : t.removed)(returned)}`}</p>
                                 {status !== 'cancelled' && <Arrival quantity={quantity - returned} waiting={waiting} arrives={arrives} published={status === 'completed' ? '' : book?.published} />}
-                                {former !== cost && <p class="stock low number">{t.former_price(price(former))}</p>}
+                                {former !== list_cost && <p class="stock low number">{t.former_price(price(former))}</p>}
                             </div>
                             <span class="number">{price(quantity * cost)}</span>
                         </li>
                     );
-                    return <WithBook key={item} item={item} draw={draw} />;
+                    return <WithBook key={`${item} ${at}`} item={item} draw={draw} />;
                 })}
             </ul>
             <dl aria-live="polite">
                 {(delivery || amounts.is_subtotal) && row(t.subtotal, price(total - shipping - (added?.amount ?? 0)))}
+                {amounts.code && row(t.code.saves(amounts.code), price(saving_of(lines)), 'soft small')}
                 {delivery && row(amounts.delivery_label ?? delivery_name(delivery), shipping === 0 ? t.free : price(shipping))}
                 {!amounts.is_subtotal && [added && row(added.label, price(added.amount)), row(t.total, price(total), 'sum')]}
                 {reduced === undefined && !added && tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}

@@ -7,7 +7,8 @@ import {Unavailable} from './checkout_form';
 import {about, adds_tax, choices, delivery_name, has_checkout, is_closed, with_choices} from './choices';
 import {Cover} from '../common/cover';
 import {country_name} from '../common/customer';
-import {added_tax, full_title} from '../common/order';
+import {CodeEntry, useCodeQuote} from './discount_code';
+import {added_tax, full_title, saving_of} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {available, order_link, ordering} from './ordering';
 import {Arrival, BindingButton, LineCover, Stepper, StillBuying, Trouble} from './parts';
@@ -75,14 +76,15 @@ function FreeShipping({offered, sum}: {offered: CheckoutChoices; sum: number}) {
     );
 }
 
-function ToCheckout({lines}: {lines: Line[]}) {
+/** `sum` is the price of the books after the code. */
+function ToCheckout({lines, sum}: {lines: Line[]; sum: number}) {
     const offered = choices.use(), most = offered?.copies_max || Infinity;
     if (about.use().paused) return null;
     if (copies(lines) > most) return <Notice kind="warn">{t.copies_max(most)}</Notice>;
     return (
         <>
             <p class="hint soft small">{t.delivery_follows} {offered?.prices && t.tax_is_added}</p>
-            {offered && <FreeShipping offered={offered} sum={total(lines)} />}
+            {offered && <FreeShipping offered={offered} sum={sum} />}
             <a class="button main" href="?checkout">{t.to_checkout}</a>
         </>
     );
@@ -108,6 +110,7 @@ export function CartPage() {
     const buying = progress.use().state === 'sent';
     const shown = pending?.lines ?? lines; // the button continues a purchase of another tab
     const {sum, added, refused, trouble = false} = usePlainTotal();
+    const coded = useCodeQuote(), saved = has_checkout && coded.current ? saving_of(coded.value!.lines) : 0;
     // A line that was removed had the focus.
     useEffect(() => { if (document.activeElement === document.body) document.querySelector('h1')!.focus({preventScroll: true}); }, [shown.length]);
     return (
@@ -122,10 +125,12 @@ export function CartPage() {
                     <div class="checkout">
                         <ul class="card lines" inert={buying || pending !== null || is_ordering}>{shown.map(line => <CartLine key={line.item} line={line} />)}</ul>
                         <section class="card summary">
+                            {has_checkout && !pending && !is_ordering && <CodeEntry refused={coded.refused} />}
+                            {saved > 0 && <TaxRow added={{label: t.code.discount, amount: -saved}} />}
                             <TaxRow added={added} />
-                            <p class="sum"><span>{has_checkout || sum === undefined ? t.subtotal : t.total}</span><span class="number">{price(sum ?? total(shown))}</span></p>
+                            <p class="sum"><span>{has_checkout || sum === undefined ? t.subtotal : t.total}</span><span class="number">{price((sum ?? total(shown)) - saved)}</span></p>
                             {has_checkout && !pending
-                                ? <ToCheckout lines={lines} />
+                                ? <ToCheckout lines={lines} sum={total(lines) - saved} />
                                 : !is_closed && <BindingButton disabled={buying || sum === undefined} press={() => buy(sum)}>{buying ? t.buying : sum === undefined ? t.order_now : t.buy(price(sum))}</BindingButton>}
                         </section>
                     </div>

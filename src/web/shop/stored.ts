@@ -37,7 +37,7 @@ export interface Bought {
 export const empty_form = {name: '', email: '', delivery: '', country: '', line1: '', line2: '', postal_code: '', city: '', state: '', payment: ''};
 type BillingPart = 'name' | 'tax_number' | 'country' | 'line1' | 'line2' | 'postal_code' | 'city' | 'state';
 /** The fields of the invoice's recipient count only while `billing` is not empty. */
-export type Form = typeof empty_form & Partial<Record<'phone' | 'note' | 'gift_card' | 'billing' | `billing_${BillingPart}`, string>>;
+export type Form = typeof empty_form & Partial<Record<'phone' | 'note' | 'gift_card' | 'code' | 'billing' | `billing_${BillingPart}`, string>>;
 
 /** A checkout that was sent at the time `since`. */
 export interface Attempt {

@@ -78,6 +78,7 @@ private:
     awaitable<void> random_work() {
         const std::int64_t percent = random_number(0, 99);
         if (percent < 20 && !context_.scenario.upgrade) return use_till_or_card();
+        if (percent < 24 && !context_.scenario.upgrade) return bill_school();
         if (percent < 60) return sell();
         if (percent < 67) return serve_web_order();
         if (percent < 70) return give_deposit_back();
@@ -317,6 +318,29 @@ private:
             co_await owe_return_by_mistake(path, made.answer.at("total").as_int64());
         co_await change_order(path, "/withdrawal/settlement", members("{}"), 200,
                               members(R"({"/flags/0":null})"));
+    }
+
+    /// A discount of one cent splits the book into two lines. The order leaves unpaid, with its invoice.
+    awaitable<void> bill_school() {
+        if (till_.stock[item_] < 2) co_return;
+        const std::int64_t total = 2 * list_costs_.at(item_) - 1;
+        const SentChange made = co_await change(
+            "/v1/checkouts",
+            members(
+                R"({"lines":[{"item":$,"quantity":2}],"delivery":"pickup","discount":{"amount":1},"due_days":30,)"
+                R"("tax_exempt":"School","reference":"PO 1","customer":{"name":"A School"}})",
+                item_));
+        if (!shows(made, 201, members(R"({"/total":$})", total))) co_return;
+        till_.stock[item_] -= 2;
+        till_.accounts["assets:cash"] += total;
+        const auto order = made.answer.at("order").to_number<std::uint64_t>();
+        const std::string path = "/v1/orders/" + to_string(order);
+        co_await change_order(path, "/shipment", members("{}"), 200,
+                              members(R"({"/exempt":true,"/invoices/0/total":$,"/invoices/1":null})", total));
+        const SentChange paid =
+            co_await change("/v1/order-payments", members(R"({"orders":[$],"method":"cash"})", order));
+        shows(paid, 200, members(R"({"/orders/0/amount":$})", total));
+        co_await find_elsewhere(path, members(R"({"/balance":0,"/paid":$})", total));
     }
 
     // ---- Its own till, and the gift card that all clerks and their web customers share ----

@@ -80,6 +80,7 @@ Stats shops_with_counter() {
                                 "POST /v1/supplier-orders",
                                 "POST /v1/supplier-returns",
                                 "POST /v1/tills/{name}/closings",
+                                "POST /v1/order-payments",
                                 "POST /v1/gift-cards/{card}/movements",
                                 "PATCH /v1/books/{id}/supply"};
         return total.upgraded == 0 || std::ranges::any_of(routes, lacks_route) ||

@@ -95,7 +95,7 @@ TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(
         complaint({"lend"}) ==
         "'lend': not a command; allowed are search, lookup, buy, order, orders, counter, sell, paid, ready, "
-        "ship, cancel, return, adjust, undo, settle, slip, receipt, invoice, "
+        "ship, cancel, return, adjust, undo, settle, slip, receipt, invoice, statement, "
         "customer, erase, sales, payments, mails, till, gift-cards, import, export, set, price, "
         "unlist, restock, count, reorder, supplier-return, stock, margins, images, journal, setup, settings, "
         "staff, init, host, "

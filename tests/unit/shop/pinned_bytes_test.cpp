@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 40 && std::variant_size_v<CatalogOutcome> == 38 &&
+static_assert(std::variant_size_v<CatalogCommand> == 40 && std::variant_size_v<CatalogOutcome> == 39 &&
                   std::variant_size_v<OrderCommand> == 12 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
@@ -116,6 +116,7 @@ TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
     pin(InvalidCommand{}, "0a");
     pin(MoneyBooked{EntryNumber{7}, {{{CardNumber{1}, "", "CDEF", 5}, 3}}}, "250701010004434445460a0600");
     pin(CardBalance{{CardNumber{1}, "", "CDEF", 5}}, "26010004434445460a");
+    pin(CodeRefused{"minimum", 5}, "27076d696e696d756d0a");
     pin(NotReady{}, "0b");
     pin(MemoryFull{}, "0c");
     pin(TotalChanged{pinned_lines()}, "0e02ac02074772c3b6c39f6504c4130101520600");

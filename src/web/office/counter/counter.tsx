@@ -7,7 +7,7 @@ import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {price} from '../../common/settings';
 import {CardForm, SoldCards} from './counter_cards';
-import {CounterField, GiveBack, ParkedSale, ParkButton, Paying, PricedSale, Receipt, focus_field, list, parse_discount, set_form, sold_cards} from './counter_paying';
+import {CounterField, GiveBack, ParkedSale, ParkButton, Paying, PricedSale, Receipt, focus_field, list, parse_discount, sale_terms, set_form, sold_cards} from './counter_paying';
 import {GoodsButtons, NewGoods, useButtons} from './goods';
 import {count_text, parse_order_number, parse_price, price_text} from '../shared/numbers';
 import {Trouble, sum, useFresh} from '../shared/order_parts';
@@ -82,15 +82,15 @@ function follow_key(event: KeyboardEvent) {
     event.stopPropagation();
 }
 
-type Terms = Pick<CheckoutChoices, 'staff_payments' | 'tax_classes'>;
+type Terms = Pick<CheckoutChoices, 'staff_payments' | 'tax_classes' | 'discounts'>;
 
-function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {shop: Shop; terms: Terms; buttons: Book[]}) {
+function Counter({shop, terms: {staff_payments, tax_classes = [], discounts}, buttons}: {shop: Shop; terms: Terms; buttons: Book[]}) {
     const {lines: scanned, form = {}} = list.state.use(), is_empty = scanned.length === 0;
     const known = scanned.filter(book_of).reverse().map(line => ({line, book: book_of(line)!, ...sale_line(line, book_of(line)!)}));
     const copies_of = ({id}: Book) => sum(known.map(({line, book}) => book.id === id ? line.copies : 0));
     const {discount, problem: bad_discount} = parse_discount(form['discount']);
     const is_typed = !bad_discount && known.every(one => !one.price_problem && !one.discount_problem), cards = sold_cards(form), has_items = known.length + cards.length > 0;
-    const sale = {lines: known.map(one => one.sent), discount, ...cards.length > 0 && {gift_cards: cards}};
+    const sale = {lines: known.map(one => one.sent), discount, ...known.length > 0 && sale_terms(form), ...cards.length > 0 && {gift_cards: cards}};
     const priced = useFresh(is_typed && has_items ? JSON.stringify([sale, known.map(({book}) => book.version)]) : null,
         options => staff_request<PricedSale>('v1/sales?dry_run=true', {...options, method: 'POST', body: sale}));
     useEffect(() => { // the answer contradicts the list
@@ -125,14 +125,14 @@ function Counter({shop, terms: {staff_payments, tax_classes = []}, buttons}: {sh
                 <CardForm />
                 <ReturnField />
             </div>
-            <Paying sale={sale} scanned={scanned} priced={has_items && is_typed ? priced.value : undefined} is_ready={is_ready} has_question={has_question} offered={staff_payments} />
+            <Paying sale={sale} scanned={scanned} priced={has_items && is_typed ? priced.value : undefined} is_ready={is_ready} has_question={has_question} offered={staff_payments} takes_codes={discounts} />
         </div>
     );
 }
 
 export function CounterPage({shop}: {shop: Shop}) {
     const buttons = useButtons(), settings = useAnswer<Settings>(shop.checkout ? null : 'v1/settings', staff_request).value; // of a shop that takes no orders
-    const terms = shop.checkout ?? {staff_payments: settings?.staff_payments, tax_classes: [...new Set(settings?.taxes.map(tax => tax.class))]};
+    const terms = shop.checkout ?? {staff_payments: settings?.staff_payments, discounts: Boolean(settings?.codes?.length), tax_classes: [...new Set(settings?.taxes.map(tax => tax.class))]};
     return (
         <>
             <PageHead title={words.title} hint={words.hint}>

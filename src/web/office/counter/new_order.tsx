@@ -13,13 +13,14 @@ import {address_parts, usePerson} from '../shared/person';
 import {LinePrice, sale_of, useQuote} from './sale';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, new_order as subject, scan_lists} from '../scanning/scans';
+import {TermsCard, terms_of} from './order_terms';
 import {Unlisted} from './shortage';
 import {t} from '../shared/texts';
 
 const list = scan_lists.order;
 const texts = t.orders.entering;
 
-export function NewOrderPage({offered: {deliveries, tax_by_address}}: {offered: CheckoutChoices}) {
+export function NewOrderPage({offered: {deliveries, tax_by_address, discounts}}: {offered: CheckoutChoices}) {
     const {sent, result} = useAction(subject), locked = Boolean(sent);
     const {lines: scanned, form = {}} = list.state.use(), setForm = (next: Record<string, string>) => list.change({form: next});
     const {lines, known, is_valid, has_question} = sale_of(scanned);
@@ -30,18 +31,18 @@ export function NewOrderPage({offered: {deliveries, tax_by_address}}: {offered: 
     const person = usePerson(['name', 'email', 'phone', ...is_sent ? address_parts : [], 'note'],
         {country: countries.includes(home) ? home : countries.find(is_country)}, is_sent ? 'address' : 'nothing', [form, setForm]);
     const place = {country: person.country, ...tax_by_address && {state: person.value('state'), postal_code: person.value('postal_code')}};
-    const asked = {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), special_order: true, delivery, ...is_sent && place};
+    const terms = terms_of(form);
+    const asked = {lines: lines.map(line => ({...line, wait: true})), special_order: true, delivery, ...is_sent && place, ...terms.priced};
     const can_ask = lines.length > 0 && (!is_sent || (is_country(person.country) && !person.lacks_state));
-    const is_lowered = lines.some(line => 'cost' in line); // a quote knows only the shop's prices
     const answer = useQuote(list, can_ask ? asked : null);
     const quote = can_ask ? answer.value : undefined;
     // Only lines that the page shows as waiting may wait. If another book sells out meanwhile, the shop refuses and the page quotes again.
     const awaited = quote?.lines.filter(line => line.waiting).map(line => line.item) ?? [];
-    const {checked, submit} = useChecked(is_valid && person.is_valid && answer.current, () => act(subject, {
+    const {checked, submit} = useChecked(is_valid && person.is_valid && terms.is_valid && answer.current, () => act(subject, {
         name: 'enter', method: 'POST', path: 'v1/checkouts', expected: 'order',
         body: {
             lines: lines.map(line => awaited.includes(line.item) ? {...line, wait: true} : line), ...awaited.length > 0 && {special_order: true},
-            delivery, payment: 'later', expected_total: is_lowered ? undefined : quote!.total, customer: person.body(),
+            delivery, payment: 'later', expected_total: quote!.total, customer: person.body(), ...terms.body,
         },
     }));
     useEffect(() => { if (result?.answer) go(link({order: Number(result.answer['order'])}), {replace: true}); }, [result]);
@@ -58,9 +59,9 @@ export function NewOrderPage({offered: {deliveries, tax_by_address}}: {offered: 
                     <p class="soft small">{!is_sent && awaited.length === 0 && texts.anonymous} {texts.no_email}</p>
                     {person.fields(checked, locked)}
                 </Card>
+                <TermsCard form={form} change={setForm} email={person.value('email')} takes_codes={discounts} locked={locked} />
                 {awaited.length > 0 && <Notice kind="warn">{texts.will_wait}</Notice>}
-                {is_lowered && <p class="soft">{texts.total_follows}</p>}
-                {quote && !is_lowered && <section class={answer.current ? 'card' : 'card outdated'}><Bill {...quote} lines={quote.lines.map(line => ({...line, variant: variant_of(line.item)}))} /></section>}
+                {quote && <section class={answer.current ? 'card' : 'card outdated'}><Bill {...quote} exempt={Boolean(form['tax_exempt']?.trim())} lines={quote.lines.map(line => ({...line, variant: variant_of(line.item)}))} /></section>}
                 {can_ask && (answer.refused || answer.trouble) ? <Trouble {...answer} /> : <OrderProblem problem={result?.problem} />}
                 {has_question && <p class="invalid">{t.counter.open_lines}</p>}
                 <div class="buttons">

@@ -37,7 +37,7 @@ export function useQuote(list: ScanList, asked: object | null) {
     const answer = useFresh(asked && JSON.stringify([asked, books.map(book => book.version)]),
         options => staff_request<Quote>('v1/quotes', {...options, method: 'POST', body: asked}));
     useEffect(() => {
-        if (answer.refused || answer.value?.lines.some(line => books.some(book => book.id === line.item && book.cost !== line.cost))) void list.renew();
+        if (answer.refused || answer.value?.lines.some(line => books.some(book => book.id === line.item && book.cost !== (line.list_cost ?? line.cost)))) void list.renew();
     }, [answer.refused, answer.value]);
     return answer;
 }

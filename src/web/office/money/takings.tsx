@@ -132,7 +132,7 @@ function BestSellers({rows, ...currency}: Report<{item: number; title: string}>)
 }
 
 const country_label = (code: string) => code === no_country ? texts.no_country : code === 'unknown' ? texts.unknown_country : place_name(code);
-const rate_label = ({rate}: {rate: string}) => rate === no_rate ? texts.no_rate : rate_text(rate);
+const rate_label = ({rate}: {rate: string}) => rate === no_rate ? texts.no_rate : rate === 'exempt' ? t.terms.exempt : rate_text(rate);
 
 function Sums<Row>({name, report, label}: {name: keyof typeof texts.sums; report: Report<Row>; label: (row: Row) => string}) {
     const price = prices_in(report);

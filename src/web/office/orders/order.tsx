@@ -15,7 +15,7 @@ import {latest_list} from './orders';
 import {Card, PageHead} from '../shared/parts';
 import {deselect, has_changed, selected} from './selection';
 import {staff_request} from '../shared/session';
-import {Shop, day_text, time_text} from '../shared/shop';
+import {Shop, date_text, day_text, time_text} from '../shared/shop';
 import {t} from '../shared/texts';
 import {MovedCopies} from '../shared/waiting';
 
@@ -198,11 +198,12 @@ function situation(order: Order, collected: boolean) {
     const {situations} = t.orders, is_unpaid = Boolean(order.due);
     if (order.status === 'cancelled') return situations.cancelled;
     if (order.test) return situations.test;
-    if (order.status !== 'open') return is_unpaid ? situations.sent_unpaid : situations.completed;
+    if (order.status !== 'open') return !is_unpaid ? situations.completed : order.overdue && order.due_days ? t.terms.overdue : situations.sent_unpaid;
     if (order.flags?.length) return situations.flagged;
     if (is_waiting(order)) return situations.waiting;
     if (order.embargo) return situations.embargo(day_text(order.embargo));
     if (!is_unpaid) return collected ? situations.hand_over : situations.ship;
+    if (order.due_days) return t.terms.pack_unpaid;
     const waiting = collected ? situations.pays_at_counter : situations.unpaid;
     return order.pay_by ? `${waiting} ${situations.pay_by(time_text(order.pay_by))}` : waiting;
 }
@@ -220,7 +221,7 @@ function StepsAndBooks({order, shop, forms: {button, form, report, done}}: CardP
     const labels = {...actions, undo: undoing_of(order.undoes, collected, order)?.button ?? actions.undo, ...balance < 0 && {write_off: actions.keep},
         ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
     const main = balance < 0 ? 'refund' : order.flags?.length || order.test || order.embargo || is_waiting(order) ? undefined
-        : collected && !order.ready_at && allows(order, 'ready') ? 'ready' : balance > 0 ? 'pay' : 'ship';
+        : collected && !order.ready_at && allows(order, 'ready') ? 'ready' : balance > 0 && !(order.due_days && order.status === 'open') ? 'pay' : 'ship';
     const allowed = names.filter(name => allows(order, name)), further = allowed.filter(name => name !== main && !first_actions.includes(name));
     const buttons = (some: OrderAction[]) => some.map(name => button(name, labels[name], name === main)), opened = form(names);
     return (
@@ -260,6 +261,8 @@ function CustomerCard({order: {customer, address_lines}, forms: {button, form, r
                     </address>
                     {customer.email && <p><a href={`mailto:${encodeURIComponent(customer.email).replace('%40', '@')}`}>{customer.email}</a></p>}
                     {customer.phone && <p><a href={`tel:${customer.phone.replace(/\(0\)|[^\d+]/g, '')}`}>{customer.phone}</a></p>}
+                    {customer.reference && <p><span class="soft">{t.terms.fields.reference}:</span> <bdi>{customer.reference}</bdi></p>}
+                    {customer.tax_exempt && <p><span class="soft">{t.terms.exempt}:</span> <bdi>{customer.tax_exempt}</bdi></p>}
                     {customer.billing && (
                         <address class="billing">
                             <p class="soft small">{t.orders.billing}</p>
@@ -274,7 +277,7 @@ function CustomerCard({order: {customer, address_lines}, forms: {button, form, r
 }
 
 function Facts({order, shop}: {order: Order; shop: Shop}) {
-    const {facts} = t.orders, price = prices_in(order);
+    const {facts} = t.orders, price = prices_in(order), due_at = order.invoices?.filter(paper => !paper.corrects).at(-1)?.due_at;
     if (order.at_counter) {
         return (
             <Card title={t.orders.history.sold}>
@@ -294,6 +297,7 @@ function Facts({order, shop}: {order: Order; shop: Shop}) {
                 {order.tracking && <><dt>{facts.tracking}</dt><dd>{order.tracking}</dd></>}
                 <dt>{facts.payment}</dt>
                 <dd>{order.payment_method === 'stripe' ? facts.methods.stripe : facts.methods.later}{order.payment_id && <p class="mono soft">{order.payment_id}</p>}</dd>
+                {order.due_days && <><dt>{t.terms.due}</dt><dd>{due_at ? date_text(due_at) : t.terms.after_invoice(order.due_days)}</dd></>}
             </dl>
         </Card>
     );
@@ -347,6 +351,7 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
                 {order.status !== 'cancelled' && !order.at_counter && <a class="button" href={print('slip')}>{t.papers.slip}</a>}
                 <a class="button" href={print('receipt')}>{t.papers.receipt}</a>
                 {order.invoices?.map(invoice => <a key={invoice.number} class="button" href={print(invoice.number)}>{invoice_name(invoice)}</a>)}
+                {Boolean(order.due && order.invoices?.length && order.customer?.name) && <a class="button" href={print('statement')}>{t.papers.statement}</a>}
             </PageHead>
             <div class="stack order">
                 <Pills order={order} shop={shop} />
@@ -358,7 +363,7 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
                         <StepsAndBooks {...cards} />
                     </div>
                     <div class="stack">
-                        {!is_plain(order) && <>{(!order.at_counter || Boolean(order.invoices?.length)) && <CustomerCard {...cards} />}<Facts order={order} shop={shop} /></>}
+                        {!is_plain(order) && <>{(!order.at_counter || Boolean(order.invoices?.length || order.customer)) && <CustomerCard {...cards} />}<Facts order={order} shop={shop} /></>}
                         {!order.at_counter && <CustomerLink order={order} shop={shop} />}
                     </div>
                     <History order={order} shop={shop} />

@@ -11,7 +11,7 @@ import type {Action} from '../shared/actions';
 import {is_code, new_code, plain_code} from '../shared/gift_cards';
 import {count_text, parse_isbn, parse_price, price_text} from '../shared/numbers';
 import order_routes from './order_actions.json';
-import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, sum, useChecked} from '../shared/order_parts';
+import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, staff_methods, sum, useChecked} from '../shared/order_parts';
 import {Field} from '../shared/parts';
 import {address_parts, usePerson} from '../shared/person';
 import {Change, staff_request} from '../shared/session';
@@ -36,8 +36,6 @@ const texts = t.orders.forms;
 
 const length_problem = (member: string, text: string) => is_too_long(member, tidy(text)) ? t.too_long : undefined;
 const way_back = (order: Order) => order.payment_id ? texts.back_to_card : order.payments?.some(({card}) => card) ? texts.back_to_gift_card : texts.back_by_hand;
-/** The labels of the ways in which the staff may take and send money. */
-const staff_methods = ({checkout}: Shop) => Object.fromEntries((checkout?.staff_payments ?? ['bank', 'cash', 'card']).map(method => [method, method_label(method)]));
 
 /** The lines of an order. Requests name them by `line` only if an item has several. */
 function named_lines(order: Order) {
@@ -152,7 +150,8 @@ function Ship({order, collected, send, ...rest}: FormProps) {
     const {balance = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send(tracking ? {tracking} : {}));
     return (
         <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} submit={submit}>
-            {balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}
+            {order.due_days ? !order.invoices?.length && <p class="soft">{t.terms.invoice_follows}</p>
+                : balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}
             {!collected && field}
         </Confirm>
     );
@@ -377,7 +376,8 @@ const ReplaceInvoice = (props: FormProps) => <Invoice {...props} replace />;
 
 function Correct({order, send, ...rest}: FormProps) {
     const [first] = useState(order.customer!), {address, ...contact} = order.customer ?? first; // a colleague may erase it meanwhile
-    const person = usePerson(['name', 'email', 'phone', ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name');
+    const person = usePerson(['name', 'email', 'phone', ...address ? address_parts : [], 'reference', ...order.exempt ? ['tax_exempt' as const] : []],
+        {...contact, ...address}, address ? 'address' : first.name ? 'name' : 'nothing');
     const {checked, submit} = useChecked(person.is_valid, () => send(person.patch()));
     return (
         <Confirm {...rest} title={texts.correct} button={t.save} submit={submit}>

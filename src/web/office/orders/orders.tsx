@@ -2,12 +2,13 @@
 import {useEffect, useState} from 'preact/hooks';
 import {is_loading} from '../../common/answer';
 import type {Order, StrayPayment} from '../../common/api';
-import {full_title} from '../../common/order';
+import {by_item, full_title} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {Options, Refusal} from '../../common/request';
 import {go, link} from '../../common/route';
 import {prices_in} from '../../common/settings';
 import {stored} from '../../common/signal';
+import {JointPayment, paid_at_once_max} from './joint_payment';
 import {parse_order_number} from '../shared/numbers';
 import {OrderLinks, Pills, Trouble, copies_left, delivery_text, is_plain, sums_text, useFresh} from '../shared/order_parts';
 import {More, PageHead} from '../shared/parts';
@@ -103,12 +104,14 @@ export function useTicks() {
     return ticks;
 }
 
-function Selector({order}: {order: Order}) {
-    const numbers = selected.use(), checked = numbers.includes(order.order);
+/** The chosen orders of a list, for packing or for a payment. */
+interface Selection { numbers: number[]; most: number; toggle: (order: Order) => void }
+
+function Selector({order, selection: {numbers, most, toggle}}: {order: Order; selection: Selection}) {
+    const checked = numbers.includes(order.order);
     return (
         <label class="option selector">
-            <input type="checkbox" aria-label={t.orders.order(order.order)} checked={checked} disabled={!checked && numbers.length >= selected_max}
-                onChange={() => checked ? deselect([order.order]) : select([order])} />
+            <input type="checkbox" aria-label={t.orders.order(order.order)} checked={checked} disabled={!checked && numbers.length >= most} onChange={() => toggle(order)} />
         </label>
     );
 }
@@ -127,20 +130,20 @@ function SelectionBar({found: {orders, has_more}}: {found: Found}) {
     );
 }
 
-function Row({order, shop, amount, selects}: {order: Order; shop: Shop; amount: number; selects?: boolean}) {
-    const left = order.lines.map(line => ({...line, quantity: copies_left(line)})).filter(line => line.quantity > 0), lines = left.length > 0 ? left : order.lines;
+function Row({order, shop, amount, selection}: {order: Order; shop: Shop; amount: number; selection?: Selection}) {
+    const left = order.lines.map(line => ({...line, quantity: copies_left(line)})).filter(line => line.quantity > 0), lines = by_item(left.length > 0 ? left : order.lines);
     const titles = lines.map((line, at) => <span key={at}>{at > 0 && ', '}{line.quantity > 1 && `${line.quantity} × `}<bdi>{full_title(line)}</bdi></span>);
-    const name = order.customer?.name ?? (is_plain(order) || order.at_counter ? '' : t.orders.erased);
+    const name = order.customer?.name ?? (is_plain(order) || order.at_counter || order.customer ? '' : t.orders.erased);
     return (
         <li>
             <div><a href={link({order: order.order})}>{t.orders.order(order.order)}</a><p class="soft small">{time_text(order.at)}</p></div>
             <div class="contents">
-                {name && <p><bdi>{name}</bdi></p>}
+                {name && <p><bdi>{name}</bdi>{order.customer?.reference && <> · <bdi class="soft">{order.customer.reference}</bdi></>}</p>}
                 <p class={name ? 'soft small' : ''}>{!is_plain(order) && `${delivery_text(order, shop)} · `}{titles}</p>
             </div>
             <Pills order={order} shop={shop} />
             <p class="sum number">{prices_in(order)(amount)}</p>
-            {selects && <Selector order={order} />}
+            {selection && <Selector order={order} selection={selection} />}
         </li>
     );
 }
@@ -148,10 +151,10 @@ function Row({order, shop, amount, selects}: {order: Order; shop: Shop; amount: 
 /** The numbers of the list from which an order was opened. */
 export const latest_list = stored<number[]>('office-list', [], Array.isArray, 'sessionStorage');
 
-export function Rows({orders, shop, debts, selects, rows_max}: {orders: Order[]; shop: Shop; debts?: boolean; selects?: boolean; rows_max?: number}) {
+export function Rows({orders, shop, debts, selection, rows_max}: {orders: Order[]; shop: Shop; debts?: boolean; selection?: Selection; rows_max?: number}) {
     return (
         <ul class="orders" onClick={() => { latest_list.value = orders.map(({order}) => order); }}>
-            {orders.slice(0, rows_max).map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.status === 'cancelled' ? order.total : order.reduced_total ?? order.total} selects={selects} />)}
+            {orders.slice(0, rows_max).map(order => <Row key={order.order} order={order} shop={shop} amount={debts ? debt_of(order) : order.status === 'cancelled' ? order.total : order.reduced_total ?? order.total} selection={selection} />)}
         </ul>
     );
 }
@@ -167,13 +170,17 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
     const [steps, show_more] = useSteps(selects ? selected_max / page_orders : 1);
     const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, options) : read_tab(tab, steps, options));
     const found = answer.value, debts = !words && debt_tabs.includes(tab);
+    const packed = selected.use(), [paying, setPaying] = useState<number[]>([]), takes_payments = !words && (tab === 'unpaid' || tab === 'overdue');
+    const selection: Selection | undefined = selects ? {numbers: packed, most: selected_max, toggle: order => packed.includes(order.order) ? deselect([order.order]) : select([order])}
+        : takes_payments ? {numbers: paying, most: paid_at_once_max, toggle: ({order}) => setPaying(paying.includes(order) ? paying.filter(other => other !== order) : [...paying, order])} : undefined;
     usePlace(found !== undefined);
     return (
         <>
             <Trouble {...answer} />
             {found && selects && <SelectionBar found={found} />}
+            {found && takes_payments && <JointPayment orders={found.orders} chosen={paying} choose={setPaying} shop={shop} />}
             {found?.orders.length === 0 && <div class="empty"><p>{found.has_more ? t.orders.none_yet : words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
-            {found && <Rows orders={found.orders} shop={shop} debts={debts} selects={selects} />}
+            {found && <Rows orders={found.orders} shop={shop} debts={debts} selection={selection} />}
             {debts && Boolean(found?.orders.length) && <p class="list-sum number">{t.orders.sum(sums_text(found!.orders, debt_of))}</p>}
             <More shown={found?.has_more} more={show_more} />
             {tab === 'pack' && !words && <HeldOrders />}

@@ -43,10 +43,11 @@ export function Papers({title, back, read}: {title: string; back: string; read: 
     );
 }
 
-/** `name` is "slip", "receipt", or the number of an invoice or a credit note. The title names the file when the browser saves a PDF. */
+/** `name` is "slip", "receipt", "statement", or the number of an invoice or a credit note. The title names the file when the browser saves a PDF. */
 export function PaperPage({order, name}: {order: number; name: string}) {
-    const title = `${name === 'slip' || name === 'receipt' ? t.papers[name] : name} · ${t.orders.order(order)}`, from = route.value.get('from');
-    return <Papers title={title} back={from === 'packing' || from === 'counter' ? `?${from}` : link({order})} read={async options => ({page: await read_page(`v1/orders/${order}/papers/${encodeURIComponent(name)}`, options)})} />;
+    const title = `${name === 'slip' || name === 'receipt' || name === 'statement' ? t.papers[name] : name} · ${t.orders.order(order)}`, from = route.value.get('from');
+    const path = name === 'statement' ? name : `papers/${encodeURIComponent(name)}`;
+    return <Papers title={title} back={from === 'packing' || from === 'counter' ? `?${from}` : link({order})} read={async options => ({page: await read_page(`v1/orders/${order}/${path}`, options)})} />;
 }
 
 export function SlipsPage({after}: {after: string | null}) {

@@ -5,6 +5,7 @@ import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {useSteps} from '../today/guide';
 import {Explained, PageHead} from '../shared/parts';
+import {Codes} from './codes';
 import {Form, Member, area_name, discard, draft, form_of, load_settings, save, saving} from './settings_draft';
 import {Deliveries, Details, Holidays, Limits, Moving, Payments, Section, Taxes} from './settings_parts';
 import {OwnersPages, ShopWindow} from './shop_window';
@@ -20,6 +21,7 @@ const sections: {name: keyof typeof words.sections; Fields?: ComponentType<Secti
     {name: 'delivery', Fields: Deliveries},
     {name: 'tax', Fields: Taxes},
     {name: 'payments', Fields: Payments},
+    {name: 'codes', Fields: Codes},
     {name: 'limits', Fields: Limits},
     {name: 'notice', Fields: Holidays},
     {name: 'moving', Fields: Moving},
@@ -33,6 +35,7 @@ function as_text(form: Form, member: Member) {
     if (member === 'staff_payments') return form.staff_payments.map(name => t.money_methods[name as 'cash']).join(', ');
     if (member === 'prices') return words.prices[form.prices as 'with-tax'];
     if (member === 'picks') return form.picks.map(id => t.book_number(id)).join(', ');
+    if (member === 'codes') return rows(form.codes.map(row => [row.code, row.discount, row.from, row.until, row.minimum, row.topics, ...row.except_tax_classes]));
     if (member === 'taxes') return rows(form.taxes.map(tax => [tax.class, `${tax.rate} %`, ...tax.countries.map(area_name), tax.regions, tax.postal_codes, tax.untaxed_shipping ? words.untaxed_shipping : '', tax.note]));
     if (member !== 'deliveries') return form[member];
     return rows(form.deliveries.map(row => [row.label || row.name, row.days, ...row.countries.map(area_name), row.price, row.per_further_copy, row.free_from, row.tracking_url]));

@@ -6,19 +6,20 @@ import {locale} from '../../common/settings';
 import {signal, stored} from '../../common/signal';
 import {parse_price, price_text} from '../shared/numbers';
 import {make, new_key, persist, personal, staff_request} from '../shared/session';
+import {CodeRow, code_row, codes_of} from './code_rows';
 import {TaxRow, tax_of, tax_row, with_open_questions} from './settings_tax';
 import {reload_shop} from '../shared/shop';
 import {t} from '../shared/texts';
 
 /** All other members are typed as text: a string, a number, or a list with one line for each string. */
-const not_typed = ['version', 'services', 'paused', 'withdrawal', 'payments', 'staff_payments', 'picks', 'deliveries', 'taxes'] as const;
+const not_typed = ['version', 'services', 'paused', 'withdrawal', 'payments', 'staff_payments', 'picks', 'deliveries', 'taxes', 'codes'] as const;
 
 export type TextMember = Exclude<keyof Settings, typeof not_typed[number]>;
 export type DeliveryText = 'label' | 'days' | 'tracking_url' | 'price' | 'per_further_copy' | 'free_from';
 /** A new row has no `name` until it is saved. */
 export type DeliveryRow = Record<DeliveryText, string> & {name: string; is_shipped: boolean; countries: string[]};
 /** The settings as they are typed. */
-export type Form = Record<TextMember, string> & {paused: boolean; withdrawal: boolean; payments: string[]; staff_payments: string[]; picks: number[]; deliveries: DeliveryRow[]; taxes: TaxRow[]};
+export type Form = Record<TextMember, string> & {paused: boolean; withdrawal: boolean; payments: string[]; staff_payments: string[]; picks: number[]; deliveries: DeliveryRow[]; taxes: TaxRow[]; codes: CodeRow[]};
 export type Member = keyof Form;
 /** Sentences by the path of their field, such as deliveries.0.price. */
 type Mistakes = Record<string, string>;
@@ -46,10 +47,10 @@ export function delivery_row({name, price, countries = [], label = '', days = ''
 
 export function form_of(settings: Settings): Form {
     const typed = Object.fromEntries(Object.entries(settings).filter(([member]) => !is_in(not_typed, member)).map(([member, value]) => [member, [value].flat().join('\n')]));
-    const {paused, withdrawal = true, payments, staff_payments = [], picks = [], redirects = [], deliveries, taxes} = settings;
+    const {paused, withdrawal = true, payments, staff_payments = [], picks = [], redirects = [], codes = [], deliveries, taxes} = settings;
     return {
         ...typed as Record<TextMember, string>, paused, withdrawal, payments, staff_payments, picks, deliveries: deliveries.map(delivery_row),
-        taxes: taxes.map(tax_row), redirects: redirects.map(({from, to}) => `${from.replaceAll(' ', '%20')} ${to}`).join('\n'),
+        taxes: taxes.map(tax_row), codes: codes.map(code_row), redirects: redirects.map(({from, to}) => `${from.replaceAll(' ', '%20')} ${to}`).join('\n'),
     };
 }
 
@@ -123,6 +124,7 @@ function redirects_of(text: string, mistakes: Mistakes) {
 function value_of(member: Member, form: Form, base: Settings, mistakes: Mistakes) {
     if (member === 'deliveries') return deliveries_of(form.deliveries, mistakes);
     if (member === 'redirects') return redirects_of(form.redirects, mistakes);
+    if (member === 'codes') return codes_of(form.codes, mistakes);
     if (member === 'taxes') return taxes_of(form, mistakes);
     if (is_in(not_typed, member)) return form[member];
     if (Array.isArray(base[member])) return form[member].split('\n').map(tidy).filter(Boolean);
@@ -132,8 +134,9 @@ function value_of(member: Member, form: Form, base: Settings, mistakes: Mistakes
 }
 
 export function sentence_for({field, code, detail, min = 0, max = 0, value = ''}: FieldError) {
-    const shown = /\.(price|per_further_copy|free_from)$/.test(field) ? price_text : String;
+    const shown = /\.(price|per_further_copy|free_from|minimum)$/.test(field) ? price_text : String;
     if (code === 'range') return t.settings.out_of_range(shown(min), shown(max));
+    if (code === 'duplicate' && field.startsWith('codes.')) return t.settings.codes.duplicate;
     if (code === 'too-many') return t.settings.too_many(max);
     if (code === 'no-rate' && value) return t.settings.no_rate_in(area_name(value));
     return (t.settings.errors as Mistakes)[code] ?? detail;

@@ -7,7 +7,7 @@ import {added_tax, full_title, is_collected, is_written_off} from '../../common/
 import {Notice} from '../../common/parts';
 import {Options} from '../../common/request';
 import {link} from '../../common/route';
-import {Currency, prices_in, rate_text} from '../../common/settings';
+import {Currency, price as shop_price, prices_in, rate_text} from '../../common/settings';
 import {ended} from './actions';
 import {arrival_text, is_late} from './fields';
 import {PrintCards, card_name} from './gift_cards';
@@ -23,6 +23,9 @@ export const sum = (numbers: number[]) => numbers.reduce((total, number) => tota
 export const copies_left = (line: Order['lines'][number]) => line.quantity - (line.returned ?? 0);
 
 export const method_label = (method: string) => t.money_methods[method as 'cash'];
+
+/** The labels of the ways in which the staff may take and send money. */
+export const staff_methods = ({checkout}: Shop) => Object.fromEntries((checkout?.staff_payments ?? ['bank', 'cash', 'card']).map(method => [method, method_label(method)]));
 
 /** One sum for each currency. */
 export function sums_text<T extends Currency>(all: T[], amount: (one: T) => number) {
@@ -65,6 +68,10 @@ export function Trouble({trouble, refused}: {trouble: boolean; refused?: Problem
 
 export function OrderProblem({problem}: {problem?: Problem}) {
     if (questions_of(problem).length > 0) return <Notice kind="warn">{sentences_of(problem!).join(' ')}</Notice>;
+    if (problem?.type.endsWith(':code-refused')) {
+        const {refused} = t.terms, reasons: Record<string, string> = {expired: refused.expired, minimum: refused.minimum(shop_price(problem.minimum ?? 0)), 'not-applicable': refused.not_applicable};
+        return <Notice kind="bad">{reasons[problem.reason ?? ''] ?? refused.unknown}</Notice>;
+    }
     const sentence = problem && (t.orders.problems[problem.type.replace('urn:bookstored:', '')] ?? t.orders.problems[problem.status]);
     return sentence ? <Notice kind="bad"><p>{sentence}</p>{problem.type.endsWith(':order-state') && <p lang="en">{problem.detail}</p>}</Notice> : <Explained problem={problem} />;
 }
@@ -85,6 +92,7 @@ export function Pills({order, shop}: {order: Order; shop: Shop}) {
             {order.embargo && <span class="pill warn">{t.embargo.out_on(day_text(order.embargo))}</span>}
             {late_lines(order).length > 0 && <span class="pill bad">{t.waiting.late}</span>}
             {balance > 0 && <span class="pill warn">{paid > 0 ? pills.partly_paid : pills.unpaid}</span>}
+            {order.overdue && <span class="pill bad">{t.orders.tabs.overdue.label}</span>}
             {is_written_off(order) && <span class="pill">{pills.written_off}</span>}
             {order.payment === 'paid' && !is_written_off(order) && balance <= 0 && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
             {refunded > 0 && <span class="pill">{refunded < paid ? pills.partly_refunded : pills.refunded}</span>}
@@ -140,6 +148,7 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
                 {surplus > 0 && row(bill.surplus, surplus)}
                 {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}
             </dl>
+            {(order.code || order.exempt) && <p class="soft small bill-terms">{[order.code && t.terms.with_code(order.code), order.exempt && t.terms.exempt].filter(Boolean).join(' · ')}</p>}
             {cards.length > 0 && (
                 <div class="buttons">
                     <PrintCards cards={[...order.gift_cards ?? [], ...order.refunds ?? []]} />

@@ -7,7 +7,7 @@ import {useShop} from './shop';
 import {t} from './texts';
 
 export const address_parts = ['line1', 'line2', 'postal_code', 'city', 'state', 'country'] as const;
-export type Part = 'name' | 'email' | 'phone' | 'note' | 'tax_number' | typeof address_parts[number];
+export type Part = 'name' | 'email' | 'phone' | 'note' | 'tax_number' | 'reference' | 'tax_exempt' | typeof address_parts[number];
 type Typed = Partial<Record<Part, string>>;
 
 const texts = t.orders.forms;
@@ -20,14 +20,14 @@ export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'nam
     const text = (part: Part) => typed[part] ?? initial[part] ?? '';
     const value = (part: Part) => part === 'country' ? tidy(text(part)).toUpperCase() : tidy(text(part));
     const is_postal = (part: Part) => address_parts.some(other => other === part);
-    const given = parts.filter(part => value(part) !== '');
+    const given = parts.filter(part => value(part) !== '' && part !== 'reference' && part !== 'tax_exempt'); // these two need no name
     const has_address = needs === 'address' || given.some(is_postal), is_empty = needs === 'nothing' && given.length === 0;
     const required = is_empty ? [] : has_address ? ['name', 'line1', 'city', 'country'] : ['name'];
     const states = needs === 'address' ? states_of(offered, value('country')) : [];
     const lacks_state = states.length > 0 && !state_code(offered, value('country'), value('state'));
     const problem = (part: Part) => {
         if (part === 'state' && lacks_state) return texts.bad_state(states[0]!.code, states[0]!.names[0]!);
-        if (value(part) === '') return required.includes(part) ? t.required : undefined;
+        if (value(part) === '') return required.includes(part) || part === 'tax_exempt' ? t.required : undefined;
         if (part === 'email' && !is_email(value(part))) return texts.bad_email;
         if (part === 'country' && !is_country(value(part))) return texts.bad_country;
         return is_too_long(part, value(part)) ? t.too_long : undefined;

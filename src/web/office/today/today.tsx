@@ -51,7 +51,7 @@ function FirstOrders({tab, title, found, shop}: {tab: Tab; title: string; found?
     return found && (
         <section class="card first-orders">
             <div class="card-title"><h2>{title}</h2><a href={link({orders: tab})}>{words.show_all}<span class="unseen">: {title}</span></a></div>
-            {found.orders.length > 0 ? <Rows orders={[...found.orders].sort(packed_last)} rows_max={rows_max} shop={shop} /> : <p class="empty">{found.has_more ? t.orders.none_yet : t.orders.tabs[tab].empty}</p>}
+            {found.orders.length > 0 ? <Rows orders={[...found.orders].sort(packed_last)} rows_max={rows_max} shop={shop} debts={tab === 'overdue'} /> : <p class="empty">{found.has_more ? t.orders.none_yet : t.orders.tabs[tab].empty}</p>}
         </section>
     );
 }
@@ -107,6 +107,7 @@ function Work({shop}: {shop: Shop}) {
             {shop.checkout && lists && (
                 <div class="tiles">{[...lists].map(([tab, found]) => (daily_tabs.includes(tab) || found.orders.length > 0) && <Tile key={tab} tab={tab} found={found} />)}{shop.checkout.test_mode && <TestsTile />}</div>
             )}
+            {Boolean(lists?.get('overdue')?.orders.length) && <FirstOrders tab="overdue" title={t.orders.tabs.overdue.label} found={lists?.get('overdue')} shop={shop} />}
             <FirstOrders tab="pack" title={t.orders.tabs.pack.label} found={lists?.get('pack')} shop={shop} />
             <FirstOrders tab="new" title={words.new} found={lists?.get('new')} shop={shop} />
             <FirstOrders tab="all" title={words.latest} found={lists?.get('all')} shop={shop} />
