@@ -157,8 +157,11 @@ struct Places {
     template <typename T>
     void refusal() {
         const object schema = schema_of<T>(Source::own);
-        for (const auto& [name, member] : schema.at("properties").as_object())
-            schemas["components schemas Problem properties " + std::string(name)] = member;
+        for (const auto& [name, member] : schema.at("properties").as_object()) {
+            object own = member.as_object();
+            own.erase("default"); // other problems lack the member
+            schemas["components schemas Problem properties " + std::string(name)] = own;
+        }
     }
 };
 

@@ -21,6 +21,6 @@ export function codes_of(rows: CodeRow[], mistakes: Record<string, string>): Cod
         if (!tidy(code)) mistakes[`codes.${index}.code`] = t.settings.errors.required;
         if (!discount) mistakes[`codes.${index}.percent`] = problem ?? t.settings.errors.required;
         if (minimum === undefined) mistakes[`codes.${index}.minimum`] = t.settings.bad_amount(price_text(2000));
-        return {code: tidy(code), ...discount, from, until, minimum, topics: row.topics.split('\n').map(tidy).filter(Boolean), except_tax_classes};
+        return {code: tidy(code), ...discount, from, until, minimum: minimum ?? 0, topics: row.topics.split('\n').map(tidy).filter(Boolean), except_tax_classes};
     });
 }

@@ -18,7 +18,7 @@ const usual_cost = 2000;
 
 /** The shop calculates it, by the rules of its checkout. */
 function Sample({row}: {row: CodeRow}): JSX.Element {
-    const mistakes = {}, [code] = codes_of([row], mistakes), cost = Math.max(usual_cost, code!.minimum ?? 0);
+    const mistakes = {}, [code] = codes_of([row], mistakes), cost = Math.max(usual_cost, code!.minimum);
     const {value, current} = useAnswer<Quote>(Object.keys(mistakes).length === 0 ? JSON.stringify(code) : null, async (_, options) => {
         await pause(typing_pause_ms);
         return staff_request<Quote>(`v1/settings/sample-quote${link({cost, code: code!.code})}`, {...options, method: 'POST', body: {codes: [code]}});
@@ -68,7 +68,7 @@ export function Codes(section: Section): JSX.Element {
             <Card><p class="soft">{words.about}</p></Card>
             {codes.map((_, index) => <CodeCard key={index} index={index} {...section} />)}
             <Mistake text={section.mistakes['codes']} />
-            <p><button type="button" class="button" onClick={() => edit('codes', [...codes, code_row({code: ''})])}>{words.add}</button></p>
+            <p><button type="button" class="button" onClick={() => edit('codes', [...codes, code_row({code: '', minimum: 0})])}>{words.add}</button></p>
         </>
     );
 }
