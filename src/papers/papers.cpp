@@ -326,9 +326,10 @@ void Printer::add_supplier_return(const Shop& settings, const roles::SupplierRet
 
 void Printer::add_closing(const Shop& settings, const roles::TillClosing& closing) {
     Values values = json_of(closing).as_object();
-    for (boost::json::value& row : values["methods"].as_array()) {
-        const std::string method(row.at("method").as_string());
-        row.as_object()["by"] = Values{{method, true}};
+    for (std::size_t i = 0; const roles::TillMethod& one : closing.methods) {
+        Values& row = values["methods"].as_array().at(i++).as_object();
+        row["by"] = Values{{one.method, true}};
+        row["sum"] = one.takings - one.refunds + one.cards_sold - one.cards_paid_out;
     }
     // Without a value of their own, the rows would show the clerk who has closed the till.
     for (const char* rows : {"movements", "voids"})

@@ -644,6 +644,8 @@ Refusal Refused::refusal() const {
                 "This order is a plain purchase, or from before release 0.3.0, and cannot record that."};
     case Reason::surplus_kept:
         return {409, "order-state", "The shop has kept a surplus of this order. Undo that step first."};
+    case Reason::paid_for_cards:
+        return {409, "order-state", "This payment has also bought gift cards. Void the sale instead."};
     case Reason::not_withdrawn:
         return {409, "order-state", "The customer has not withdrawn from this order."};
     case Reason::unclear_payment:

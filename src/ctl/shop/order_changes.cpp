@@ -238,6 +238,7 @@ awaitable<int> take_back(Context& context) {
         throw UsageError("--money-only: allowed with --refund, and without items");
     if (options.has("money-only")) query = "?lines=";
     boost::json::object body = option_members(options);
+    if (const auto code = options.setting("code")) body["code"] = card_code(context, *code);
     if (!query.empty()) body["lines"] = std::move(lines);
     if (options.setting("refund") == "later") body["refund"] = "later";
     if (options.setting("refund") == "suggested") {
@@ -424,7 +425,8 @@ awaitable<int> issue_invoice(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption code_option{"code", "CODE", "The gift card, for --method=gift_card."};
+constexpr CommandOption code_option{
+    "code", "CODE", "The gift card, for --method=gift_card. In a return,\n`new` makes a card."};
 
 constexpr CommandOption sell_options[] = {
     {"delivery", "NAME", "One of the shop's deliveries, such as pickup or post."},

@@ -36,6 +36,7 @@ int print_answer(Context& context, const http::Response& response, const std::st
 // ---- Tills ----
 
 awaitable<int> show_tills(Context& context, std::string path, int decimals) {
+    if (context.options.arguments.empty()) path = "/v1/tills";
     const http::Response response = co_await fetch(context.shop, path);
     TextTable table({{"till"}, {"last closing"}, {"opening", Align::right}, {"expected", Align::right}});
     for (const roles::Till& till : context.options.arguments.empty()
@@ -60,9 +61,7 @@ awaitable<int> work_on_till(Context& context) {
     const std::string path =
         "/v1/tills/" + http::percent_encode(options.arguments.empty() ? "main" : options.arguments.front());
     const int decimals = co_await fetch_decimals(context.shop);
-    if (actions == 0)
-        co_return co_await show_tills(context, options.arguments.empty() ? std::string("/v1/tills") : path,
-                                      decimals);
+    if (actions == 0) co_return co_await show_tills(context, path, decimals);
     if (options.has("closings")) {
         const http::Response response = co_await fetch(context.shop, path + "/closings?format=csv");
         print_csv(context, response.body);
@@ -90,14 +89,15 @@ awaitable<int> work_on_till(Context& context) {
 // ---- Gift cards ----
 
 /// The cards with a balance. Throws CommandFailed unless all lines are valid; it names no code.
-std::vector<roles::json::NewCard> read_card_file(const std::string& file, int decimals) {
+std::vector<roles::json::NewCard> read_card_file(const std::string& file, const std::string& encoding,
+                                                 int decimals) {
     const auto column = [](const std::vector<shop::files::Cell>& cells, std::string_view name) {
         const auto is_named = [&](const shop::files::Cell& cell) {
             return base::lower_ascii(cell.text) == name;
         };
         return static_cast<std::size_t>(std::ranges::find_if(cells, is_named) - cells.begin());
     };
-    shop::files::TextReader text(open_input(file), "");
+    shop::files::TextReader text(open_input(file), encoding);
     shop::files::CsvReader rows(
         text, [&](const auto& cells) -> std::size_t { return column(cells, "code") < cells.size() ? 2 : 0; });
     const auto names = rows.next().value_or(shop::files::TextRecord()).cells;
@@ -132,7 +132,8 @@ std::vector<roles::json::NewCard> read_card_file(const std::string& file, int de
 
 awaitable<int> import_cards(Context& context, std::string file, int decimals) {
     std::int64_t added = 0, known = 0, sum = 0;
-    for (const roles::json::NewCard& card : read_card_file(file, decimals)) {
+    const auto cards = read_card_file(file, context.options.setting("encoding").value_or(""), decimals);
+    for (const roles::json::NewCard& card : cards) {
         co_await check_interruption(context);
         auto request = request_to(http::Verb::post, "/v1/gift-cards", record::to_json(card));
         request.headers.emplace_back("Idempotency-Key", context.random.uuid());
@@ -182,7 +183,8 @@ awaitable<http::Response> send_card_action(Context& context, int decimals) {
     const std::string reason = options.setting("reason").value_or(""),
                       code = options.setting("code").value_or("new");
     const auto money = [&] {
-        return parse_signed_money("amount", options.setting("amount").value_or(""), decimals);
+        const auto parse = is("correct", 1) ? &parse_signed_money : &parse_money;
+        return parse("amount", options.setting("amount").value_or(""), decimals);
     };
     if (is("balance", 1))
         return post_money(context, "/v1/gift-card-lookups", roles::json::GivenCode{words.at(1)});
@@ -233,6 +235,7 @@ constexpr CommandOption gift_cards_options[] = {
     {"code", "CODE", "The code of a preprinted card. Without it, the command makes one."},
     {"method", "METHOD", "How a balance is paid out. The default is cash."},
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
+    {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
     till_option,
     {"key", "K", "The same key and code again are the same change."},
 };
@@ -248,6 +251,9 @@ void add_till(const Context& context, http::ClientRequest& request) {
 
 std::string card_code(Context& context, const std::string& code) {
     if (code != "new") return code;
+    if (context.options.has("key"))
+        throw UsageError(
+            "--key: allowed only if you name the card's code, because a repetition would make another");
     constexpr std::string_view signs = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789"; // without those that look alike
     constexpr std::size_t length = 16;
     std::random_device kernel("/dev/urandom");

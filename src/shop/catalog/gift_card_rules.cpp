@@ -151,9 +151,12 @@ std::optional<CatalogOutcome> OrderDecision::take_card(const ChangeOrder& comman
 }
 
 void OrderDecision::move_card(Entry& made, CardNumber card, std::int64_t amount) const {
-    if (card != CardNumber{})
-        made.gift_cards =
-            CardChange{.movements = {movement_of(catalog_, card, amount)}, .unattended = !by_staff_};
+    if (card == CardNumber{}) return;
+    // A checkout's card has paid at no till, so its money goes back at none.
+    const auto is_share = [&](const Payment& one) { return one.card == card && one.at == order_.at; };
+    const bool was_online = !order_.at_counter && std::ranges::any_of(order_.payments, is_share);
+    made.gift_cards = CardChange{.movements = {movement_of(catalog_, card, amount)},
+                                 .unattended = !by_staff_ || was_online};
 }
 
 std::optional<CatalogOutcome> OrderDecision::refuse_removal(const std::vector<Refund>& refunds) const {

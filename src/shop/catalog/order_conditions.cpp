@@ -57,6 +57,9 @@ std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bo
     case undo_payment:
         if (order.payments.empty() || order.payments.back().method == money_method::stripe)
             return Reason::no_payment;
+        if (order.gift_card_payments &&
+            std::ranges::count(*order.gift_card_payments, order.payments.back().method, &Payment::method) > 0)
+            return Reason::paid_for_cards;
         if (const Payment& last = order.payments.back(); last.card != CardNumber{}) {
             // The card's share of a Stripe order cannot be undone, because that order cannot become unpaid.
             if (!order.payment_id.empty() && order.payments.size() == 2 &&

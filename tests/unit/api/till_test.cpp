@@ -106,6 +106,7 @@ TEST_CASE_METHOD(Till, "Stripe gets what a gift card leaves: nothing, or at leas
     post("cancellation").expect(200);
     CHECK(balance() == has);
     CHECK(stripe.balance("eur") == 0);
+    shop.staff.get("/v1/tills/main").expect(200, R"({"methods": [], "tax": []})");
 }
 
 TEST_CASE_METHOD(Till, "a stranger cannot guess the code of a gift card", "[api][till]") {

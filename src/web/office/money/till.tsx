@@ -27,7 +27,7 @@ function Period({now}: {now: Till}): JSX.Element {
             {now.open ? <ul class="counts sums"><Figure label={words.opening} text={price(now.opening)} /><Figure label={words.expected} text={price(now.expected)} /></ul>
                 : <Notice kind="info">{words.not_open}</Notice>}
             {now.methods.length + now.movements.length > 0 && (
-                <section class="card rows period">
+                <section class="card rows till-period">
                     {now.since && <h2>{words.since(time_text(now.since))}</h2>}
                     <table>
                         <thead><tr><th>{words.method}</th>{[words.takings, words.refunds, t.counter.cards].map(head => <th key={head} class="amount">{head}</th>)}</tr></thead>
@@ -59,9 +59,10 @@ function Movement({name}: {name: string}): JSX.Element {
     );
 }
 
-function Closing({name}: {name: string}): JSX.Element {
+function Closing({name, now}: {name: string; now?: Till}): JSX.Element {
     const counted = useMoney('counted', words.counted, 0), [typed, setTyped] = useState(''), left = parse_price(typed);
     const problem = typed.trim() === '' ? undefined : left === undefined ? counted.unreadable(typed) : left > (counted.amount ?? Infinity) ? words.too_much_left : undefined;
+    const difference = now?.open && counted.amount !== undefined ? counted.amount - now.expected : undefined;
     const made = useAction('till closing').result?.answer as TillClosing | undefined;
     const send = (): void => { if (!problem) act('till closing', {name, method: 'POST', path: `${path_of(name)}/closings`, body: {counted: counted.amount, left}, expected: 'closing'}); };
     const done = made && (
@@ -73,6 +74,7 @@ function Closing({name}: {name: string}): JSX.Element {
     return (
         <MoneyForm subject="till closing" title={words.close} button={words.close} money={counted} send={send} clear={() => setTyped('')} done={done}>
             {counted.field}
+            <p role="status" class={difference ? 'invalid' : undefined}>{difference !== undefined && <strong>{words.difference} {price(difference)}</strong>}</p>
             <Field name="left" label={words.left} hint={words.left_hint} inputMode="decimal" value={typed} change={setTyped} problem={problem} />
         </MoneyForm>
     );
@@ -139,7 +141,7 @@ export function TillPage({is_owner}: {is_owner: boolean}): JSX.Element {
                     {now.value?.name === name && <Period now={now.value} />}
                     {is_owner && tills.filter(one => one.since).map(one => <Closings key={one.name} name={one.name} />)}
                 </div>
-                <div class="stack"><Closing name={name} /><Movement name={name} /><TillChoice names={tills.map(one => one.name)} /></div>
+                <div class="stack"><Closing name={name} now={now.value?.name === name ? now.value : undefined} /><Movement name={name} /><TillChoice names={tills.map(one => one.name)} /></div>
             </div>
         </>
     );

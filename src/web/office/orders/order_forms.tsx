@@ -199,7 +199,7 @@ function useRefundMethod({order, shop}: Pick<FormProps, 'order' | 'shop'>) {
             <>
                 <Choice name="method" label={texts.refund} options={{'': texts.as_paid, ...offered, gift_card: texts.store_credit}} value={method ?? 'none'} change={setMethod} locked={locked} />
                 {is_credit && <Field name="code" data-scanner label={t.counter.card_code} hint={t.counter.new_code} value={code} change={setCode} problem={checked && is_bad ? t.counter.bad_code : undefined} locked={locked} />}
-                {is_mixed && method === '' && <p class="soft">{texts.last_first(refundable_tenders(order))}</p>}
+                {paid.length > 1 && method === '' && <p class="soft">{texts.last_first(refundable_tenders(order))}</p>}
                 {checked && method === undefined && <Notice kind="warn">{texts.choose_method}</Notice>}
             </>
         ),
