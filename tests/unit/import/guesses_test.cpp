@@ -79,7 +79,7 @@ TEST_CASE("a catalogue asks about a second stock", "[import]") {
 
 TEST_CASE("a count asks about the copies in a second room", "[import]") {
     for (const std::string names :
-         {"Counted,Stockroom", "Counted,Back room", "Gezählt,Keller", "Compté,Réserve"})
+         {"Counted,Stockroom", "Counted,Back room", "Gezählt,Keller", "Comptée,Réserve"})
         CHECK(read(count, "ISBN," + names + "|#,2,3") == "ambiguous-columns");
     CHECK(read(count, "ISBN,Stock,Counted|#,5,3") == "3/0");
 }
