@@ -63,7 +63,6 @@ record::Problem Address::problem() const {
 }
 
 record::Problem Customer::problem() const {
-    if (name.empty() && !has_remarks() && !billing) return "name is missing";
     if (email.empty()) return std::nullopt;
     const std::string_view text = email;
     const std::size_t at = text.find('@');

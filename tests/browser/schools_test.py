@@ -19,7 +19,8 @@ class SchoolsAndCodes(counter_test.AtTheCounter):
         item = self.add('Emma', 1299, isbn=isbn(1))
         office.open('/office?settings=codes')
         office.click('button', 'Add a code')
-        office.fill(**{'codes.0.code': 'Spring', 'codes.0.discount': '5.01', 'codes.0.minimum': '20'})
+        for member, text in (('code', 'Spring'), ('discount', '5.01'), ('minimum', '20')):
+            office.enter(f'codes.0.{member}', text)
         office.find('.code-sample', 'a book of €20.00 costs €14.99')
         self.look('settings-codes')
         office.click('.save-bar .main')
@@ -45,6 +46,7 @@ class SchoolsAndCodes(counter_test.AtTheCounter):
         office.find('main:not(:has(.confirm)) .bill', 'Spring')
         self.assertEqual((2097, [1049, 1048]), (self.newest()['total'], [line['cost'] for line in self.newest()['lines']]))
         self.assertEqual([], office.stored('cart')['lines'])
+        self.ask('POST', f'/v1/orders/{self.newest()["order"]}/shipment')
 
         office.open('/office')
         self.open_counter()

@@ -41,8 +41,8 @@ public:
                                     &Promotion::lose_copy,       &Promotion::move,
                                     &Promotion::cancel_and_undo, &Promotion::take_copy_out,
                                     &Promotion::put_off,         &Promotion::remove_and_undo};
+        compare();
         for (int i = 0; i < 8; ++i) {
-            compare();
             const std::size_t event = random_.below(events.size());
             INFO("step " << i << " is event " << event);
             (this->*events.at(event))(buyers_.at(random_.below(buyers_.size())));
@@ -257,6 +257,7 @@ private:
             titles_[i].shelf -= buyer.copies[i];
         compare();
         if (happens(2)) move(buyer);
+        if (buyer.by_post) post(buyer, "withdrawal").expect(201); // so the postage comes back, too
         while (buyer.copies != std::array<std::int64_t, 3>{})
             if (const std::size_t title = random_.below(titles_.size()); buyer.copies[title] > 0)
                 give_back(buyer, title);

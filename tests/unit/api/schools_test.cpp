@@ -13,7 +13,8 @@ const std::string school =
 struct Store {
     /// `terms` are further settings.
     explicit Store(std::string_view terms = "{}")
-        : shop({.settings = counter::settings,
+        : shop({.settings =
+                    counter::settings + "[mail]\nserver = smtp://127.0.0.1:2525\nfrom = shop@books.example\n",
                 .books = "id,title,topic,price,stock,tax_class\n"
                          "1,Reader,School,20.00,200,\n"
                          "2,Novel,Fiction,12.99,5,\n"

@@ -50,11 +50,11 @@ export function JointPayment({orders, chosen, choose, shop}: JointPaymentProps):
             )}
             <div class="stack joint-payment">
                 {is_open && marked.length > 0 && (
-                    <Confirm title={t.orders.forms.pay(total)} button={t.orders.forms.pay_button} submit={submit} close={() => setOpen(false)} locked={locked}>
+                    <Confirm title={words.pay(total)} button={words.pay_button} submit={submit} close={() => setOpen(false)} locked={locked}>
                         <p>{words.hint} <OrderLinks orders={marked.map(({order}) => order)} /></p>
                         <Choice name="method" label={t.orders.facts.payment} options={methods} value={method} change={setMethod} locked={locked} />
                         <div class="labelled">
-                            <label for="date">{t.orders.forms.paid_on}</label>
+                            <label for="date">{words.paid_on}</label>
                             <input id="date" name="date" class="field" type="date" required min={marked.map(({at}) => day_of(at)).sort().at(-1)} max={today()} value={day}
                                 readOnly={locked} onInput={event => setDay(event.currentTarget.value)} />
                         </div>
