@@ -82,7 +82,9 @@ Customers::Customers(record::Tables& tables)
             [this](const Key& key) { index(key); }) {}
 
 OrderOutcome Customers::apply(const StoreCustomer& command) {
-    if (record::check(command)) return InvalidCommand{};
+    const Customer& given = command.customer;
+    if (record::check(command) || (given.name.empty() && !given.has_remarks() && !given.billing))
+        return InvalidCommand{};
     if (command.refused != 0) {
         const Key* key = keys_.find(command.refused);
         if (key != nullptr && key->repetitions > 0)

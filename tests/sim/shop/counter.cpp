@@ -327,8 +327,8 @@ private:
         const SentChange made = co_await change(
             "/v1/checkouts",
             members(
-                R"({"lines":[{"item":$,"quantity":2}],"delivery":"pickup","discount":{"amount":1},"due_days":30,)"
-                R"("tax_exempt":"School","reference":"PO 1","customer":{"name":"A School"}})",
+                R"({"lines":[{"item":$,"quantity":2}],"delivery":"pickup","discount":{"amount":1},)"
+                R"("due_days":30,"tax_exempt":"School","reference":"PO 1","customer":{"name":"A School"}})",
                 item_));
         if (!shows(made, 201, members(R"({"/total":$})", total))) co_return;
         till_.stock[item_] -= 2;

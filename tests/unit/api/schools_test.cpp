@@ -64,7 +64,8 @@ TEST_CASE("a school gets one invoice without tax, which falls due after its days
     CHECK(at.listed("needs=packing") == "[1]");
     at.post("shipment")
         .expect(200, R"({"exempt": true, "due_days": 30, "pay_by": null, "discount": {"percent": "20"},
-        "customer": {"reference": "PO-4711"}, "invoices": [{"total": 88000, "tax": [{"rate": "exempt", "amount": 0}]}]})");
+        "customer": {"reference": "PO-4711"},
+        "invoices": [{"total": 88000, "tax": [{"rate": "exempt", "amount": 0}]}]})");
     CHECK_THAT(at.last_paper(),
                Contains("Date: January 4, 2027") && Contains("Your order number: PO-4711") &&
                    Contains("Exempt from tax: Public school <5>") && Contains("List price €20.00") &&
