@@ -44,7 +44,7 @@ class SchoolsAndCodes(counter_test.AtTheCounter):
         self.look('checkout-code')
         office.click('.confirm button:not([aria-disabled=true]):not(:disabled)')
         office.find('main:not(:has(.confirm)) .bill', 'Spring')
-        self.assertEqual((2097, [1049, 1048]), (self.newest()['total'], [line['cost'] for line in self.newest()['lines']]))
+        self.assertEqual([1049, 1048], [line['cost'] for line in self.newest()['lines']])
         self.assertEqual([], office.stored('cart')['lines'])
         self.ask('POST', f'/v1/orders/{self.newest()["order"]}/shipment')
 

@@ -491,7 +491,8 @@ class Office:
 
         self.send('PATCH', '/v1/settings', {'codes': [{'code': 'Spring', 'amount': 101, 'until': '2099-01-01'}]})
         self.send('POST', '/v1/books', {'id': 12, 'title': 'Set text', 'topic': 'gs', 'cost': 900, 'stock': 3})
-        self.sell({'lines': [{'item': 12}], 'code': 'spring', 'tax_exempt': 'Library', 'payments': [{'method': 'cash'}]})
+        self.sell({'lines': [{'item': 12}], 'code': 'spring', 'tax_exempt': 'Library',
+                   'payments': [{'method': 'cash'}]})
         school = self.send('POST', '/v1/checkouts', {
             'lines': [{'item': 12, 'quantity': 4, 'wait': True}], 'special_order': True, 'delivery': 'post',
             'customer': {'name': 'School', 'address': address}, 'discount': {'percent': '20'}, 'code': 'spring',
