@@ -26,6 +26,24 @@ class CounterCommands(unittest.TestCase):
         for command, expected in steps:
             self.assertRegex(self.ctl(command), re.compile(expected, re.S), command)
 
+    def test_a_school_is_billed_and_pays_two_orders_at_once(self) -> None:
+        self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
+        self.shop.start()
+        send(self.shop, 'PATCH', '/v1/settings', codes=[{'code': 'Spring', 'amount': 101}])
+        order = 'sell 1x2@10% name=School --discount=0.01 --tax-exempt=Public --reference=PO-1 --due-days=30'
+        self.follow(
+            (order, r'due +30 days.*exempt +Public.*reference +PO-1.*total +32\.39'),
+            (order, '^Order 2 '),
+            ('ship 1', r'invoice +\d+-0001, 32\.39'),
+            ('customer 2 reference=PO-2', 'reference +PO-2'),
+            ('ship 2', r'invoice +\d+-0002'),
+            ('statement 1', r'PO-1.*PO-2.*Total: €64\.78'),
+            ('paid 1 2', r'^Order 1: paid 32\.39\nOrder 2: paid 32\.39\n$'),
+            ('counter 1 --code=spring --tax-exempt=Library --pay=cash', r'code +Spring.*total +16\.99'),
+            ('sales --by=tax', r'exempt .*81\.77'),
+            ('audit', 'clean'))
+        self.ctl('paid 1 2', status=1)
+
     def test_a_day_ends_with_a_clean_audit_and_ledger(self):
         self.shop = self.enterContext(Shop(1, 1, 1, SETTINGS, books=BOOKS))
         self.shop.start()
