@@ -331,6 +331,8 @@ void Printer::add_closing(const Shop& settings, const roles::TillClosing& closin
         row["by"] = Values{{one.method, true}};
         row["sum"] = one.takings - one.refunds + one.cards_sold - one.cards_paid_out;
     }
+    for (boost::json::value& row : values["tax"].as_array())
+        row.as_object()["exempt"] = row.at("rate").as_string() == shop::exempt_rate;
     // Without a value of their own, the rows would show the clerk who has closed the till.
     for (const char* rows : {"movements", "voids"})
         for (boost::json::value& row : values[rows].as_array())

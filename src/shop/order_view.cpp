@@ -622,8 +622,8 @@ Refusal Refused::refusal() const {
         return {400, "discount-above-price", "A discount exceeds the price; nothing was sold."};
     case Reason::too_many_lines:
         return {400, "too-many-lines",
-                "The discounts would split the sale into more than " + std::to_string(lines_rules.max) +
-                    " lines; nothing was sold. Make two sales."};
+                "The discounts would split the books into more than " + std::to_string(lines_rules.max) +
+                    " lines; nothing was sold. Make two sales or orders."};
     case Reason::payments_differ:
         return {400, "payments-differ", "The payments do not add up to the total; nothing was sold."};
     case Reason::too_little_cash:

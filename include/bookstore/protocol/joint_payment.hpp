@@ -15,14 +15,18 @@ struct JointPayment {
     std::vector<shop::OrderNumber> orders;
     std::string method{shop::money_method::bank};
     std::string date = {};
+    std::vector<std::int64_t> balances = {}; ///< of the orders; one that owes another sum takes no payment
     static constexpr auto fields() {
         return list(field("orders", &JointPayment::orders, {.min = 1, .max = orders_max}),
                     field("method", &JointPayment::method, {.optional = true}),
-                    field("date", &JointPayment::date, {.min = 10, .max = 10, .optional = true}));
+                    field("date", &JointPayment::date, {.min = 10, .max = 10, .optional = true}),
+                    field("balances", &JointPayment::balances, {.max = orders_max, .optional = true}));
     }
     record::Problem problem() const {
         if (std::set(orders.begin(), orders.end()).size() < orders.size())
             return "orders must not have a number twice";
+        if (!balances.empty() && balances.size() != orders.size())
+            return "balances must have one for each order";
         return shop::problem_with_method(method);
     }
 };

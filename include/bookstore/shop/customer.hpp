@@ -26,7 +26,7 @@ struct Address {
 /// For the reason of an exemption from tax, and for the customer's own order number.
 inline constexpr record::Rules remark_rules{.max = 200, .since = 14, .optional = true};
 
-/// An order without a customer may still have those two, so the name may be missing.
+/// An order without a customer may still have a reason or a reference, so the name may be missing.
 inline std::uint64_t level_of_name(std::string_view text) {
     return text.empty() ? 14 : 1;
 }

@@ -117,7 +117,8 @@ void count_waiting_order(Catalog& catalog, std::uint32_t client, base::WallTime 
         counts.erase(counts.front().id);
 }
 
-/// `price` is that of the books.
+/// `price` is that of the books after their discounts. It counts only with terms, because released logs have
+/// judged an agreed cost by the list price.
 std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout& checkout,
                                       const std::vector<Line>& lines, std::int64_t price,
                                       base::WallTime now) {
@@ -125,7 +126,9 @@ std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout&
                                        ? catalog.holdings.unpaid_orders()
                                        : catalog.holdings.open_checkouts();
     const Quota& quota = checkout.quota;
-    const bool pays_now = checkout.method != payment_method::later && price > 0;
+    const auto has_price = [&](const Line& line) { return catalog.inventory.find(line.item)->cost > 0; };
+    const bool pays_now = checkout.method != payment_method::later &&
+                          (checkout.terms ? price > 0 : std::ranges::any_of(lines, has_price));
     const std::int64_t free_orders = pays_now ? 0 : catalog.holdings.free_orders().of(quota.client);
     if (quota.client_max > 0 && count.of(quota.client) + free_orders >= quota.client_max)
         return Refused{Reason::client_limit};
@@ -148,7 +151,7 @@ bool is_valid(const Reserve& command) {
            (!checkout ||
             (!record::check(checkout->costs) && (checkout->sale || checkout->waits == Waits()))) &&
            (!checkout || !checkout->terms ||
-            (checkout->sale &&
+            (checkout->sale && !record::check(checkout->terms) &&
              (checkout->terms->due_days == 0 || checkout->method == payment_method::later)));
 }
 
@@ -168,7 +171,7 @@ std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& line
 }
 
 /// The total of lines at their list prices, after all that the checkout agrees. Nothing if its discounts or
-/// its code are refused: that refusal says more than another total.
+/// its code are refused; the caller then reports that refusal instead of total-changed.
 std::optional<std::int64_t> agreed_total(const Catalog& catalog, std::vector<SoldLine> lines,
                                          const NewCheckout& checkout) {
     if (!checkout.terms) { // a cost above the price is refused only after the total

@@ -109,7 +109,7 @@ void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base
     if (order.status == order_status::completed && !shipped_at) paper.supplied_at = paper.at;
     paper.due = std::max<std::int64_t>(balance_of(order) - order.unexplained, 0);
     if (paper.due > 0 && !order.waits()) paper.due_at = std::max(order.pay_by.value_or(paper.at), paper.at);
-    if (order.due_days > 0) { // noon lies in the right day, whether or not that has summer time
+    if (order.due_days > 0) { // uses noon, so that a change of summer time cannot move the day
         constexpr std::int64_t day_seconds = 86'400;
         const std::int64_t offset = paper.issuer.utc_offset_seconds;
         if (day == ShopDay{}) day = shop_day_at(later_by(paper.at, offset), "UTC");

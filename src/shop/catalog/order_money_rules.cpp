@@ -231,6 +231,7 @@ CatalogOutcome OrderDecision::correct_tax_class(const ChangeOrder& command) {
     if (named.size() != 1 || tariff.rates.empty() || command.text.empty()) return InvalidCommand{};
     const std::size_t first = order_.index_of(named.front().item, named.front().line);
     if (first == order_.lines.size()) return Refused{Reason::not_in_order};
+    if (order_.exempt) return done(); // no class gives it a tax
     if (order_.lines.front().tax_rate.empty()) return Refused{Reason::old_account};
 
     std::vector<std::string> classes = order_.tax_classes;

@@ -1,6 +1,6 @@
 /** The discount code of the cart. The quote says what it takes off. */
 import type {JSX} from 'preact';
-import {useState} from 'preact/hooks';
+import {useEffect, useState} from 'preact/hooks';
 import {Answer, useAnswer} from '../common/answer';
 import type {Problem, Quote} from '../common/api';
 import {Options, Refusal, request} from '../common/request';
@@ -42,6 +42,11 @@ function sentence_for(problem: Problem): string {
 export function CodeEntry({refused}: {refused?: Problem}): JSX.Element | null {
     const {code} = form.use(), is_offered = choices.use()?.discounts;
     const [typed, setTyped] = useState(''), [mistake, setMistake] = useState('');
+    useEffect(() => { // the owner has deleted the code, and each further quote would count as a wrong guess
+        if (refused?.reason !== 'unknown') return;
+        set_code('');
+        setMistake(words.unknown);
+    }, [refused]);
     const use = async (): Promise<void> => {
         if (typed.trim() === '') return;
         try {

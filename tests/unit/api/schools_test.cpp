@@ -67,7 +67,7 @@ TEST_CASE("a school gets one invoice without tax, which falls due after its days
         "customer": {"reference": "PO-4711"},
         "invoices": [{"total": 88000, "tax": [{"rate": "exempt", "amount": 0}]}]})");
     CHECK_THAT(at.last_paper(),
-               Contains("Date: January 4, 2027") && Contains("Your order number: PO-4711") &&
+               Contains("Date: January 4, 2027") && Contains("Your reference: PO-4711") &&
                    Contains("Exempt from tax: Public school <5>") && Contains("List price €20.00") &&
                    Contains("Please pay €880.00 by February 3, 2027.") && !Contains("% tax"));
     CHECK_THAT(at.shop.staff.get(at.path + "/papers/2027-0001").response.body,
@@ -153,13 +153,14 @@ TEST_CASE("a sale at the counter takes a code, an exemption and a reference", "[
     for (int attempt = 0; attempt < 2; ++attempt)
         clerk.post("/v1/sales", exempt)
             .expect(201, R"({"order": 2, "total": 4138, "exempt": true, "customer": {"reference": "L-9"}})");
+    clerk.post("/v1/sales", merged(exempt, R"({"reference": "L-10"})")).expect(422);
     at.path = "/v1/orders/2";
     at.post("invoices").expect(201);
     for (const std::string& paper : {at.last_paper(), at.text_at(at.path + "/papers/receipt")})
         CHECK_THAT(paper, Contains("Exempt from tax: Library") && Contains("L-9"));
     CHECK(at.listed("q=L-9") == "[2]");
     at.shop.staff.post("/v1/tills/main/closings", R"({"counted": 8535})").expect(201);
-    CHECK_THAT(at.text_at("/v1/tills/main/closings/1/paper"), Contains("exempt"));
+    CHECK_THAT(at.text_at("/v1/tills/main/closings/1/paper"), Contains("Exempt from tax: €41.38"));
     at.post("undo").expect(200, R"({"status": "cancelled"})");
     at.shop.staff.remove(at.path + "/customer?keep=invoices").expect(204);
 }
@@ -183,13 +184,19 @@ TEST_CASE("a statement has one customer's open invoices, and one request pays th
           R"({"orders": [1, 2], "date": "2026-02-01"})"})
         at.shop.staff.post("/v1/order-payments", wrong).expect(400);
     at.shop.staff.post("/v1/order-payments", R"({"orders": [1, 99]})").expect(404);
-    at.shop.staff.post("/v1/order-payments", R"({"orders": [)" + repeated("1", 101) + "]}").expect(400);
+    std::string many = "1";
+    for (int order = 2; order <= 101; ++order)
+        many += filled(",$", order);
+    at.shop.staff.post("/v1/order-payments", R"({"orders": [)" + many + "]}").expect(400);
+    at.shop.staff.post("/v1/order-payments", R"({"orders": [1, 2], "balances": [7999, 8000]})")
+        .expect(200, R"({"orders": [{"amount": null}, {"amount": null}]})");
     CHECK(at.listed("needs=payment") == "[1,2,3,4]");
     at.shop.staff.post("/v1/orders/3/payment").expect(200);
     const Client clerk = at.shop.staff.new_key();
     for (int attempt = 0; attempt < 2; ++attempt) {
         const Answer paid =
-            clerk.post("/v1/order-payments", R"({"orders": [1, 3, 2], "date": "2026-03-01"})");
+            clerk.post("/v1/order-payments",
+                       R"({"orders": [1, 3, 2], "date": "2026-03-01", "balances": [8000, 0, 5000]})");
         paid.expect(
             200,
             R"({"orders": [{"order": 1, "amount": 8000}, {"order": 3, "amount": null}, {"amount": 5000}]})");
@@ -266,6 +273,46 @@ TEST_CASE("the settings refuse a code that could not work", "[api][codes]") {
         .post("/v1/settings/sample-quote?cost=2000&code=new",
               R"({"codes": [{"code": "NEW", "amount": 300}]})")
         .expect(200, R"({"total": 1700})");
+}
+
+TEST_CASE("codes and a school's terms have limits", "[api][codes][limits]") {
+    Store at;
+    const auto save = [&](std::size_t count, std::size_t length) {
+        std::string codes;
+        for (std::size_t i = 0; i < count; ++i)
+            codes += (i == 0 ? "" : ",") + filled(R"({"code": $, "amount": 1})",
+                                                  std::to_string(100 + i) + std::string(length - 3, 'x'));
+        return at.shop.staff.patch("/v1/settings", R"({"codes": [)" + codes + "]}");
+    };
+    save(200, 40).expect(200);
+    save(201, 40).expect(400);
+    save(1, 41).expect(400);
+    const std::string longest(200, 'x');
+    at.enter(filled(R"({"due_days": 365, "reference": $, "tax_exempt": $})", longest, longest));
+    for (const std::string& terms :
+         {std::string(R"({"due_days": 366})"), filled(R"({"reference": $})", longest + "x"),
+          filled(R"({"tax_exempt": $})", longest + "x")})
+        at.shop.staff.new_key().post("/v1/checkouts", cart(terms)).expect(400);
+}
+
+TEST_CASE("a split book comes back whole from a released checkout, and a late payment takes it again",
+          "[api][codes]") {
+    Store at(R"({"codes": [{"code": "Euro", "amount": 100}]})");
+    const Answer open =
+        check_out(at.shop,
+                  cart(copies_of(2, 3, R"({"payment": "stripe", "delivery": "pickup", "code": "Euro"})")))
+            .expect(201);
+    at.shop.staff.get("/v1/books/2").expect(200, R"({"stock": 2})");
+    at.shop.staff.remove(open.header("Location") + "?force=true").expect(204);
+    at.shop.staff.get("/v1/books/2").expect(200, R"({"stock": 5})");
+    REQUIRE(at.shop.outside.stripe.pay(at.shop.outside.stripe.sessions().back().id, at.shop.now()));
+    at.shop.run_for(base::seconds(120));
+    at.shop.settle();
+    at.shop.back_up();
+    at.shop.restore();
+    at.shop.run_for(base::seconds(10));
+    at.shop.staff.get("/v1/orders/1").expect(200, R"({"paid": 3797, "lines": [{"item": 2}, {"item": 2}]})");
+    at.shop.staff.get("/v1/books/2").expect(200, R"({"stock": 2})");
 }
 
 TEST_CASE("a stranger gets none of the staff's terms, and learns no code", "[api][codes]") {

@@ -49,7 +49,8 @@ struct CartLine : shop::Line {
     }
 };
 
-/// Only from the staff. They are personal data, so the customer has them, and no command of the catalog.
+/// Only from the staff. They are personal data, so they are stored with the customer, never in the catalog's
+/// log.
 struct Remarks {
     std::string tax_exempt = {}, reference = {};
     static constexpr auto fields() {
@@ -177,7 +178,7 @@ struct NewCheckout : Cart {
     // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
     record::Problem problem() const {
         if (customer && (customer->has_remarks() || (customer->billing && customer->billing->has_remarks())))
-            return "tax_exempt and reference belong beside lines, not into customer";
+            return "tax_exempt and reference must be top-level members, not members of customer";
         if (customer && customer->name.empty()) return "name is missing";
         if (due_days > 0 && !payment.empty() && payment != shop::payment_method::later)
             return "due_days needs the payment later";

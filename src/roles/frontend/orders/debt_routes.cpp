@@ -79,6 +79,15 @@ Handling pay_orders(const RouteContext& context, http::Request& request, json::J
     for (const shop::OrderNumber order : body.orders) {
         terms.key =
             base::sha256_hex(std::string(shop::unquoted_key(key)) + "\n" + std::to_string(number(order)));
+        if (!body.balances.empty()) {
+            const ReadOrder wanted{order};
+            CO_TRY(found, co_await context.link.read(wanted, request.deadline));
+            const shop::OrderView now = found.order.value_or(shop::OrderView());
+            // No order has version 0. The catalog still answers a repetition, because it looks at the key
+            // first.
+            const std::uint64_t version = now.balance == body.balances.at(commands.size()) ? now.version : 0;
+            terms.expected = std::vector{version};
+        }
         shop::ChangeOrder command{.action = shop::ChangeOrder::Action::pay, .order = order, .terms = terms};
         json::Payment{std::nullopt, body.method, body.date}.fill(command);
         CO_CHECK(co_await complete_change(context, request, command));
@@ -87,8 +96,11 @@ Handling pay_orders(const RouteContext& context, http::Request& request, json::J
     json::PaidOrders answer;
     for (const shop::ChangeOrder& command : commands) {
         const auto made = co_await make_order_change(context, command, request.deadline);
-        if (!made && made.error().status != 409)
+        const int status = made ? 200 : made.error().status;
+        if (!made && status != 409 && status != 412 && answer.orders.empty())
             co_return http::Response(made.error()).with("Idempotency-Key", key);
+        if (status >= 500)
+            co_return change_failure(base::Errc::outcome_unknown, true).with("Idempotency-Key", key);
         json::PaidOrder& paid = answer.orders.emplace_back(json::PaidOrder{command.order});
         if (made)
             paid.amount = made->order.value_or(shop::OrderView()).payments.back().amount;

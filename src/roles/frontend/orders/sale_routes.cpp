@@ -46,7 +46,11 @@ Checking<shop::OrderView> make_sale(const RouteContext& context, shop::SellAtCou
     const ReadOrder wanted{repeated->number};
     auto read = co_await context.link.read(wanted, deadline);
     if (!read || !read->order) co_return change_failure(base::Errc::outcome_unknown, true);
-    co_return std::move(read->order).value_or(shop::OrderView());
+    shop::OrderView order = std::move(read->order).value_or(shop::OrderView());
+    // The request's hash leaves out the reason and the reference.
+    if (sale.customer != 0 && order.customer != sale.customer)
+        co_return refusal_response(shop::KeyReused().refusal());
+    co_return order;
 }
 
 Handling sell_cards(const RouteContext& context, shop::SellAtCounter sale, base::TimePoint deadline) {

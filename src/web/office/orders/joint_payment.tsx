@@ -39,7 +39,7 @@ export function JointPayment({orders, chosen, choose, shop}: JointPaymentProps):
     }, [result]);
     useEffect(() => () => forget_result(subject), []);
     const submit = (): void => act(subject, {name: 'pay', method: 'POST', path: 'v1/order-payments', expected: 'orders',
-        body: {orders: marked.map(({order}) => order), method, date: day && day !== today() ? day : undefined}});
+        body: {orders: marked.map(({order}) => order), balances: marked.map(({balance = 0}) => balance), method, date: day && day !== today() ? day : undefined}});
     return (
         <>
             {orders.length > 0 && (

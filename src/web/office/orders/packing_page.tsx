@@ -143,7 +143,7 @@ function PickList({orders, books}: {orders: Order[]; books: Book[]}) {
                         <tr key={line.item}>
                             <td class="amount"><strong>{count_text(sum(wanted.map(copies_left)))}</strong></td>
                             <td><strong><bdi>{full_title(line)}</bdi></strong><p class="soft small">{[book?.topic, author, line.isbn, book?.sku].filter(Boolean).join(' · ')}</p></td>
-                            <td class="soft small">{wanted.map(({order}) => order).join(', ')}</td>
+                            <td class="soft small">{[...new Set(wanted.map(({order}) => order))].join(', ')}</td>
                         </tr>
                     ))}
                 </tbody>
