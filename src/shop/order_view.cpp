@@ -200,6 +200,38 @@ void undo_step(OrderView& order, const Undone& undone, bool forwards) {
     order.lapsed = false;
 }
 
+/// Adds the parts that an entry has left out of `own`. `known` has them.
+void add_shared(std::optional<Purposes>& own, SharedParts shared, std::optional<Purposes> known) {
+    if (!own || !known || shared.first > known->refunds.size()) return;
+    std::vector<RefundPart>& all = known->refunds;
+    const auto first = all.begin() + static_cast<std::ptrdiff_t>(shared.first);
+    const auto last =
+        all.end() - static_cast<std::ptrdiff_t>(std::min(shared.last, all.size() - shared.first));
+    const auto gap = all.erase(first, last);
+    all.insert(gap, own->refunds.begin(), own->refunds.end());
+    own->refunds = std::move(all);
+}
+
+/// The step of `entry` with all its parts. `order` has the purposes from before the entry.
+std::optional<StaffStep> whole_step(const OrderView& order, const Entry& entry) {
+    if (!entry.step) return std::nullopt;
+    StaffStep step = *entry.step;
+    if (step.shared_parts != SharedParts())
+        add_shared(step.purposes, std::exchange(step.shared_parts, {}), order.purposes);
+    return step;
+}
+
+/// For an entry that begins or undoes `step`: changes OrderView::steps. Call it after all other changes.
+void follow_steps(OrderView& order, const Entry& entry, StaffStep step, bool forwards) {
+    if (!entry.undone) {
+        step.entry = entry.number;
+        step.basis = basis_of(order, step);
+    }
+    std::erase_if(order.steps, [&](const StaffStep& one) { return one.entry >= step.entry; });
+    if (forwards != entry.undone.has_value()) order.steps.push_back(std::move(step));
+    if (order.steps.size() > StaffStep::count_max) order.steps.erase(order.steps.begin());
+}
+
 /// The changes that only an account has.
 void book(OrderView& order, const Entry& entry, const Booking& booking, bool forwards) {
     using namespace entry_type;
@@ -221,7 +253,10 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     if (booking.embargo) change_embargo(order, *booking.embargo, forwards);
     if (booking.outdates_invoice && order.invoices) mark_last_invoice(*order.invoices, forwards);
     if (entry.expires_at) order.pay_by = entry.expires_at;
-    if (booking.purposes) order.purposes = forwards ? booking.purposes : booking.former_purposes;
+    if (booking.purposes) {
+        auto known = std::exchange(order.purposes, forwards ? booking.purposes : booking.former_purposes);
+        add_shared(order.purposes, booking.shared_parts, std::move(known));
+    }
     if (booking.prepays) order.prepays = forwards == *booking.prepays;
     if (entry.queue) count_waiting(order, *entry.queue, type == order_returned, sign);
     if (type == order_paid || type == order_unpaid)
@@ -441,18 +476,6 @@ std::vector<Refund> refunds_of(const OrderView& order, const StaffStep& step) {
     return refunds;
 }
 
-void follow_steps(OrderView& order, const Entry& entry, bool forwards) {
-    if (!entry.step) return;
-    StaffStep step = *entry.step;
-    if (!entry.undone) {
-        step.entry = entry.number;
-        step.basis = basis_of(order, step);
-    }
-    std::erase_if(order.steps, [&](const StaffStep& one) { return one.entry >= step.entry; });
-    if (forwards != entry.undone.has_value()) order.steps.push_back(std::move(step));
-    if (order.steps.size() > StaffStep::count_max) order.steps.erase(order.steps.begin());
-}
-
 void open_account(OrderView& order) {
     if (order.received() > 0)
         order.payments = {
@@ -489,8 +512,9 @@ void advance(OrderView& order, const Entry& entry) {
     }
     count_refund(order, entry, true);
     if (entry.undone) undo_step(order, *entry.undone, true);
+    std::optional<StaffStep> step = whole_step(order, entry);
     if (entry.booking) book(order, entry, *entry.booking, true);
-    follow_steps(order, entry, true);
+    if (step) follow_steps(order, entry, std::move(*step), true);
     order.derive();
 }
 
@@ -506,7 +530,7 @@ void retreat(OrderView& order, const Entry& entry) {
     count_refund(order, entry, false);
     if (entry.undone) undo_step(order, *entry.undone, false);
     if (entry.booking) book(order, entry, *entry.booking, false);
-    follow_steps(order, entry, false);
+    if (auto step = whole_step(order, entry)) follow_steps(order, entry, std::move(*step), false);
     order.derive();
     if (entry.booking && entry.booking->by_totals) order.by_totals = false;
     if (!entry.booking || !entry.booking->opens) return;

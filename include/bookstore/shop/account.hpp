@@ -159,6 +159,15 @@ struct Purposes {
     bool operator==(const Purposes&) const = default;
 };
 
+/// An entry leaves out the parts at both ends of Purposes::refunds that its order has already.
+struct SharedParts {
+    std::size_t first = 0, last = 0;
+    static constexpr auto fields() {
+        return list(field("first", &SharedParts::first), field("last", &SharedParts::last));
+    }
+    bool operator==(const SharedParts&) const = default;
+};
+
 struct Dispute {
     static constexpr std::size_t count_max = 20; ///< of one order
 
@@ -334,6 +343,7 @@ struct Booking {
     std::vector<std::int64_t> owed = {}, unfunded = {}; ///< added to those of OrderView; empty: they stay
     std::int64_t original = 0, spare = 0;               ///< see Refund
     std::optional<EmbargoChange> embargo = {};
+    SharedParts shared_parts = {}; ///< of `purposes` and `former_purposes`
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
@@ -353,7 +363,8 @@ struct Booking {
             field("spare", &B::spare, hidden_since(13)), field("embargo", &B::embargo, optional_since(14)),
             field("continues", &B::continues, hidden_since(14)),
             field("outdates_invoice", &B::outdates_invoice, hidden_since(14)),
-            field("test", &B::test, optional_since(14)));
+            field("test", &B::test, optional_since(14)),
+            field("shared_parts", &B::shared_parts, optional_since(14)));
     }
     bool operator==(const Booking&) const = default;
 };

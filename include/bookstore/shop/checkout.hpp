@@ -285,6 +285,7 @@ struct StaffStep {
     std::vector<std::int64_t> owed = {};  ///< OrderView::owed before the step
     /// Of a return that also lowers the shipping: the number of the order's adjustments after it.
     std::size_t adjustments = 0;
+    SharedParts shared_parts = {}; ///< of `purposes`; only in an entry
     static constexpr auto fields() {
         using S = StaffStep;
         constexpr record::Rules optional{.optional = true};
@@ -293,7 +294,8 @@ struct StaffStep {
                     field("charges", &S::charges, optional), field("purposes", &S::purposes, optional),
                     field("unsent", &S::unsent, optional), field("prepays", &S::prepays, optional),
                     field("basis", &S::basis, optional), field("owed", &S::owed, optional_since(13)),
-                    field("adjustments", &S::adjustments, optional_since(14)));
+                    field("adjustments", &S::adjustments, optional_since(14)),
+                    field("shared_parts", &S::shared_parts, optional_since(14)));
     }
     bool operator==(const StaffStep&) const = default;
 };

@@ -13,6 +13,31 @@ bool may_change_charges(const Entry& entry) {
     return std::ranges::count(types, entry.type) > 0;
 }
 
+void drop_shared(std::vector<RefundPart>& parts, SharedParts shared) {
+    parts.erase(parts.end() - static_cast<std::ptrdiff_t>(shared.last), parts.end());
+    parts.erase(parts.begin(), parts.begin() + static_cast<std::ptrdiff_t>(shared.first));
+}
+
+/// Removes the parts at both ends that are the same in `known`, and counts them.
+SharedParts share_with(const std::vector<RefundPart>& known, std::vector<RefundPart>& parts) {
+    const auto [own, other] = std::ranges::mismatch(parts, known);
+    const auto last = std::mismatch(parts.rbegin(), std::make_reverse_iterator(own), known.rbegin(),
+                                    std::make_reverse_iterator(other));
+    const SharedParts shared{static_cast<std::size_t>(own - parts.begin()),
+                             static_cast<std::size_t>(last.first - parts.rbegin())};
+    drop_shared(parts, shared);
+    return shared;
+}
+
+/// Without this, the journal of an order would grow with the square of its refunds.
+void share_parts(const Purposes& before, Entry& entry, Booking& booking) {
+    if (entry.step && entry.step->purposes)
+        entry.step->shared_parts = share_with(before.refunds, entry.step->purposes->refunds);
+    if (!booking.purposes || !booking.former_purposes) return;
+    booking.shared_parts = share_with(before.refunds, booking.purposes->refunds);
+    drop_shared(booking.former_purposes->refunds, booking.shared_parts);
+}
+
 } // namespace
 
 Entry OrderDecision::entry(std::string_view type) const {
@@ -121,6 +146,7 @@ CatalogOutcome OrderDecision::commit(Entry made, Booking booking) {
     booking.opens = std::exchange(without_account_, {}).has_value();
     if (order_.waits()) queue_change(catalog_, made, order_);
     complete(made, booking);
+    if (order_.purposes && catalog_.rules_level() >= 14) share_parts(*order_.purposes, made, booking);
     if (order_.has_account()) made.booking = std::move(booking);
     publish(catalog_, made);
     advance(order_, made);

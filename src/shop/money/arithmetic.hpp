@@ -118,8 +118,6 @@ std::vector<std::int64_t> copies_by_line(const OrderView& order, const std::vect
 std::vector<std::int64_t> basis_of(const OrderView& order, const StaffStep& step);
 /// The refunds that `step` has made, and that are not taken back.
 std::vector<Refund> refunds_of(const OrderView& order, const StaffStep& step);
-/// For an entry that begins or undoes a step: changes OrderView::steps. Call it after all other changes.
-void follow_steps(OrderView& order, const Entry& entry, bool forwards);
 /// Records the charges and the payment of a checkout that has no account.
 void open_account(OrderView& order);
 /// The opposite of advance(), for an entry that was never committed. A later `pay_by` stays, and so does

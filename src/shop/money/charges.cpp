@@ -127,8 +127,9 @@ void release_refund(Purposes& purposes, const OrderView& order, const std::strin
     for (RefundPart& part : purposes.refunds)
         if (part.refund == id) release(part, amount);
     free_goodwill(purposes, -goodwill_of(order, purposes));
+    amount = -goodwill_of(order, purposes);
     for (RefundPart& part : purposes.refunds | std::views::reverse)
-        release(part, -goodwill_of(order, purposes));
+        release(part, amount);
     drop_empty_parts(purposes);
 }
 

@@ -16,8 +16,9 @@ std::int64_t move_parts(auto&& parts, const std::string& from, std::int64_t most
                         Parts& moved) {
     std::int64_t sum = 0;
     for (RefundPart& part : parts) {
-        const std::int64_t amount = part.refund == from ? std::min(part.amount, most - sum) : 0;
-        if (amount <= 0) continue;
+        if (sum >= most) break;
+        if (part.amount <= 0 || part.refund != from) continue;
+        const std::int64_t amount = std::min(part.amount, most - sum);
         moved.push_back(
             {.refund = to, .item = part.item, .amount = amount, .price = part.price, .line = part.line});
         part.amount -= amount;
@@ -58,6 +59,7 @@ void hand_on_purposes(Purposes& purposes, const OrderView& before, const std::st
     const auto is_debt = [](const RefundPart& part) { return part.item == ItemId{}; };
     Parts& parts = purposes.refunds;
     for (const Refund& refund : refunds_after(id, before)) {
+        if (refund.spare == 0) continue;
         const std::int64_t goodwill =
             std::max<std::int64_t>(refund.original - earmarked(purposes, refund), 0);
         // Its spare money has got its purposes last. It keeps these only if some of it is left.

@@ -212,4 +212,30 @@ TEST_CASE_METHOD(Accountant, "kept money still pays a higher tax after a refund 
     CHECK(rows("tax") == Rows{{"19", {2561, 0}}});
 }
 
+TEST_CASE("an entry has only the parts of refunds that it changes", "[api][refunds]") {
+    constexpr int refunds = 12;
+    counter::Counter till;
+    till.shop.staff.patch("/v1/books/2", R"({"stock": 20})").expect(200);
+    till.shop.staff.patch("/v1/books/1", R"({"stock": 20})").expect(200);
+    const std::string lines = R"({"lines": [{"item": 1, "quantity": 20}, {"item": 2, "quantity": 20}]})";
+    const std::int64_t order = till.place(lines).number("/order");
+    till.post("payment").expect(200);
+    till.post("shipment").expect(200);
+    for (int i = 0; i < refunds; ++i)
+        till.post("returns",
+                  R"({"lines": [{"item": 1, "quantity": 1}, {"item": 2, "quantity": 1}], "refund": 2260})")
+            .expect(201);
+    till.post("undo").expect(200, filled(R"({"refunded": $})", (refunds - 1) * 2260));
+    till.shop.staff.remove(till.path + "/refunds/" + till.shows("{}").text("/refunds/3/id")).expect(200);
+    till.shop.restart_all();
+    till.shows(filled(R"({"refunded": $, "balance": 0})", (refunds - 2) * 2260));
+    till.reports(filled(R"({"refunds": $})", (refunds - 2) * 2260));
+
+    const std::string journal = till.shop.staff.get(filled("/v1/journal?order=$", order)).response.body;
+    int parts = 0;
+    for (std::size_t at = 0; (at = journal.find(R"({"refund":")", at + 1)) != std::string::npos;)
+        ++parts;
+    CHECK(parts == 2 * refunds);
+}
+
 } // namespace bookstore::api::undone_refunds_test
