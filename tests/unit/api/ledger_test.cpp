@@ -7,7 +7,7 @@
 #include <bookstore/record/json_reader.hpp>
 
 #include "ctl/shop/export_ledger.hpp"
-#include "unit/api/samples.hpp"
+#include "unit/api/counter.hpp"
 #include "unit/cluster/config_fixture.hpp"
 
 namespace bookstore::api::ledger_test {
@@ -313,6 +313,28 @@ TEST_CASE_METHOD(Year, "after a year with kills and a restore, hledger agrees wi
             tax += part.at("amount").as_int64();
     CHECK(balance(journal, "liabilities:tax") == -tax);
     if (in_us) CHECK(balance(journal, "liabilities:tax:US-MA") == -tax);
+}
+
+TEST_CASE("the ledger follows a busy shop before a report asks for it", "[api][ledger]") {
+    Shop shop({.settings = counter::settings});
+    shop.staff.patch("/v1/books/1", R"({"stock": 10000})").expect(200);
+    const auto virtual_ms_of_report_after = [&](base::Duration pause) {
+        for (int round = 0; round < 4; ++round) {
+            std::vector<Pending> sales(50);
+            for (Pending& sale : sales)
+                sale = shop.staff.new_key().begin(
+                    "POST", "/v1/sales", R"({"lines": [{"item": 1}], "payments": [{"method": "cash"}]})");
+            for (const Pending& sale : sales)
+                shop.wait(sale).expect(201);
+        }
+        shop.run_for(pause);
+        const base::WallTime began = shop.now();
+        shop.staff.get("/v1/reports/sales?from=2026-01-31&to=2026-01-31&by=method").expect(200);
+        return static_cast<std::int64_t>(shop.now()) - static_cast<std::int64_t>(began);
+    };
+    const std::int64_t behind = virtual_ms_of_report_after(base::milliseconds(200));
+    // The one check in this pause counts the sales.
+    CHECK(virtual_ms_of_report_after(base::seconds(5)) + 1 < behind);
 }
 
 } // namespace bookstore::api::ledger_test
