@@ -217,10 +217,9 @@ std::string_view Statement::text(int column) const {
     return data == nullptr ? std::string_view{} : std::string_view{data, bytes};
 }
 
-Transaction::Transaction(Database& database, std::string operation)
+Transaction::Transaction(Database& database, std::string operation, const char* begin)
     : database_(database), operation_(std::move(operation)) {
-    // IMMEDIATE: fails here, before any change, when another process holds the lock.
-    database_.execute(operation_, "BEGIN IMMEDIATE");
+    database_.execute(operation_, begin);
 }
 
 Transaction::~Transaction() {

@@ -116,7 +116,8 @@ private:
 /// A write transaction: rolled back unless committed.
 class Transaction {
 public:
-    Transaction(Database& database, std::string operation);
+    /// IMMEDIATE fails here, before any change, when another process holds the lock.
+    Transaction(Database& database, std::string operation, const char* begin = "BEGIN IMMEDIATE");
     ~Transaction();
     Transaction(const Transaction&) = delete;
     Transaction& operator=(const Transaction&) = delete;

@@ -294,6 +294,10 @@ std::vector<base::Row> StateFile::read(const base::Selection& selection) {
         if (selection.matches(row)) rows.push_back(std::move(row));
     };
     const auto limit = static_cast<std::int64_t>(selection.limit);
+    // Without a transaction, each statement would lock and unlock the file.
+    std::optional<sqlite::Transaction> reading;
+    if (selection.keys.size() + selection.values.size() > 1)
+        reading.emplace(*database_, "read rows", "BEGIN");
     if (!selection.keys.empty()) {
         for (const std::int64_t key : selection.keys)
             statements->read->bind(0, key - 1).bind(1, 1).each(take);
@@ -303,7 +307,10 @@ std::vector<base::Row> StateFile::read(const base::Selection& selection) {
         sqlite::Statement select(*database_, "read " + std::string(table.name),
                                  select_sql(table) + " WHERE " + column + " = ? AND " + column +
                                      " != 0 AND rowid > ? ORDER BY 1 LIMIT ?");
-        select.bind(0, selection.value).bind(1, selection.after).bind(2, limit).each(take);
+        for (const std::int64_t value :
+             selection.values.empty() ? std::vector{selection.value} : selection.values)
+            select.bind(0, value).bind(1, selection.after).bind(2, limit).each(take);
+        selection.sort_and_cut(rows);
     } else {
         statements->read->bind(0, selection.after).bind(1, limit).each(take);
     }

@@ -154,12 +154,17 @@ struct Selection {
     std::int64_t value = 0;
     /// Unless empty: only rows with these keys, which are sorted.
     std::vector<std::int64_t> keys = {};
+    /// Unless empty: any of these, which are sorted, instead of `value`.
+    std::vector<std::int64_t> values = {};
 
     /// `row` is a Row or a RowChanges::Change.
     bool matches(const auto& row) const {
         const auto key = std::get<std::int64_t>(row[0]);
         return key > after && (keys.empty() || std::binary_search(keys.begin(), keys.end(), key)) &&
-               (column == 0 || (column < row.size() && std::get<std::int64_t>(row[column]) == value));
+               (column == 0 || (column < row.size() && has_value(std::get<std::int64_t>(row[column]))));
+    }
+    bool has_value(std::int64_t one) const {
+        return values.empty() ? one == value : std::binary_search(values.begin(), values.end(), one);
     }
 
     /// Makes the result from matching rows of several sources, which may overlap.

@@ -246,13 +246,21 @@ Handling OrderNode::list_orders(const http::Request& request, OrdersAfter page) 
     CO_TRY(orders, co_await serving_->orders.list(page.after, page.limit + 1, request.deadline));
     ReplicaOrderPage found;
     const base::TimePoint stop = request.deadline - (request.deadline - context_.scheduler.now()) / 2;
-    for (shop::Order& row : orders) {
+    constexpr std::size_t at_once = order::OrderReader::histories_max;
+    std::vector<std::vector<shop::Entry>> histories;
+    for (std::size_t at = 0; at < orders.size(); ++at) {
         if (found.orders.size() == page.limit ||
             (!found.orders.empty() && context_.scheduler.now() >= stop)) {
             found.next = found.orders.back().number;
             break;
         }
-        CO_TRY(state, co_await reader_.state(std::move(row), request.deadline));
+        if (at % at_once == 0) {
+            const auto some = std::span(orders).subspan(at, std::min(at_once, orders.size() - at));
+            std::vector<shop::Order> rows(some.begin(), some.end());
+            CO_TRY(read, co_await reader_.histories(std::move(rows), request.deadline));
+            histories = std::move(read);
+        }
+        shop::OrderView state = order::state_after(orders[at], histories[at % at_once]);
         if (state.is_open() && state.customer != 0) {
             // An erasure leaves an empty row. Only a restore or a recovery leaves none.
             const auto first = shop::Customers::select_rows(state.customer - 1, 1);

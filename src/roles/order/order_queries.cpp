@@ -64,7 +64,7 @@ private:
     void add_orders_with_mails(Numbers& numbers, const ListOrders& wanted, std::size_t limit) const;
     Call<Numbers> newest_of_customer(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
     /// Nothing when the filters leave the order out.
-    Call<std::optional<ShownOrder>> select(const ListOrders& wanted, shop::Order row,
+    Call<std::optional<ShownOrder>> select(const ListOrders& wanted, shop::OrderView order,
                                            base::TimePoint deadline);
 
     ServiceContext context_;
@@ -73,7 +73,6 @@ private:
 };
 
 Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) {
-    constexpr std::size_t rows_at_once = 100;
     if (wanted.limit == 0 || wanted.limit > base::limits::page_orders_max)
         co_return base::Errc::invalid_argument;
     const base::Scheduler& clock = context_.node.scheduler;
@@ -89,20 +88,27 @@ Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) 
     CO_TRY(numbers, co_await std::move(finding));
 
     std::vector<shop::Order> rows;
-    std::size_t bytes = 0;
+    std::vector<std::vector<shop::Entry>> histories;
+    std::size_t bytes = 0, first = 0; // rows[0] is the order numbers[first]
     for (std::size_t at = 0; at < numbers.size(); ++at) {
         if (found.orders.size() == wanted.limit || at == ListOrders::examined_max ||
             bytes > ListOrders::page_bytes_max || (at > 0 && clock.now() >= stop)) {
             found.next = numbers[at - 1];
             break;
         }
-        if (at % rows_at_once == 0) {
-            const auto some = std::span(numbers).subspan(at, std::min(rows_at_once, numbers.size() - at));
+        if (at == first + rows.size()) {
+            const std::size_t count = std::min(
+                {OrderReader::histories_max, numbers.size() - at, std::max<std::size_t>(wanted.limit, at)});
+            const auto some = std::span(numbers).subspan(at, count);
             const Numbers batch(some.begin(), some.end());
             CO_TRY(read, co_await orders_.rows(batch, deadline));
+            CO_TRY(entries, co_await orders_.histories(read, deadline));
+            first = at;
             rows = std::move(read);
+            histories = std::move(entries);
         }
-        CO_TRY(selected, co_await select(wanted, std::move(rows[at % rows_at_once]), deadline));
+        shop::OrderView state = state_after(rows[at - first], histories[at - first]);
+        CO_TRY(selected, co_await select(wanted, std::move(state), deadline));
         if (std::optional<ShownOrder>& order = selected) {
             bytes += record::encode(*order).size();
             found.orders.push_back(std::move(*order));
@@ -193,9 +199,8 @@ Call<OrderQueries::Numbers> OrderQueries::newest_of_customer(ListOrders wanted, 
     co_return newest;
 }
 
-Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, shop::Order row,
+Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, shop::OrderView order,
                                                      base::TimePoint deadline) {
-    CO_TRY(order, co_await orders_.state(std::move(row), deadline));
     std::optional<ShownOrder> shown;
     std::vector<shop::UnsentMail> mails;
     if (wanted.with_mails) mails = context_.replica.state().outbox().problems(order.number);

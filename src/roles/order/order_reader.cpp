@@ -1,6 +1,7 @@
 #include "roles/order/order_reader.hpp"
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 
 #include <bookstore/shop/outbox.hpp>
@@ -19,17 +20,6 @@ namespace {
 
 bool is_placement(const Entry& entry) {
     return entry.type == shop::entry_type::order_placed;
-}
-
-/// False when the tables `open_orders` and `order_changes`, show that an entry is
-/// missing. `history` ends at `last`.
-bool is_whole_history(const shop::Order& row, const std::vector<Entry>& history, bool open,
-                      const std::vector<base::Row>& changes, EntryNumber last) {
-    for (const base::Row& change : changes)
-        if (const auto entry = static_cast<EntryNumber>(std::get<std::int64_t>(change.front()));
-            entry <= last && !std::ranges::binary_search(history, entry, {}, &Entry::number))
-            return false;
-    return state_after(row, history).is_open() == open;
 }
 
 /// The order is that of a checkout, but `history` does not place it.
@@ -195,44 +185,68 @@ Call<std::vector<shop::Order>> OrderReader::rows(std::vector<OrderNumber> number
 }
 
 Call<std::vector<Entry>> OrderReader::history(shop::Order row, base::TimePoint deadline) {
-    constexpr std::size_t entries_at_once = 256;
-    // Both belong to one moment. Entries that are applied during the read are left out.
-    const EntryNumber last = replica_.state().cursor().number;
-    const bool open = replica_.state().is_open(row.number);
-
-    std::vector<Entry> entries;
-    const EntryNumber first = replica_.state().first_checkout();
-    if (first == EntryNumber{}) co_return entries;
-    EntryNumber after{number(first) - 1};
-    for (bool more = true; more;) {
-        const auto selection = OrderState::select_entries(after, entries_at_once, row.number);
-        CO_TRY(found, co_await read_archive(replica_, replica_.state(), selection, deadline));
-        for (const base::Row& stored : found) {
-            Entry entry = OrderState::entry_of(stored).entry;
-            after = entry.number;
-            if (after <= last && (!is_placement(entry) || entry.checkout || entry.taxed))
-                entries.push_back(std::move(entry));
-        }
-        more = found.size() == entries_at_once && after < last;
-    }
-    CO_TRY(changes,
-           co_await read_archive(replica_, replica_.state(),
-                                 OrderState::select_changes({}, entries.size() + 1, row.number), deadline));
-    if (!is_whole_history(row, entries, open, changes, last)) co_return Errc::storage_failed;
-    if (lacks_placement(row, entries)) {
-        // An order from a gap in the journal never had that entry, so `customer_orders` lacks it, too.
-        const auto order = static_cast<std::int64_t>(row.number);
-        const base::Selection selection{OrderState::customer_orders_table, order - 1, 1};
-        CO_TRY(next, co_await read_archive(replica_, replica_.state(), selection, deadline));
-        const bool had_entry = !next.empty() && next.front().front() == base::Value(order);
-        if (had_entry || !may_precede_restore(row, last)) co_return Errc::storage_failed;
-    }
-    co_return entries;
+    std::vector<shop::Order> one;
+    one.push_back(std::move(row));
+    CO_TRY(found, co_await histories(std::move(one), deadline));
+    co_return std::move(found.front());
 }
 
-Call<shop::OrderView> OrderReader::state(shop::Order row, base::TimePoint deadline) {
-    CO_TRY(entries, co_await history(row, deadline));
-    co_return state_after(row, entries);
+Call<std::vector<std::vector<Entry>>> OrderReader::histories(std::vector<shop::Order> rows,
+                                                             base::TimePoint deadline) {
+    constexpr std::size_t entries_at_once = 256;
+    std::vector<std::vector<Entry>> all(rows.size());
+    const EntryNumber first = replica_.state().first_checkout();
+    if (first == EntryNumber{} || rows.empty()) co_return all;
+    // `last` and `open` belong to one moment. Entries that are applied during the read are left out.
+    const EntryNumber last = replica_.state().cursor().number;
+    std::vector<bool> open;
+    std::map<std::int64_t, std::vector<Entry>*> by_order;
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+        open.push_back(replica_.state().is_open(rows[i].number));
+        by_order[static_cast<std::int64_t>(rows[i].number)] = &all[i];
+    }
+
+    auto page =
+        OrderState::select_entries(EntryNumber{number(first) - 1}, entries_at_once, rows.front().number);
+    std::ranges::copy(by_order | std::views::keys, std::back_inserter(page.values));
+    std::size_t count = 0;
+    for (bool more = true; more;) {
+        CO_TRY(found, co_await read_archive(replica_, replica_.state(), page, deadline));
+        for (const base::Row& stored : found) {
+            Entry entry = OrderState::entry_of(stored).entry;
+            page.after = static_cast<std::int64_t>(entry.number);
+            if (entry.number <= last && (!is_placement(entry) || entry.checkout || entry.taxed))
+                by_order.at(static_cast<std::int64_t>(entry.order))->push_back(std::move(entry));
+        }
+        count += found.size();
+        more = found.size() == entries_at_once && page.after < static_cast<std::int64_t>(last);
+    }
+
+    // The tables `order_changes` and `open_orders` show whether the disk has lost an entry.
+    auto changed = OrderState::select_changes({}, count + 1, rows.front().number);
+    changed.values = std::move(page.values);
+    CO_TRY(changes, co_await read_archive(replica_, replica_.state(), changed, deadline));
+    for (const base::Row& change : changes) {
+        const auto entry = static_cast<EntryNumber>(std::get<std::int64_t>(change.front()));
+        const std::vector<Entry>& known = *by_order.at(std::get<std::int64_t>(change.at(changed.column)));
+        if (entry <= last && !std::ranges::binary_search(known, entry, {}, &Entry::number))
+            co_return Errc::storage_failed;
+    }
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+        if (state_after(rows[i], all[i]).is_open() != open[i]) co_return Errc::storage_failed;
+        if (lacks_placement(rows[i], all[i])) CO_CHECK(co_await explain_by_gap(rows[i], last, deadline));
+    }
+    co_return all;
+}
+
+Call<void> OrderReader::explain_by_gap(shop::Order row, EntryNumber last, base::TimePoint deadline) {
+    // An order from a gap in the journal never had that entry, so `customer_orders` lacks it, too.
+    const auto order = static_cast<std::int64_t>(row.number);
+    const base::Selection selection{OrderState::customer_orders_table, order - 1, 1};
+    CO_TRY(next, co_await read_archive(replica_, replica_.state(), selection, deadline));
+    const bool had_entry = !next.empty() && next.front().front() == base::Value(order);
+    if (had_entry || !may_precede_restore(row, last)) co_return Errc::storage_failed;
+    co_return base::result<void>();
 }
 
 } // namespace bookstore::roles::order

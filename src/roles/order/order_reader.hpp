@@ -30,9 +30,14 @@ public:
     Call<std::vector<shop::Order>> rows(std::vector<shop::OrderNumber> numbers, base::TimePoint deadline);
     /// The entries of an order, without the order.placed of a plain purchase, which only repeats the row.
     Call<std::vector<shop::Entry>> history(shop::Order row, base::TimePoint deadline);
-    Call<shop::OrderView> state(shop::Order row, base::TimePoint deadline);
+    /// The same for each of `rows`, which are at most `histories_max`, with as many reads as for one.
+    Call<std::vector<std::vector<shop::Entry>>> histories(std::vector<shop::Order> rows,
+                                                          base::TimePoint deadline);
+    static constexpr std::size_t histories_max = 25;
 
 private:
+    /// For an order that lacks its order.placed: succeeds only if a gap in the journal has taken that entry.
+    Call<void> explain_by_gap(shop::Order row, shop::EntryNumber last, base::TimePoint deadline);
     Call<void> catch_up(const ReadOrder& wanted, base::TimePoint deadline);
     /// The first entry that `selection` finds, with the key and the lines of the order that it places. Its
     /// number is 0 if there is none.

@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "unit/api/samples.hpp"
+#include "unit/api/counter.hpp"
 
 namespace bookstore::api::orders_test {
 
@@ -161,6 +161,26 @@ TEST_CASE_METHOD(SixOrders, "the journal has no holes, and its deltas add up to 
     CHECK(stock.size() == 2);
     staff.get("/v1/books")
         .expect(200, filled(R"({"books": [{"stock": $}, {"stock": $}]})", stock[1], stock[2]));
+}
+
+TEST_CASE("a list shows each order with its own entries, however they are interleaved", "[api][orders]") {
+    constexpr int orders = 30, payments = 11; // more entries than one read returns
+    counter::Counter till;
+    till.shop.staff.patch("/v1/books/1", R"({"stock": 100})").expect(200);
+    for (int order = 1; order <= orders; ++order)
+        till.shop.staff.post("/v1/checkouts", cart(R"({"delivery": "pickup", "lines": [{"item": 1}]})"))
+            .expect(201);
+    for (int round = 0; round < payments; ++round)
+        for (int order = 1; order <= orders; ++order)
+            till.shop.staff.post(filled("/v1/orders/$/payment", order), filled(R"({"amount": $})", order))
+                .expect(200);
+    till.shop.restart_all();
+    for (const std::string sort : {"number", "newest"}) {
+        const Json listed = till.shop.staff.all("/v1/orders?limit=28&sort=" + sort, "orders");
+        CHECK(listed.as_array().size() == orders);
+        for (const Json& order : listed.as_array())
+            CHECK(order.at("balance") == 1070 - payments * order.at("order").as_int64());
+    }
 }
 
 } // namespace bookstore::api::orders_test

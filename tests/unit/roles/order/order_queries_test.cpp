@@ -169,12 +169,11 @@ TEST_CASE("a list is bounded by examined orders, bytes and time", "[roles][order
     CHECK(shop.pages == 2);
     CHECK(shop.listed({.newest = true, .after = shop::OrderNumber{4}, .limit = 2}) == OrderNumbers{3, 2, 1});
 
-    // Each order now takes a read of the disk.
+    // The entries of the orders now take reads of the disk.
     const std::uint64_t open = number(shop.check_out("later").order);
     CHECK(shop.listed({.status = "open", .limit = 10}) == OrderNumbers{open});
-    CHECK(
-        shop.listed({.after = shop::OrderNumber{open - 100}, .limit = 100}, base::milliseconds(100)).size() ==
-        100);
+    CHECK(shop.listed({.after = shop::OrderNumber{open - 1000}, .limit = 1000}, base::milliseconds(100))
+              .size() == 1000);
     CHECK(shop.pages > 1);
 
     std::vector<shop::Line> lines;
