@@ -5,6 +5,7 @@ import shutil
 import sqlite3
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from support.clients import Clients
 from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
@@ -53,14 +54,26 @@ class Audit(unittest.TestCase):
             self.assertIn(f'{count} copies gone; {count} orders, {count} copies on order', said['summary'])
             self.assertIn(f'journal up to entry {count + 2}', said['summary'])
 
-    def test_a_busy_shop_gives_no_result(self):
-        with Shop(catalogs=1, orders=1, frontends=1, books=[{'id': 1, 'title': 'B', 'topic': 'ds', 'cost': 5, 'stock': 1_000_000}]) as shop:
+    def test_a_shop_that_sells_gives_a_result(self) -> None:
+        books = [{'id': i, 'title': 'B', 'topic': 'ds', 'cost': 5, 'stock': 1_000_000} for i in range(1, 2_100)]
+        settings = '[shop]\ncurrency = EUR\n[checkout]\npayment = later\ndelivery = pickup 0\n'
+        with Shop(catalogs=2, orders=2, frontends=1, books=books, settings=settings) as shop:
             shop.start()
-            with Clients(shop, buyers=8) as buyers:
+            sale = {'lines': [{'item': 2, 'quantity': 1_000}], 'payments': [{'method': 'cash'}]}
+            for _ in range(20):
+                self.assertEqual(201, shop.post('/v1/sales', sale).status)
+            with Clients(shop, buyers=2, items=(1, 2_099), pace=0.02) as buyers, ThreadPoolExecutor(1) as pool:
                 buyers.wait_for(20)
-                status, said = audit(shop, wait=0.2)
-                self.assertIn((status, said['result']), ((3, 'busy'), (0, 'clean')))
-            self.assertEqual(0, audit(shop)[0])
+                auditing = pool.submit(audit, shop)
+                for step in range(20 * 90):     # old orders change, too
+                    if auditing.done():
+                        break
+                    back = {'lines': [{'item': 2, 'quantity': 1}], 'refund': 5}
+                    self.assertEqual(201, shop.post(f'/v1/orders/{1 + step % 20}/returns', back).status)
+                status, said = auditing.result()
+            self.assertEqual((0, 'clean'), (status, said['result']), said)
+            self.assertIn('read while the shop sells', said['summary'])
+            self.assertIn('replicas at version', audit(shop)[1]['summary'])
 
     def test_a_sale_that_is_about_to_be_confirmed_is_no_disagreement(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:

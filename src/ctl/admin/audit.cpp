@@ -45,6 +45,25 @@ struct AuditedOrders {
     }
 };
 
+/// An element of /resync?counts=true.
+struct BookCounts {
+    ItemId id{};
+    std::int64_t stock = 0, reserved = 0, orderable = 0, waiting = 0, sold = 0;
+    static constexpr auto fields() {
+        using B = BookCounts;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("id", &B::id), field("stock", &B::stock), field("reserved", &B::reserved, optional),
+                    field("orderable", &B::orderable, optional), field("waiting", &B::waiting, optional),
+                    field("sold", &B::sold));
+    }
+};
+
+/// The last entry and the last order that count.
+struct Moment {
+    shop::EntryNumber entry{shop::entry_number_max};
+    shop::OrderNumber order{shop::order_number_max};
+};
+
 class Reader {
 public:
     Reader(Context& context, std::vector<ReplicaAddress> replicas, std::string secret)
@@ -63,7 +82,7 @@ public:
                 if (replica.catalog())
                     co_await read_books(replica, into);
                 else if (!is_known(facts.orders, into))
-                    co_await read_orders(replica, into, has_journal(facts.catalogs));
+                    co_await read_orders(replica, into, has_journal(facts.catalogs), Moment());
             } catch (const VersionChanged&) {
                 facts.changed = into.name + " applied more while it was read";
                 co_return facts;
@@ -74,6 +93,34 @@ public:
             }
         }
         facts.changed = co_await find_change(facts);
+        co_return facts;
+    }
+
+    /// For a shop that sells: the copies of all books at one entry, and the orders as they were then. Not
+    /// consistent unless a replica of each group can show these.
+    awaitable<ShopFacts> read_at_entry() {
+        constexpr std::uint64_t needed_level = 14;
+        ShopFacts facts;
+        std::optional<Moment> moment;
+        for (const ReplicaAddress& replica : replicas_) {
+            ReplicaFacts& into = (replica.catalog() ? facts.catalogs : facts.orders).emplace_back();
+            into.name = replica.name();
+            try {
+                const std::uint64_t level = co_await read_heartbeat(replica, into);
+                if (level < needed_level) continue;
+                if (replica.catalog() && !moment) {
+                    moment = co_await read_counts(replica, into);
+                } else if (!replica.catalog() && moment && !facts.consistent()) {
+                    into.at_entry = true;
+                    co_await read_orders(replica, into, true, *moment);
+                    facts.changed.clear();
+                }
+            } catch (const std::exception& e) {
+                into = {};
+                into.name = replica.name();
+                into.failure = e.what();
+            }
+        }
         co_return facts;
     }
 
@@ -90,67 +137,89 @@ private:
     awaitable<http::Response> get_page(const ReplicaAddress& replica, const ReplicaFacts& facts,
                                        std::string target) {
         http::Response answer = co_await get(replica, std::move(target));
-        if (header_number(answer, "Bookstore-Version") != facts.version) throw VersionChanged();
+        if (!facts.at_entry && header_number(answer, "Bookstore-Version") != facts.version)
+            throw VersionChanged();
         co_return answer;
     }
 
-    awaitable<void> read_heartbeat(const ReplicaAddress& replica, ReplicaFacts& into) {
+    /// Returns the highest feature level that the replica supports.
+    awaitable<std::uint64_t> read_heartbeat(const ReplicaAddress& replica, ReplicaFacts& into) {
         const http::Response answer = co_await get(replica, "/heartbeat");
         const auto heartbeat = roles::parse_heartbeat(answer.body);
         if (!heartbeat) throw CommandFailed("its heartbeat is invalid");
         into.leader = heartbeat->leader;
         into.version = heartbeat->version;
         into.digest = roles::json::hex(heartbeat->digest);
+        co_return heartbeat->feature_level;
+    }
+
+    /// Returns the books of an answer to /resync.
+    template <typename Shown>
+    static std::vector<Shown> add_books(const http::Response& answer, ReplicaFacts& into) {
+        Contents& contents = into.contents ? *into.contents : into.contents.emplace();
+        if (const auto journal = answer.header("Bookstore-Journal")) { // "41" or "41, opening"
+            const std::string head(journal->substr(0, journal->find(',')));
+            into.journal_head =
+                static_cast<shop::EntryNumber>(parse_integer("Bookstore-Journal", head, 0, INT64_MAX));
+            into.journal_opening = journal->ends_with("opening");
+        }
+        if (answer.header("Bookstore-Gift-Cards"))
+            contents.outstanding = static_cast<std::int64_t>(header_number(answer, "Bookstore-Gift-Cards"));
+        into.recomputed = std::string(answer.header("Bookstore-Digest").value_or(""));
+        into.unconfirmed = static_cast<std::int64_t>(header_number(answer, "Bookstore-Unconfirmed"));
+        auto page = parse<std::vector<Shown>>(answer);
+        for (const Shown& book : page) {
+            const std::uint64_t id = number(book.id);
+            contents.entries.emplace(id, record::to_json(book));
+            ++contents.count;
+            contents.copies[id] = book.sold;
+            if (book.reserved != 0) contents.reserved[id] = book.reserved;
+        }
+        return page;
     }
 
     awaitable<void> read_books(const ReplicaAddress& replica, ReplicaFacts& into) {
         constexpr std::size_t page_books = 2'000; // a catalog returns at most so many
-        Contents& contents = into.contents.emplace();
-        std::uint64_t after = 0;
-        for (std::size_t books = page_books; books == page_books;) {
-            const http::Response answer = co_await get_page(replica, into,
-                                                            "/resync?limit=" + std::to_string(page_books) +
-                                                                "&after=" + std::to_string(after));
-            if (const auto journal = answer.header("Bookstore-Journal")) { // "41" or "41, opening"
-                const std::string head(journal->substr(0, journal->find(',')));
-                into.journal_head =
-                    static_cast<shop::EntryNumber>(parse_integer("Bookstore-Journal", head, 0, INT64_MAX));
-                into.journal_opening = journal->ends_with("opening");
-            }
-            if (answer.header("Bookstore-Gift-Cards"))
-                contents.outstanding =
-                    static_cast<std::int64_t>(header_number(answer, "Bookstore-Gift-Cards"));
-            into.recomputed = std::string(answer.header("Bookstore-Digest").value_or(""));
-            into.unconfirmed = static_cast<std::int64_t>(header_number(answer, "Bookstore-Unconfirmed"));
-            const auto page = parse<std::vector<SoldBook>>(answer);
-            books = page.size();
-            for (const SoldBook& book : page) {
-                after = number(book.id);
-                contents.entries.emplace(after, record::to_json(book));
-                ++contents.count;
-                contents.copies[after] = book.sold;
-                if (book.reserved != 0) contents.reserved[after] = book.reserved;
-            }
+        for (ItemId after{};;) {
+            const http::Response answer = co_await get_page(
+                replica, into, "/resync?limit=" + std::to_string(page_books) + "&after=" + decimal(after));
+            const auto page = add_books<SoldBook>(answer, into);
+            if (page.size() < page_books) break;
+            after = page.back().id;
         }
     }
 
-    awaitable<void> read_orders(const ReplicaAddress& replica, ReplicaFacts& into, bool with_journal) {
+    /// Nothing while the journal does not explain the catalog.
+    awaitable<std::optional<Moment>> read_counts(const ReplicaAddress& replica, ReplicaFacts& into) {
+        const http::Response answer = co_await get(replica, "/resync?counts=true");
+        add_books<BookCounts>(answer, into);
+        const shop::EntryNumber head = into.journal_head.value_or(shop::EntryNumber{});
+        into.at_entry =
+            head != shop::EntryNumber{} && !into.journal_opening && answer.header("Bookstore-Last-Order");
+        if (!into.at_entry) co_return std::nullopt;
+        co_return Moment{head, shop::OrderNumber{header_number(answer, "Bookstore-Last-Order")}};
+    }
+
+    awaitable<void> read_orders(const ReplicaAddress& replica, ReplicaFacts& into, bool with_journal,
+                                Moment last) {
+        const std::string target =
+            into.at_entry ? "/v1/orders?until=" + decimal(last.entry) + "&after=" : "/v1/orders?after=";
         Contents& contents = into.contents.emplace();
         JournalAudit journal;
         bool more_entries = with_journal;
-        for (std::optional after = shop::OrderNumber{}; after;) {
-            const http::Response answer =
-                co_await get_page(replica, into, "/v1/orders?after=" + decimal(*after));
+        for (std::optional after = shop::OrderNumber{}; after && *after < last.order;) {
+            const http::Response answer = co_await get_page(replica, into, target + decimal(*after));
             auto page = parse<AuditedOrders>(answer);
             for (std::size_t i = 0; i < std::min(page.orders.size(), page.versions.size()); ++i)
                 page.orders[i].version = page.versions[i];
             for (shop::OrderView& order : page.orders) {
+                if (order.number > last.order) break;
                 if (order.status.empty()) order.status = shop::order_status::completed;
                 contents.add_order(number(order.number), record::to_json(order));
                 for (const shop::OrderLine& line : order.lines)
                     if (!line.untracked) contents.copies[number(line.item)] += line.quantity;
                 while (journal.wants_entries(order.number) && more_entries)
-                    more_entries = co_await read_entries(replica, into, journal);
+                    more_entries = co_await read_entries(replica, into, journal, last.entry);
                 journal.add_order(order);
             }
             for (const shop::OrderNumber order : page.lost_customers)
@@ -160,21 +229,21 @@ private:
             after = page.next;
         }
         while (journal.wants_entries(std::nullopt) && more_entries)
-            more_entries = co_await read_entries(replica, into, journal);
+            more_entries = co_await read_entries(replica, into, journal, last.entry);
         for (const auto& [item, copies] : journal.states().put_back())
             contents.copies[item] -= copies;
         if (with_journal) contents.journal = std::move(journal);
     }
 
     /// One page. False at the end of the journal.
-    awaitable<bool> read_entries(const ReplicaAddress& replica, const ReplicaFacts& facts,
-                                 JournalAudit& into) {
+    awaitable<bool> read_entries(const ReplicaAddress& replica, const ReplicaFacts& facts, JournalAudit& into,
+                                 shop::EntryNumber last) {
         const shop::EntryNumber after = into.last();
         const http::Response answer =
             co_await get_page(replica, facts, "/v1/journal?after=" + decimal(after));
         for (const shop::Entry& entry : parse<EntryPage>(answer).entries)
-            into.add_entry(entry);
-        co_return into.last() > after;
+            if (entry.number <= last) into.add_entry(entry);
+        co_return into.last() > after&& into.last() < last;
     }
 
     /// The journal of a shop without books has no entry to read.
@@ -274,6 +343,19 @@ bool is_quiet(const ShopFacts& before, const ShopFacts& after) {
            same(before.orders, after.orders);
 }
 
+/// True when the catalog has taken a command from one reading to the next.
+bool sells(const ShopFacts& before, const ShopFacts& after) {
+    const auto newest = [](const ShopFacts& facts) {
+        return std::ranges::max_element(facts.catalogs, {}, &ReplicaFacts::version)->version;
+    };
+    return !before.catalogs.empty() && newest(before) < newest(after);
+}
+
+bool is_certain(const Audit& audit) {
+    return audit.conclusion == Conclusion::clean ||
+           std::ranges::any_of(audit.disagreements, &Disagreement::lasting);
+}
+
 /// Reads the replicas again and again until the result is certain.
 awaitable<Audit> audit_until(Context& context, Reader& reader, base::TimePoint deadline) {
     // A sale that has lost its order replica is recorded only after five seconds.
@@ -284,9 +366,11 @@ awaitable<Audit> audit_until(Context& context, Reader& reader, base::TimePoint d
         const ShopFacts before = std::move(last.facts);
         ShopFacts facts = co_await reader.read();
         last = conclude(std::move(facts));
-        if (last.conclusion == Conclusion::clean ||
-            std::ranges::any_of(last.disagreements, &Disagreement::lasting))
-            break;
+        if (!is_certain(last) && sells(before, last.facts)) {
+            ShopFacts at_entry = co_await reader.read_at_entry();
+            if (at_entry.consistent()) last = conclude(std::move(at_entry));
+        }
+        if (is_certain(last)) break;
         const base::TimePoint now = context.scheduler.now();
         const bool quiet = is_quiet(before, last.facts);
         if (!quiet) quiet_since = now;
@@ -371,8 +455,9 @@ const Command audit_command{
         "confirmed; replicas at the same version have the same digest, which is that of their data. In the\n"
         "journal, numbers rise by one except at shop.restored, the deltas of each item add up to its stock\n"
         "and its open reservations to its reserved copies, and the entries of each order follow the rules\n"
-        "and give its state. Disagreements are listed by replica, item, order and entry. On a busy shop it\n"
-        "waits for a moment in which nothing changes. With --config of a shop that uses Stripe, it also\n"
+        "and give its state. Disagreements are listed by replica, item, order and entry. While the shop\n"
+        "sells, it reads one replica of each group as it was at one entry of the journal. With more than\n"
+        "150,000 books it waits for a quiet moment. With --config of a shop that uses Stripe, it also\n"
         "compares payments and refunds with Stripe's. It names open orders whose customer is lost.\n"
         "Charges must follow the refunds of their own lines, and add up to the order's invoices. Invoice\n"
         "numbers have no gap and never recur, and no refund is paid again after a restore. A shortfall "

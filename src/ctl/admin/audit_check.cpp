@@ -23,7 +23,7 @@ const ReplicaFacts* reference(const Replicas& replicas) {
         const auto alike = std::count_if(replicas.begin(), replicas.end(), [&](const ReplicaFacts& other) {
             return other.version == r.version && other.digest == r.digest;
         });
-        return std::tuple(r.version, alike, r.leader);
+        return std::tuple(r.at_entry, r.version, alike, r.leader);
     };
     for (const ReplicaFacts& replica : replicas)
         if (replica.failure.empty() && (best == nullptr || rank(replica) > rank(*best))) best = &replica;
@@ -51,6 +51,9 @@ std::int64_t stock_in(const std::string& book) {
 
 class Comparison {
 public:
+    /// `at_entry`: see ReplicaFacts. No purchase under way can explain different copies then.
+    explicit Comparison(bool at_entry) : at_entry_(at_entry) {}
+
     /// `entry`: "item" or "order".
     void compare_replicas(const Replicas& replicas, const char* entry) {
         const ReplicaFacts* right = reference(replicas);
@@ -60,6 +63,7 @@ public:
                 add(replica.name + ": its digest is " + replica.digest + ", but that of its data is " +
                         replica.recomputed,
                     true);
+            if (replica.version != right->version && at_entry_) continue;
             if (replica.version != right->version)
                 add(replica.name + " is at version " + std::to_string(replica.version) + ", " + right->name +
                         " at " + std::to_string(right->version),
@@ -73,7 +77,7 @@ public:
     }
 
     void check_unconfirmed(const ReplicaFacts& catalog) {
-        if (catalog.unconfirmed > 0)
+        if (catalog.unconfirmed > 0 && !at_entry_)
             add(std::to_string(catalog.unconfirmed) + " sales wait for the order book to confirm them",
                 false);
     }
@@ -88,7 +92,7 @@ public:
             if (copies != other[item])
                 wrong.add("item " + std::to_string(item) + ": " + before + std::to_string(copies) + between +
                           std::to_string(other[item]) + after);
-        add_some(wrong, false);
+        add_some(wrong, at_entry_);
     }
 
     void check_stock(const Contents& books) {
@@ -107,7 +111,7 @@ public:
     void check_entries(const JournalAudit& journal) {
         add_some(journal.gaps, true);
         add_some(journal.mismatches, true);
-        add_some(journal.unentered, false);
+        add_some(journal.unentered, at_entry_);
         add_some(journal.states().faults(), true);
     }
 
@@ -217,6 +221,7 @@ private:
         return text;
     }
 
+    bool at_entry_;
     std::vector<Disagreement> found_;
 };
 
@@ -228,7 +233,7 @@ std::int64_t total(const Contents& contents) {
 } // namespace
 
 std::vector<Disagreement> find_disagreements(const ShopFacts& facts) {
-    Comparison comparison;
+    Comparison comparison(std::ranges::any_of(facts.catalogs, &ReplicaFacts::at_entry));
     comparison.compare_replicas(facts.catalogs, "item");
     comparison.compare_replicas(facts.orders, "order");
     const ReplicaFacts* catalog = reference(facts.catalogs);
@@ -269,11 +274,15 @@ std::string summary(const ShopFacts& facts) {
     if (books == nullptr || orders == nullptr) return "no replica of a group could be read";
     const std::string journal =
         orders->journal ? "; journal up to entry " + std::to_string(number(orders->journal->last())) : "";
+    const auto version = [](const ReplicaFacts& replica) {
+        return replica.at_entry ? ", one of them read while the shop sells"
+                                : " at version " + std::to_string(replica.version);
+    };
     return std::to_string(books->count) + " books, " + std::to_string(total(*books)) + " copies gone; " +
            std::to_string(orders->count) + " orders, " + std::to_string(total(*orders)) +
-           " copies on order; " + std::to_string(facts.catalogs.size()) + " catalog replicas at version " +
-           std::to_string(catalog->version) + ", " + std::to_string(facts.orders.size()) +
-           " order replicas at version " + std::to_string(order->version) + journal;
+           " copies on order; " + std::to_string(facts.catalogs.size()) + " catalog replicas" +
+           version(*catalog) + ", " + std::to_string(facts.orders.size()) + " order replicas" +
+           version(*order) + journal;
 }
 
 } // namespace bookstore::ctl

@@ -43,6 +43,8 @@ struct ReplicaFacts {
     std::optional<shop::EntryNumber> journal_head; ///< of a catalog that has a journal
     bool journal_opening = false;                  ///< some books have no stock.opened yet
     std::optional<Contents> contents; ///< read from at least one replica for each version and digest
+    /// The shop was selling. `contents` are those at one entry of the journal, and not those of `version`.
+    bool at_entry = false;
 };
 
 struct ShopFacts {

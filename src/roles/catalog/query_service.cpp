@@ -341,10 +341,11 @@ UsedImages find_used_images(const FindUsedImages& wanted, const shop::CatalogSta
 void ResyncPage::read(http::Parameters& given) {
     read_after(given, after, "an item number");
     given.number("limit", limit, {.max = resync_page_max});
+    given.flag("counts", counts);
 }
 
 http::Response resync_response(const ResyncPage& page, const shop::CatalogState& state) {
-    const std::size_t limit = page.limit.value_or(resync_books_max);
+    const std::size_t limit = page.limit.value_or(page.counts ? resync_counts_max : resync_books_max);
     const Books books = state.all(page.after, limit + 1);
     if (!page.limit && books.size() > limit)
         return http::problem(422, "There are more than " + std::to_string(limit) +
@@ -353,14 +354,19 @@ http::Response resync_response(const ResyncPage& page, const shop::CatalogState&
     std::string body = "[";
     for (std::size_t i = 0; i < std::min(limit, books.size()); ++i) {
         if (i > 0) body += ',';
-        shop::OriginalBook book = original(books[i]);
-        book.stock = books[i]->stock; // as the journal explains it
-        record::append_json(body, book);
-        body.pop_back(); // "sold" becomes the book's last member
+        if (page.counts) {
+            body += R"({"id":)" + std::to_string(number(books[i]->id));
+            body += R"(,"stock":)" + std::to_string(books[i]->stock);
+        } else {
+            shop::OriginalBook book = original(books[i]);
+            book.stock = books[i]->stock; // as the journal explains it
+            record::append_json(body, book);
+            body.pop_back(); // "sold" becomes the book's last member
+        }
         if (books[i]->reserved != 0) body += R"(,"reserved":)" + std::to_string(books[i]->reserved);
         if (books[i]->orderable != 0) body += R"(,"orderable":)" + std::to_string(books[i]->orderable);
         if (books[i]->waiting != 0) body += R"(,"waiting":)" + std::to_string(books[i]->waiting);
-        body += R"(,"sold":)" + std::to_string(state.sold(books[i]->id)) + "}";
+        body += R"(,"sold":)" + std::to_string(books[i]->sold) + "}";
     }
     auto response = http::json_response(body + "]");
     response.with("Bookstore-Unconfirmed", std::to_string(state.unconfirmed_count()));
@@ -369,7 +375,9 @@ http::Response resync_response(const ResyncPage& page, const shop::CatalogState&
     if (const auto journal = state.journal(); journal.started)
         response.with("Bookstore-Journal",
                       std::to_string(number(journal.head.number)) + (journal.opening ? ", opening" : ""));
-    if (state.size() + state.outcome_count() <= resync_digest_rows_max)
+    if (page.counts && !state.may_be_outdated())
+        response.with("Bookstore-Last-Order", std::to_string(number(state.last_order())));
+    if (!page.counts && state.size() + state.outcome_count() <= resync_digest_rows_max)
         response.with("Bookstore-Digest", json::hex(state.recompute_digest()));
     return response;
 }

@@ -43,8 +43,10 @@ struct ReplicaOrderPage : json::OrderPage {
 struct OrdersAfter {
     shop::OrderNumber after{};
     std::size_t limit = base::limits::page_orders_max;
+    shop::EntryNumber until{shop::entry_number_max}; ///< later entries do not count
     void read(http::Parameters& given) {
         read_after(given, after, "an order number");
+        given.number("until", until);
         given.number("limit", limit, {.max = base::limits::page_orders_max});
     }
 };
@@ -260,7 +262,7 @@ Handling OrderNode::list_orders(const http::Request& request, OrdersAfter page) 
             CO_TRY(read, co_await reader_.histories(std::move(rows), request.deadline));
             histories = std::move(read);
         }
-        shop::OrderView state = order::state_after(orders[at], histories[at % at_once]);
+        shop::OrderView state = order::state_after(orders[at], histories[at % at_once], page.until);
         if (state.is_open() && state.customer != 0) {
             // An erasure leaves an empty row. Only a restore or a recovery leaves none.
             const auto first = shop::Customers::select_rows(state.customer - 1, 1);

@@ -120,5 +120,18 @@ TEST_CASE("long lists of disagreements are cut short", "[ctl][audit]") {
     CHECK(all.back() == "passing: and 21 more of that kind");
 }
 
+TEST_CASE("at one entry, only versions and confirmations may differ", "[ctl][audit]") {
+    ShopFacts facts{{catalog(0, "x"), catalog(1, "y")}, {one_order}, ""};
+    facts.catalogs[0].at_entry = facts.orders[0].at_entry = true;
+    facts.catalogs[0].unconfirmed = 1;
+    facts.catalogs[1].version = 8;
+    facts.catalogs[1].contents.reset();
+    CHECK(texts(facts).empty());
+    facts.catalogs[0].contents.value().copies[3] = 2;
+    facts.catalogs[1].version = 7;
+    CHECK(texts(facts) == Texts{"lasting: catalog 1 differs from catalog 0 at version 7: digest y, not x",
+                                "lasting: item 3: 2 copies gone, 1 on order"});
+}
+
 } // namespace
 } // namespace bookstore::ctl::audit_check_test
