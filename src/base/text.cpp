@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cstdio>
 #include <stdexcept>
+#include <utility>
 
 #include <unicode/bytestream.h>
 #include <unicode/normalizer2.h>
@@ -62,10 +63,17 @@ void append_utf8(std::string& out, UChar32 c) {
     icu::UnicodeString(c).toUTF8(sink);
 }
 
-/// Calls `take` with each character, and with a space for each invalid byte.
+/// Calls `take` with each character, and with a space for each invalid byte. Appends ASCII to `out` instead,
+/// if it follows ASCII.
 template <typename Take>
-void each_character(std::string_view text, Take take) {
-    while (!text.empty()) {
+void each_character(std::string_view text, std::string& out, Take take) {
+    for (bool after_ascii = true; !text.empty();) {
+        const bool ascii = static_cast<unsigned char>(text.front()) < 0x80;
+        if (std::exchange(after_ascii, ascii) && ascii) {
+            out += text.front();
+            text.remove_prefix(1);
+            continue;
+        }
         const auto character = take_code_point(text);
         if (!character) text.remove_prefix(1);
         take(static_cast<UChar32>(character.value_or(U' ')));
@@ -122,7 +130,7 @@ std::optional<char> spelled_mark(char letter, UChar32 mark) {
 std::string without_accents(std::string_view decomposed, Umlauts umlauts) {
     std::string out;
     out.reserve(decomposed.size());
-    each_character(decomposed, [&](UChar32 c) {
+    each_character(decomposed, out, [&](UChar32 c) {
         if (is_optional_mark(c)) {
             if (umlauts == Umlauts::spelled_out && !out.empty())
                 if (const auto letter = spelled_mark(out.back(), c)) out += *letter;
@@ -155,7 +163,7 @@ std::string plain_words(std::string_view text, Umlauts umlauts) {
     std::string out;
     out.reserve(text.size());
     bool after_single = false;
-    each_character(text, [&](UChar32 c) {
+    each_character(text, out, [&](UChar32 c) {
         if (is_optional_mark(c) || c == tatweel) return;
         const bool in_word = (U_GET_GC_MASK(c) & word) != 0;
         const bool single = in_word && (is_mark(c) ? after_single : is_written_without_spaces(c));

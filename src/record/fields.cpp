@@ -19,15 +19,15 @@ Problem problem_with_text(std::string_view name, std::string_view text, const Ru
     if (std::cmp_greater(text.size(), rules.max))
         return std::string(name) + " must not be longer than " + std::to_string(rules.max) + " bytes";
     const auto is_printable_ascii = [](char c) { return c >= 0x20 && c < 0x7f; };
-    if (std::ranges::all_of(text, is_printable_ascii)) return std::nullopt;
-    while (!text.empty()) {
+    for (;;) {
+        text = {std::ranges::find_if_not(text, is_printable_ascii), text.end()};
+        if (text.empty()) return std::nullopt;
         const auto character = base::take_code_point(text);
         if (!character) return std::string(name) + " must be valid UTF-8";
         if (rules.lines && (*character == '\n' || *character == '\r' || *character == '\t')) continue;
         if (*character < 0x20 || (*character >= 0x7f && *character < 0xa0))
             return std::string(name) + " must not contain control characters";
     }
-    return std::nullopt;
 }
 
 Problem problem_with_length(std::string_view name, std::size_t length, const Rules& rules) {

@@ -59,4 +59,13 @@ TEST_CASE("a number is read only when the whole text is one", "[base][text]") {
         CHECK_FALSE(parse_unsigned(text));
 }
 
+TEST_CASE("ASCII is folded alike beside other letters", "[base][text]") {
+    std::string ascii;
+    for (char c = ' '; c < 0x7f; ++c)
+        ascii += c;
+    CHECK(fold("Ä" + ascii + "ü", Umlauts::spelled_out) == "ae" + bookstore::base::lower_ascii(ascii) + "ue");
+    const std::string boundary(1, bookstore::base::character_boundary);
+    CHECK(fold("ab本cd", Umlauts::as_base_letter) == "ab" + boundary + "本" + boundary + "cd");
+}
+
 } // namespace text_test

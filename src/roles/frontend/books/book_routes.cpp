@@ -82,9 +82,10 @@ base::result<void> add_imported_changes(shop::UndoImport& step, const ReadJourna
 
 /// Reads one page of the journal that ends at `step.pending`.
 Call<void> read_undo_step(ShopLink& link, shop::UndoImport& step, base::TimePoint deadline) {
+    constexpr std::uint64_t entries_max = 200; // every catalog applies a step in one turn of its loop
+    static_assert(entries_max <= shop::UndoImport::changes_max);
     const std::uint64_t last = number(step.pending);
-    for (auto count = std::min<std::uint64_t>(shop::UndoImport::changes_max, last - number(step.import) + 1);
-         count > 0;) {
+    for (auto count = std::min(entries_max, last - number(step.import) + 1); count > 0;) {
         step.after = shop::EntryNumber{last - count};
         const ReadJournal wanted{step.after, count};
         CO_TRY(page, co_await link.ask(method::read_journal, wanted, deadline));
