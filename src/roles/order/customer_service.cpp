@@ -100,7 +100,8 @@ public:
     }
 
     bool matches(std::string_view text) const {
-        const std::string name = folded(text, spellings[0]) + " " + folded(text, spellings[1]);
+        std::string name = folded(text, spellings[0]);
+        if (!base::is_ascii(text)) name += " " + folded(text, spellings[1]);
         const auto occurs = [&](const std::string& word) { return name.find(word) != std::string::npos; };
         return std::ranges::any_of(choices_,
                                    [&](const auto& words) { return std::ranges::all_of(words, occurs); });
@@ -111,8 +112,9 @@ private:
 
     static std::string folded(std::string_view text, base::Umlauts umlauts) {
         std::string plain = base::fold(text, umlauts);
-        for (const char sign : {base::character_boundary, '\'', '`', '-', '.'})
-            std::erase(plain, sign);
+        std::erase_if(plain, [](char c) {
+            return c == base::character_boundary || c == '\'' || c == '`' || c == '-' || c == '.';
+        });
         return plain;
     }
 
@@ -509,10 +511,13 @@ Call<std::vector<shop::OrderNumber>> orders_with_name(OrderReplica& replica,
     std::set<shop::OrderNumber> found;
     const base::Selection sold{shop::OrderState::orders_table, range.after, orders.size()};
     CO_TRY(sales, co_await read_archive(replica, replica.state(), sold, deadline));
-    for (const base::Row& sale : sales)
+    for (const base::Row& sale : sales) {
+        constexpr std::size_t lines_column = 4; // has all titles, so most rows need no decoding
+        if (!pattern.matches(std::get<std::string>(sale.at(lines_column)))) continue;
         if (const shop::Order order = shop::OrderState::order_of(sale); std::ranges::any_of(
                 order.lines, [&](const shop::SoldLine& line) { return pattern.matches(line.title); }))
             found.insert(order.number);
+    }
 
     std::vector<StoredCustomer> rows;
     if (!by_customer.empty()) {

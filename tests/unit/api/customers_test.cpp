@@ -2,7 +2,7 @@
 /// Corrections and erasure of personal data. tests/system/erasure_test.py searches the files.
 #include <catch2/catch.hpp>
 
-#include "unit/api/samples.hpp"
+#include "unit/api/counter.hpp"
 
 namespace bookstore::api::customers_test {
 
@@ -144,6 +144,19 @@ TEST_CASE_METHOD(NamedOrders, "an erasure that is not on the disk yet hides no l
     shop.staff.remove("/v1/orders/1/customer?confirm=open-order").expect(204);
     place("Later");
     CHECK(found("er") == "[2]");
+}
+
+TEST_CASE("a search finds an order by the words of one title", "[api][customers]") {
+    counter::Counter till;
+    till.shop.staff.patch("/v1/books/2", R"({"title": "Über O'Brien"})").expect(200);
+    till.place(counter::book_and_map);
+    const auto found = [&](const std::string& words) {
+        return till.shop.staff.get("/v1/orders?q=" + words).expect(200).json("/orders").as_array().size();
+    };
+    CHECK(found("book") == 1);
+    CHECK(found("obrien+ueber") == 1);
+    CHECK(found("book+obrien") == 0);
+    CHECK(found("1070") == 0);
 }
 
 } // namespace bookstore::api::customers_test
