@@ -319,6 +319,7 @@ int main() try {
     places.request<shop::ChangeStock>("/v1/stock-changes post");
     places.response<shop::StockChanged>("/v1/stock-changes post");
     places.response<roles::ReorderPage>("/v1/reorder get");
+    places.response<json::BookPage>("/v1/book-exports get");
     places.response<roles::Supply>("/v1/books/{id}/supply get");
     places.response<roles::Supply>("/v1/books/{id}/supply patch");
     places.request<record::Patch<json::SupplyEdit>>("/v1/books/{id}/supply patch");

@@ -148,6 +148,8 @@ inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Calle
 inline constexpr Method<FindPerson, FoundPerson> find_person{0x1011, Callee::catalog};
 inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
 inline constexpr Method<FindDescriptions, FoundDescriptions> find_descriptions{0x1031, Callee::catalog};
+/// Answers the JSON of the next books after this id, listed or not, with their descriptions.
+inline constexpr Method<shop::ItemId, std::string> export_books{0x1032, Callee::catalog};
 inline constexpr Method<ReadPages, FoundPages> read_pages{0x1040, Callee::catalog};
 inline constexpr Method<FindUsedImages, UsedImages> find_used_images{0x1041, Callee::catalog};
 

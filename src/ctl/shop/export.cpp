@@ -1,12 +1,9 @@
 #include <algorithm>
-#include <deque>
 #include <utility>
 
 #include <boost/algorithm/string/join.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/base/limits.hpp>
 #include <bookstore/base/output.hpp>
 #include <bookstore/import/catalog_file.hpp>
 
@@ -20,88 +17,6 @@ namespace bookstore::ctl {
 namespace {
 
 using boost::asio::awaitable;
-
-/// The ids of one list of books, in rising order. `shop` outlives it.
-class IdCursor {
-public:
-    IdCursor(ShopClient& shop, const std::string& filter)
-        : shop_(shop), target_("/v1/books?limit=" + std::to_string(base::limits::page_books_max) + filter) {}
-
-    /// The lowest id above `after`; nothing at the end of the list.
-    awaitable<std::optional<ItemId>> first_after(ItemId after) {
-        while (!ids_.empty() && ids_.front() <= after)
-            ids_.pop_front();
-        if (ids_.empty() && more_) {
-            const std::string target = after == ItemId{} ? target_ : target_ + "&after=" + decimal(after);
-            const http::Response response = co_await fetch(shop_, target);
-            const Page page = parse<Page>(response);
-            for (const Book& book : page.books)
-                if (book.id > after) ids_.push_back(book.id);
-            more_ = page.next && !ids_.empty();
-        }
-        if (ids_.empty()) co_return std::nullopt;
-        co_return ids_.front();
-    }
-
-private:
-    ShopClient& shop_;
-    std::string target_;
-    std::deque<ItemId> ids_;
-    bool more_ = true;
-};
-
-/// Reads all books by rising id, a page at a time. `context` outlives it.
-class BookPages {
-public:
-    explicit BookPages(Context& context)
-        : context_(context), listed_(context.shop, ""), unlisted_(context.shop, "&listed=false") {}
-
-    /// Empty at the end.
-    awaitable<std::vector<Book>> next() {
-        constexpr std::size_t readers = 16;
-        co_await find_ids();
-        next_ = 0;
-        TaskGroup tasks(co_await boost::asio::this_coro::executor);
-        const auto task = [this] { return read_books(); };
-        for (std::size_t i = 0; i < std::min(readers, page_.size()); ++i)
-            tasks.start(task);
-        co_await tasks.wait();
-        co_return std::exchange(page_, {});
-    }
-
-private:
-    awaitable<void> find_ids() {
-        while (page_.size() < base::limits::page_books_max) {
-            const auto listed = co_await listed_.first_after(last_);
-            const auto unlisted = co_await unlisted_.first_after(last_);
-            if (listed && (!unlisted || *listed < *unlisted))
-                last_ = *listed;
-            else if (unlisted)
-                last_ = *unlisted;
-            else
-                break;
-            page_.emplace_back().id = last_;
-        }
-    }
-
-    /// Only a single book has its description. Runs in several tasks at a time.
-    awaitable<void> read_books() {
-        const Options& options = context_.options;
-        ShopClient client(context_.http, context_.scheduler, options.endpoints, options.timeout,
-                          options.admin_secret);
-        while (next_ < page_.size()) {
-            Book& book = page_[next_++];
-            const http::Response response = co_await fetch(client, "/v1/books/" + decimal(book.id));
-            book = parse<Book>(response);
-        }
-    }
-
-    Context& context_;
-    IdCursor listed_, unlisted_;
-    ItemId last_{};
-    std::vector<Book> page_;
-    std::size_t next_ = 0; ///< index of the first book that no task has taken
-};
 
 /// For a list of books. Throws UsageError.
 bool wants_csv(const Context& context) {
@@ -153,12 +68,16 @@ awaitable<int> export_books(Context& context) {
     const bool with_supply = context.options.has("supply");
     const int decimals = co_await fetch_decimals(context.shop);
     Progress progress(context.err, false, context.scheduler.now());
-    BookPages pages(context);
-    for (std::uint64_t written = 0;;) {
-        std::vector<Book> books = co_await pages.next();
+    std::uint64_t written = 0;
+    for (std::optional after = ItemId{}; after;) {
+        const http::Response response =
+            co_await fetch(context.shop, "/v1/book-exports?after=" + decimal(*after));
+        Page page = parse<Page>(response);
+        std::vector<Book>& books = page.books;
+        if (page.next && *page.next <= *after) fail_shape("the pages do not advance");
         if (with_supply && !books.empty()) co_await add_supply(context.shop, books);
-        if (csv && written == 0) context.out << shop::book_csv_header(with_supply);
-        if (books.empty()) co_return 0;
+        if (csv && after == ItemId{}) context.out << shop::book_csv_header(with_supply);
+        after = page.next;
         for (const Book& book : books)
             context.out << (csv ? shop::book_csv_line(book, decimals, with_supply)
                                 : boost::json::serialize(new_book_json(book)) + "\n");
@@ -167,6 +86,7 @@ awaitable<int> export_books(Context& context) {
         progress.show(context.scheduler.now(), "books written", written);
         if (context.interruption.happened()) throw CommandFailed("interrupted; the output is incomplete");
     }
+    co_return 0;
 }
 
 awaitable<int> export_subject(Context& context) {

@@ -94,8 +94,9 @@ constexpr CommandOption reorder_options[] = {
 } // namespace
 
 awaitable<roles::ReorderPage> fetch_supplies(ShopClient& shop, ItemId after, std::optional<ItemId> last) {
-    const std::string path =
-        "/v1/reorder?limit=" + std::to_string(base::limits::page_books_max) + (last ? "&all=true" : "");
+    const std::uint64_t limit = std::min<std::uint64_t>(last ? number(*last) - number(after) : UINT64_MAX,
+                                                        base::limits::page_books_max);
+    const std::string path = "/v1/reorder?limit=" + std::to_string(limit) + (last ? "&all=true" : "");
     roles::ReorderPage all;
     while (!last || after < *last) {
         const std::string target = after == ItemId{} ? path : path + "&after=" + decimal(after);

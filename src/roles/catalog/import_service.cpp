@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
+#include <ranges>
 
 #include <bookstore/protocol/import_protocol.hpp>
+#include <bookstore/protocol/json.hpp>
 
 namespace bookstore::roles::catalog {
 namespace {
@@ -50,10 +53,42 @@ awaitable<base::result<FoundDescriptions>> find_descriptions(CatalogReplica& rep
     co_return found;
 }
 
+awaitable<base::result<std::string>> export_books(CatalogReplica& replica, shop::ItemId after,
+                                                  base::TimePoint deadline) {
+    constexpr std::size_t books_max = 200, description_bytes_max = 1u << 20; // either ends the page
+    CO_CHECK(co_await replica.read_barrier(deadline));
+    const shop::CatalogState& state = replica.state();
+    if (!state.open() || state.may_be_outdated() || !replica.status().contents_whole)
+        co_return Errc::not_ready;
+    json::BookPage page;
+    std::map<std::int64_t, std::size_t> described; // the book for each key of a description
+    for (const shop::StoredBook* book : state.all(after, books_max)) {
+        if (book->description_hash != 0)
+            described[static_cast<std::int64_t>(book->description_key)] = page.books.size();
+        page.books.push_back(book->shown());
+    }
+    bool has_more = page.books.size() == books_max;
+    base::Selection selection{.table = shop::descriptions_table, .limit = described.size()};
+    std::ranges::copy(described | std::views::keys, std::back_inserter(selection.keys));
+    CO_TRY(rows, co_await read_archive(replica, state, std::move(selection), deadline));
+    if (rows.size() != described.size()) co_return Errc::not_ready; // changed meanwhile, or lost
+    for (base::Row& row : rows)
+        page.books[described.at(std::get<std::int64_t>(row.front()))].description =
+            std::get<std::string>(std::move(row.back()));
+    std::size_t count = 0;
+    for (std::size_t bytes = 0; count < page.books.size() && bytes < description_bytes_max; ++count)
+        bytes += page.books[count].description.size();
+    has_more = has_more || count < page.books.size();
+    page.books.resize(count);
+    if (has_more) page.next = number(page.books.back().id);
+    co_return record::to_json(page);
+}
+
 } // namespace
 
 void serve_imports(rpc::Transport& transport, CatalogReplica& replica) {
     serve(transport, method::preview_import, std::bind_front(&preview_batch, std::ref(replica)));
+    serve(transport, method::export_books, std::bind_front(&export_books, std::ref(replica)));
     serve(transport, method::find_imports, std::bind_front(&find_imports, std::ref(replica)));
     serve(transport, method::find_descriptions, std::bind_front(&find_descriptions, std::ref(replica)));
 }

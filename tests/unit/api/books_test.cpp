@@ -125,4 +125,25 @@ TEST_CASE_METHOD(ThreeBooks, "a batch is previewed, and has a limit", "[api][boo
     staff.post("/v1/book-batches", batch(501)).expect(400);
 }
 
+TEST_CASE("the pages of an export have every book as it is shown alone", "[api][books]") {
+    constexpr int books = 270, long_ones = 60;
+    std::string file = "id,title,topic,price,stock,listed,description\n";
+    for (int id = 1; id <= books; ++id)
+        file += filled("$,T,t,1,1,$,", id, id % 3 != 0) +
+                (id <= long_ones ? std::string(20'000, 'd')
+                 : id % 2 == 0   ? filled("Text $", id)
+                                 : "") +
+                "\n";
+    Shop shop({.books = file});
+    shop.restart_all();
+    shop.staff.patch("/v1/books/100", R"({"description": "New"})").expect(200);
+    shop.staff.get("/v1/book-exports").expect(200, R"({"next": 53})"); // a megabyte of descriptions
+    shop.staff.get("/v1/book-exports?after=53").expect(200, R"({"next": 253})");
+    shop.staff.get("/v1/book-exports?after=270").expect(200, R"({"books": [], "next": null})");
+    const Json all = shop.staff.all("/v1/book-exports?", "books");
+    REQUIRE(all.as_array().size() == books);
+    for (std::size_t id = 1; id <= books; ++id)
+        CHECK(all.at(id - 1) == shop.staff.get(filled("/v1/books/$", id)).json());
+}
+
 } // namespace bookstore::api::books_test

@@ -117,16 +117,14 @@ TEST_CASE("restock and count take a book or a file", "[ctl][catalogue]") {
     CHECK(at(nowhere, {"count", "3", "-1"}).status == 2);
 }
 
-TEST_CASE("export merges the pages of listed and unlisted books, and reads each book", "[ctl][catalogue]") {
+TEST_CASE("export asks once for each page", "[ctl][catalogue]") {
     const FakeShop shop([](const http::Request& request) {
-        if (request.path != "/v1/books")
-            return http::json_response(book_with(request.path.back() - '0', R"(,"description":"D")"));
-        const auto page = [](int first, int second, const std::string& next) {
-            return http::json_response(R"({"books":[)" + book_with(first, "") + "," + book_with(second, "") +
-                                       R"(],"next":)" + next + "}");
-        };
-        if (request.parameter("listed")) return page(2, 4, "null"); // 4 was unlisted just now
-        return request.parameter("after") ? page(4, 5, "null") : page(1, 3, "3");
+        if (request.path != "/v1/book-exports") return http::problem(404, "");
+        const bool is_first = request.parameter("after") == "0";
+        std::string books;
+        for (const int id : is_first ? std::vector{1, 2, 3} : std::vector{4, 5})
+            books += (books.empty() ? "" : ",") + book_with(id, R"(,"description":"D")");
+        return http::json_response(R"({"books":[)" + books + R"(],"next":)" + (is_first ? "3}" : "null}"));
     });
     std::string expected;
     for (int id = 1; id <= 5; ++id)

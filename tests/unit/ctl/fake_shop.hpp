@@ -61,6 +61,7 @@ private:
         const auto shop = [this](const http::Request&) { return http::json_response(settings_); };
         std::vector<http::Route> all{
             {http::Verb::get, "/v1/shop", shop},
+            {http::Verb::get, "/v1/book-exports?after", handler},
             {http::Verb::get, "/v1/books?topic&q&limit&after&sort&in_stock&listed&isbn&sku&ids", handler},
             {.verb = http::Verb::post,
              .pattern = "/v1/book-batches?dry_run",

@@ -37,6 +37,16 @@ Handling change_stock(const RouteContext& context, http::Request& request, shop:
     co_return co_await propose_change(context.changes, request, std::move(command));
 }
 
+struct ExportPosition {
+    shop::ItemId after{};
+    void read(http::Parameters& given) { read_after(given, after, "an item number"); }
+};
+
+Handling export_books(const RouteContext& context, http::Request& request, ExportPosition position) {
+    CO_TRY(page, co_await context.link.ask(method::export_books, position.after, request.deadline));
+    co_return http::json_response(std::move(page)).with("Cache-Control", "no-store");
+}
+
 // ---- Imports ----
 
 struct BatchOptions {
@@ -166,6 +176,7 @@ void book_routes(Routes& routes, const RouteContext& context) {
            .body = BodyType::json,
            .body_bytes_max = shop::ImportBooks::json_bytes_max},
           &import_books);
+    route(get, "/v1/book-exports", {administrator}, &export_books);
     route(get, "/v1/imports", {administrator}, &list_imports);
     route(post, "/v1/imports/{id}/undo", change, &undo_import);
 }
