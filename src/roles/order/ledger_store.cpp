@@ -102,13 +102,12 @@ std::size_t end_of_span(const SalesScope& scope, std::size_t day) {
     return end;
 }
 
-base::result<SalesPage> page_of_sales(const ReadSales& wanted, SalesPage all) {
-    if (!wanted.scope.by_book || all.parts.size() <= SalesPage::books_max) return all;
-    if (wanted.by.empty()) return base::Errc::too_large;
-    const shop::ItemId next = all.parts[SalesPage::books_max].item;
-    std::erase_if(all.parts, [next](const SalesPart& part) { return part.item >= next; });
-    all.next = next;
-    return all;
+/// Keeps the books that fit on one page. SalesPage::next is then the first of the others.
+void cut_to_page(SalesPage& page) {
+    if (page.parts.size() <= SalesPage::books_max) return;
+    const shop::ItemId next = page.parts[SalesPage::books_max].item;
+    std::erase_if(page.parts, [next](const SalesPart& part) { return part.item >= next; });
+    page.next = next;
 }
 
 } // namespace
@@ -139,6 +138,9 @@ public:
     /// Stores the sum if it is missing, and counts the entries that this reads. Nothing: it is too large.
     std::optional<SalesParts> sum(std::size_t kind, base::WallTime since, base::WallTime until,
                                   std::uint64_t& rows);
+    /// Calls `take` with each part of a span's entries while it returns true. Returns the number of entries.
+    std::uint64_t each_sale(std::size_t kind, base::WallTime since, base::WallTime until,
+                            const std::function<bool(SalesPart)>& take);
     void commit(storage::sqlite::Transaction& transaction);
 
 private:
@@ -361,20 +363,28 @@ std::optional<SalesParts> LedgerStore::File::sum(std::size_t kind, base::WallTim
                                        kind, until, since))
         return stored;
     SalesSum total;
-    const std::uint64_t rows_before = rows;
-    sql("SELECT sales0, sales1, sales2, sales3 FROM entries WHERE at >= ? AND at < ? ORDER BY at, id", since,
-        until)
-        .each([&](const Statement& row) {
-            ++rows;
-            if (total.size() > SalesSum::parts_max) return;
-            for (SalesPart& part : sales_in(row, kind))
-                total.add(std::move(part));
-        });
+    const std::uint64_t read = each_sale(kind, since, until, [&](SalesPart part) {
+        total.add(std::move(part));
+        return total.size() <= SalesSum::parts_max;
+    });
     if (total.size() > SalesSum::parts_max) return std::nullopt;
     SalesParts parts = total.parts();
-    if (rows > rows_before)
-        sql("INSERT INTO sums VALUES(NULL, ?, ?, ?, ?)", kind, until, since, sealed(parts)).run();
+    rows += read;
+    if (read > 0) sql("INSERT INTO sums VALUES(NULL, ?, ?, ?, ?)", kind, until, since, sealed(parts)).run();
     return parts;
+}
+
+std::uint64_t LedgerStore::File::each_sale(std::size_t kind, base::WallTime since, base::WallTime until,
+                                           const std::function<bool(SalesPart)>& take) {
+    Statement& rows =
+        sql("SELECT sales0, sales1, sales2, sales3 FROM entries WHERE at >= ? AND at < ? ORDER BY at, id",
+            since, until);
+    std::uint64_t count = 0;
+    for (bool more = true; more && rows.next(); ++count)
+        for (SalesPart& part : sales_in(rows, kind))
+            more = take(std::move(part));
+    rows.rewind();
+    return count;
 }
 
 void LedgerStore::File::commit(storage::sqlite::Transaction& transaction) {
@@ -470,12 +480,27 @@ base::result<SalesPage> LedgerStore::sales(const ReadSales& wanted) {
     SalesSum total;
     SalesPage page;
     std::size_t day = 0;
+    const bool has_pages = scope.by_book && !wanted.by.empty();
+    const auto take = [&](SalesPart part) {
+        if (part.item >= wanted.first && (!page.next || part.item < *page.next))
+            total.add(reduced_for(wanted, std::move(part), day));
+        if (!has_pages || total.size() <= SalesSum::parts_max) return true;
+        page.parts = std::exchange(total, {}).parts();
+        cut_to_page(page);
+        for (SalesPart& kept : page.parts)
+            total.add(std::move(kept));
+        return true;
+    };
     while (day + 1 < scope.day_starts.size() && page.rows < rows_at_once) {
         const std::size_t end = end_of_span(scope, day);
-        auto parts = file().sum(kind_of(wanted), scope.day_starts[day], scope.day_starts[end], page.rows);
-        if (!parts) return base::Errc::too_large;
-        for (SalesPart& part : *parts)
-            if (part.item >= wanted.first) total.add(reduced_for(wanted, std::move(part), day));
+        const base::WallTime since = scope.day_starts[day], until = scope.day_starts[end];
+        if (auto parts = file().sum(kind_of(wanted), since, until, page.rows))
+            for (SalesPart& part : *parts)
+                take(std::move(part));
+        else if (has_pages)
+            file().each_sale(kind_of(wanted), since, until, take);
+        else
+            return base::Errc::too_large;
         if (total.size() > SalesSum::parts_max) return base::Errc::too_large;
         day = end;
     }
@@ -488,7 +513,9 @@ base::result<SalesPage> LedgerStore::sales(const ReadSales& wanted) {
     file().commit(transaction);
     if (day + 1 < scope.day_starts.size()) return base::Errc::not_ready;
     page.parts = total.parts();
-    return page_of_sales(wanted, std::move(page));
+    if (scope.by_book) cut_to_page(page);
+    if (page.next && !has_pages) return base::Errc::too_large;
+    return page;
 }
 
 LedgerPage LedgerStore::ledger(const ReadLedger& wanted) {

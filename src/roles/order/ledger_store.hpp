@@ -41,7 +41,8 @@ public:
     /// As OrderReader::numbers().
     std::vector<shop::OrderNumber> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
                                           bool falling);
-    /// too_large beyond SalesSum::parts_max. not_ready: it has stored some missing sums; call it again.
+    /// too_large beyond SalesSum::parts_max, except by book. not_ready: it has stored some missing sums; call
+    /// it again.
     base::result<SalesPage> sales(const ReadSales& wanted);
     LedgerPage ledger(const ReadLedger& wanted);
     /// Without their recipients.

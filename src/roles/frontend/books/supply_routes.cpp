@@ -18,10 +18,14 @@ struct ReorderFilter : FindSupplies {
     }
 };
 
-using SoldCopies = std::map<shop::ItemId, std::int64_t>;
+struct RecentSales {
+    std::map<shop::ItemId, std::int64_t> copies;
+    std::optional<shop::ItemId> end = {}; ///< the first book that is not covered
+};
 
-/// The copies of the books after `after` in the sales report of the last 30 days, with today.
-Checking<SoldCopies> recent_sales(const RouteContext& context, shop::ItemId after, base::TimePoint deadline) {
+/// The copies of the next books after `after` in the sales report of the last 30 days, with today.
+Checking<RecentSales> recent_sales(const RouteContext& context, shop::ItemId after,
+                                   base::TimePoint deadline) {
     constexpr std::chrono::days earlier_days{29};
     CO_TRY(view, co_await context.settings.read(deadline));
     const std::string& time_zone = view->settings.time_zone;
@@ -32,34 +36,46 @@ Checking<SoldCopies> recent_sales(const RouteContext& context, shop::ItemId afte
     days.first = days.last - earlier_days;
     ReadSales wanted{days.scope(time_zone)};
     wanted.by = days.by;
-    SoldCopies sold;
-    for (std::optional next = shop::ItemId{number(after) + 1}; next;) {
-        wanted.first = *next;
+    wanted.first = shop::ItemId{number(after) + 1};
+    RecentSales sold;
+    do {
         CO_TRY(page, co_await context.link.ask(method::read_sales, wanted, deadline));
         for (const SalesPart& part : page.parts)
-            if (!part.test) sold[part.item] += part.figures.copies;
-        next = page.next;
-    }
-    std::erase_if(sold, [](const auto& book) { return book.second <= 0; });
+            if (!part.test) sold.copies[part.item] += part.figures.copies;
+        sold.end = page.next == SalesPart::no_order ? std::nullopt : page.next;
+    } while (sold.end == wanted.first); // the replica is building its sums
+    std::erase_if(sold.copies, [](const auto& book) { return book.second <= 0; });
     co_return sold;
 }
 
 Handling list_reorder(const RouteContext& context, http::Request& request, ReorderFilter filter) {
-    CO_TRY(sold, co_await recent_sales(context, filter.after, request.deadline));
-    for (const auto& book : sold)
-        filter.sold.push_back(book.first);
     const base::Scheduler& clock = context.node.scheduler;
     const base::TimePoint stop = request.deadline - (request.deadline - clock.now()) / 2;
+    RecentSales sold{{}, shop::ItemId{}};
     ReorderPage found;
     do {
         filter.after = found.next.value_or(filter.after);
+        if (sold.end && number(filter.after) + 1 >= number(*sold.end)) {
+            CO_TRY(further, co_await recent_sales(context, filter.after, request.deadline));
+            sold = std::move(further);
+            filter.sold.clear();
+            for (const auto& book : sold.copies)
+                filter.sold.push_back(book.first);
+        }
         CO_TRY(page, co_await context.link.ask(method::find_supplies, filter, request.deadline));
+        if (const shop::ItemId end = sold.end.value_or(shop::ItemId{});
+            sold.end && page.next.value_or(end) >= end) {
+            std::erase_if(page.books, [end](const ReorderedBook& book) { return book.item >= end; });
+            page.next = shop::ItemId{number(end) - 1};
+        }
         filter.limit -= page.books.size();
-        found.books.insert(found.books.end(), page.books.begin(), page.books.end());
+        for (ReorderedBook& book : page.books) {
+            if (const auto copies = sold.copies.find(book.item); copies != sold.copies.end())
+                book.sold = copies->second;
+            found.books.push_back(std::move(book));
+        }
         found.next = page.next;
     } while (found.next && filter.limit > 0 && clock.now() < stop);
-    for (ReorderedBook& book : found.books)
-        if (const auto copies = sold.find(book.item); copies != sold.end()) book.sold = copies->second;
     co_return Reply(found).with("Cache-Control", "no-store");
 }
 
