@@ -143,7 +143,8 @@ Call<std::vector<shop::OrderNumber>> LedgerCache::orders(OrderIndex index, shop:
                                                          std::size_t limit, bool falling,
                                                          base::TimePoint deadline) {
     const auto found = std::make_shared<std::vector<shop::OrderNumber>>();
-    const Job read = [=](LedgerStore& store) { *found = store.orders(index, after, limit, falling); };
+    const base::WallTime now = context_.node.scheduler.wall_now();
+    const Job read = [=](LedgerStore& store) { *found = store.orders(index, after, limit, falling, now); };
     CO_CHECK(co_await ask(read, deadline));
     co_return std::move(*found);
 }

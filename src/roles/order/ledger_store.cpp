@@ -25,6 +25,8 @@ constexpr const char* ledger_schema = R"(
     CREATE TABLE IF NOT EXISTS position(id INTEGER PRIMARY KEY, value);
     CREATE TABLE IF NOT EXISTS orders(number INTEGER PRIMARY KEY, state, shipped_at);
     CREATE TABLE IF NOT EXISTS indexes(kind, number, PRIMARY KEY(kind, number)) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS deadlines(number INTEGER PRIMARY KEY, at);
+    CREATE INDEX IF NOT EXISTS deadlines_by_time ON deadlines(at);
     CREATE TABLE IF NOT EXISTS refund_rows(number, kind, value, PRIMARY KEY(number, kind)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS dated_payments(number, place, entry, PRIMARY KEY(number, place)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS strays(payment_id PRIMARY KEY) WITHOUT ROWID;
@@ -74,6 +76,14 @@ OrderSet set_of_orders(const std::vector<shop::OrderRange>& ranges) {
 std::array<bool, 5> indexes_of(const shop::OrderView& order) {
     return {!flags_at(order, base::WallTime{INT64_MAX}).empty(), order.is_unpaid() && !order.is_cancelled(),
             has_need(order, {}, "packing", true), order.is_unpaid(), order.is_cancelled()};
+}
+
+/// The order is not overdue before this time. Nothing: it needs no payment, or has no deadline.
+std::optional<base::WallTime> earliest_deadline(const shop::OrderView& order) {
+    if (!order.is_unpaid() || order.is_cancelled()) return std::nullopt;
+    const shop::Invoice* invoice = order.invoice();
+    if (invoice == nullptr || !invoice->due_at) return order.pay_by;
+    return std::min(*invoice->due_at, order.pay_by.value_or(*invoice->due_at));
 }
 
 /// Clears the keys that the report does not divide by.
@@ -178,6 +188,10 @@ void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, co
     if (entry.type == shop::entry_type::order_shipped)
         sql("UPDATE orders SET shipped_at = ? WHERE number = ?", entry.at, row.number).run();
     if (entry.reopens()) sql("UPDATE orders SET shipped_at = 0 WHERE number = ?", row.number).run();
+    if (const auto deadline = earliest_deadline(after))
+        sql("REPLACE INTO deadlines VALUES(?, ?)", row.number, *deadline).run();
+    else if (before.is_unpaid())
+        sql("DELETE FROM deadlines WHERE number = ?", row.number).run();
     const auto was = indexes_of(before), is = indexes_of(after);
     for (std::size_t kind = 0; kind < is.size(); ++kind) {
         if (is[kind] && !was[kind]) sql("INSERT INTO indexes VALUES(?, ?)", kind, row.number).run();
@@ -461,14 +475,17 @@ void LedgerStore::add(const std::vector<base::Row>& entries, const std::vector<s
 }
 
 std::vector<shop::OrderNumber> LedgerStore::orders(OrderIndex index, shop::OrderNumber after,
-                                                   std::size_t limit, bool falling) {
+                                                   std::size_t limit, bool falling, base::WallTime now) {
     std::vector<shop::OrderNumber> found;
     const char* select =
         falling ? "SELECT number FROM indexes WHERE kind = ? AND number < ? ORDER BY 1 DESC LIMIT ?"
                 : "SELECT number FROM indexes WHERE kind = ? AND number > ? ORDER BY 1 LIMIT ?";
-    file().sql(select, index, after, limit).each([&](const Statement& row) {
-        found.push_back(static_cast<shop::OrderNumber>(row.integer(0)));
-    });
+    const char* overdue = // the plus makes SQLite use the index of the times
+        falling ? "SELECT +number FROM deadlines WHERE at < ? AND +number < ? ORDER BY 1 DESC LIMIT ?"
+                : "SELECT +number FROM deadlines WHERE at < ? AND +number > ? ORDER BY 1 LIMIT ?";
+    Statement& rows = index == OrderIndex::overdue ? file().sql(overdue, now, after, limit)
+                                                   : file().sql(select, index, after, limit);
+    rows.each([&](const Statement& row) { found.push_back(static_cast<shop::OrderNumber>(row.integer(0))); });
     return found;
 }
 

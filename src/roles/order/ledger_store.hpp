@@ -12,7 +12,7 @@ namespace bookstore::roles::order {
 class LedgerTables;
 
 /// The orders that may pass a filter of ListOrders.
-enum class OrderIndex : std::uint8_t { flagged, needs_payment, needs_packing, unpaid, cancelled };
+enum class OrderIndex : std::uint8_t { flagged, needs_payment, needs_packing, unpaid, cancelled, overdue };
 
 /// The entries and orders that a store has.
 struct LedgerPosition {
@@ -40,7 +40,7 @@ public:
 
     /// As OrderReader::numbers().
     std::vector<shop::OrderNumber> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
-                                          bool falling);
+                                          bool falling, base::WallTime now);
     /// too_large beyond SalesSum::parts_max, except by book. not_ready: it has stored some missing sums; call
     /// it again.
     base::result<SalesPage> sales(const ReadSales& wanted);

@@ -23,6 +23,7 @@ bool passes_filters(const shop::OrderView& order, bool has_unsent_mails, const L
 /// The smallest index that has all wanted orders, except for those that only a mail flags.
 std::optional<OrderIndex> index_for(const ListOrders& wanted) {
     if (wanted.flagged) return OrderIndex::flagged;
+    if (wanted.needs == "overdue") return OrderIndex::overdue;
     if (wanted.needs == "packing") return OrderIndex::needs_packing;
     const bool unpaid = wanted.payment == shop::payment_status::unpaid;
     if (wanted.status == shop::order_status::cancelled) return OrderIndex::cancelled;

@@ -291,4 +291,25 @@ TEST_CASE("a new feature level waits for the last frontend", "[api][accounts]") 
     old.shop.run_until([&] { return std::min(level_at("catalog-0"), level_at("order-0")) > 13; });
 }
 
+TEST_CASE("a page of overdue orders passes over those that have time left", "[api][orders]") {
+    counter::Counter till;
+    const auto ship_unpaid = [&] {
+        till.place(R"({"lines": [{"item": 1}]})");
+        till.post("shipment").expect(200);
+    };
+    for (int i = 0; i < 3; ++i)
+        ship_unpaid();
+    till.shop.staff.post("/v1/orders/2/payment").expect(200);
+    till.shop.skip(std::chrono::days(60));
+    for (int i = 0; i < 3; ++i)
+        ship_unpaid();
+    const std::string target = "/v1/orders?needs=overdue&limit=2&sort=";
+    till.shop.staff.get(target + "newest")
+        .expect(200, R"({"orders": [{"order": 3}, {"order": 1}], "next": null})");
+    till.shop.staff.get(target + "number&after=1").expect(200, R"({"orders": [{"order": 3}], "next": null})");
+    till.shop.staff.remove("/v1/orders/2/payment").expect(200);
+    till.shop.staff.get(target + "number")
+        .expect(200, R"({"orders": [{"order": 1}, {"order": 2}], "next": 2})");
+}
+
 } // namespace bookstore::api::accounts_test

@@ -59,11 +59,11 @@ struct OrderFilter : ListOrders {
 /// Replicas know only some needs, and have indexes for the other filters. The caller applies the need again.
 ListOrders for_replicas(ListOrders wanted) {
     wanted.with_mails = true;
-    if (wanted.needs == "overdue") wanted.needs = "payment";
+    const bool is_unpaid = wanted.needs == "payment" || wanted.needs == "overdue";
     wanted.flagged = wanted.flagged || wanted.needs == "refund";
     if (wanted.needs == "refund") wanted.needs.clear();
-    if (wanted.needs == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
-    if (!wanted.needs.empty() && wanted.needs != "payment" && wanted.status.empty())
+    if (is_unpaid && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
+    if (!wanted.needs.empty() && !is_unpaid && wanted.status.empty())
         wanted.status = shop::order_status::open;
     return wanted;
 }
