@@ -19,6 +19,11 @@ class BenchWrites(unittest.TestCase):
         rows = re.findall(r'^\| (\d+) \| bookstored, 2 catalogs, 2 orders \| .* \| ([\d,]+) \| 1\.00 \|', done.stdout, re.MULTILINE)
         self.assertEqual(['1', '8'], [clients for clients, _ in rows])
         self.assertTrue(all(int(rate.replace(',', '')) > 0 for _, rate in rows), rows)
+        busiest, each = re.findall(r'^\| 8 \|[^|]*\| ([\d,.]+) \| (catalog-0.*) \|$', done.stdout, re.MULTILINE)[0]
+        parts = dict(part.rsplit(' ', 1) for part in each.split(', '))
+        self.assertEqual(['catalog-0', 'catalog-1', 'order-0', 'order-1', 'frontend-0'],
+                         [name.removesuffix(' (leads)') for name in parts])
+        self.assertEqual(busiest, max(parts.values(), key=lambda us: float(us.replace(',', ''))))
 
     def test_its_count_equals_the_copies_sold(self):
         with Tools() as tools, Shop(2, 2, 1, books=catalogue(5)) as shop:

@@ -63,6 +63,10 @@ class Peer:
     def pids(self):
         return [process.pid for process in self.processes]
 
+    def process_names(self) -> list[str]:
+        """In the order of pids()."""
+        return [f'process {i}' for i in range(len(self.pids()))]
+
     def spawn(self, *command, **more):
         with open(self.folder / f'{len(self.processes)}.log', 'ab') as log:
             self.processes.append(subprocess.Popen([str(c) for c in command], stdout=log, stderr=log, stdin=subprocess.DEVNULL, **more))

@@ -32,6 +32,9 @@ class Redis(Peer):
         self.ask(input=''.join(f'set stock:{i} {STOCK}\n' for i in range(1, self.items + 1)))
         self.until(lambda: self.ask('wait', self.replicas, 1000) == str(self.replicas), 'the replicas do not follow')
 
+    def process_names(self) -> list[str]:
+        return ['primary', *(f'replica {i + 1}' for i in range(self.replicas))]
+
     def ask(self, *words, **more):
         return subprocess.run(['redis-cli', '-p', str(self.port), *map(str, words)], capture_output=True, text=True, check=True, **more).stdout.strip()
 

@@ -41,6 +41,10 @@ class Bookstored(Peer):
     def pids(self):
         return [process.popen.pid for process in self.shop.processes.values()]
 
+    def process_names(self) -> list[str]:
+        leaders = [self.shop.leader(role) for role in ('catalog', 'order')]
+        return [process.name + ' (leads)' * (process in leaders) for process in self.shop.processes.values()]
+
     def run(self, clients, items, seconds, warm_up):
         return self.load(self.port, clients, seconds, warm_up, items, self.request)
 
