@@ -33,7 +33,7 @@ set_tests_properties(system_upgrade_test PROPERTIES LABELS "system;long")
 set_tests_properties(system_postfix_test PROPERTIES LABELS "system;long")
 
 # A core has four slots. These tests keep a core busy, or half of one; the others mostly wait.
-foreach(name bench_day bench_growth bench_orders bench_reads bench_writes generated_client overload)
+foreach(name bench_day bench_everything bench_growth bench_orders bench_reads bench_writes generated_client overload)
   set_tests_properties(system_${name}_test PROPERTIES PROCESSORS 4)
 endforeach()
 foreach(name postgres_example releases tools torture torture_checkouts)

@@ -1,7 +1,7 @@
 // Makes the data directories of a shop with many orders, each with its entry in the journal: one catalog and
 // one order replica.
 // Usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB SLOTS
-//        make_orders CATALOG-DIR ORDER-DIR CHECKOUTS [BOOKS FIRST-SECOND]
+//        make_orders CATALOG-DIR ORDER-DIR CHECKOUTS [BOOKS FIRST-SECOND [SEED]]
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -90,7 +90,7 @@ std::uint64_t add_customer(shop::OrderState& orders, std::uint64_t n, base::Wall
 /// Checkouts of two of `kinds` books, spread over the year from `new_year`. 20 are shipped unpaid, and 20 are
 /// withdrawn.
 void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> orders, std::uint64_t count,
-                    std::uint64_t kinds, std::uint64_t new_year) {
+                    std::uint64_t kinds, std::uint64_t new_year, std::uint64_t seed) {
     using enum shop::ChangeOrder::Action;
     constexpr std::uint64_t year_ms = 365 * std::uint64_t{86'400'000};
     std::vector<shop::Book> books;
@@ -100,7 +100,7 @@ void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> o
     catalog.state.apply(shop::HashKeys{});
     catalog.state.apply(shop::MatchQuotedKeys{});
     catalog.state.apply(shop::StartJournal{at});
-    base::Random random(1);
+    base::Random random(seed);
     for (std::uint64_t n = 0; n < count; ++n) {
         const shop::Author author{"", static_cast<base::WallTime>(new_year + year_ms / count * n)};
         const shop::NewCheckout terms{.method = "later",
@@ -139,16 +139,17 @@ void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> o
 
 int main(int argc, char** argv) {
     const auto number = [&](int i) { return std::strtoull(argv[i], nullptr, 10); };
-    if (argc == 4 || argc == 6) {
+    if (argc == 4 || argc == 6 || argc == 7) {
         constexpr std::uint64_t new_year_2025 = 1'735'689'600;
         make_checkouts({std::filesystem::path(argv[1]) / "catalog", 1},
-                       {std::filesystem::path(argv[2]) / "order", 1}, number(3), argc == 6 ? number(4) : 500,
-                       1'000 * (argc == 6 ? number(5) : new_year_2025));
+                       {std::filesystem::path(argv[2]) / "order", 1}, number(3), argc >= 6 ? number(4) : 500,
+                       1'000 * (argc >= 6 ? number(5) : new_year_2025), argc == 7 ? number(6) : 1);
         return 0;
     }
     if (argc != 8) {
-        std::cerr << "usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB "
-                     "SLOTS\n       make_orders CATALOG-DIR ORDER-DIR CHECKOUTS [BOOKS FIRST-SECOND]\n";
+        std::cerr
+            << "usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB "
+               "SLOTS\n       make_orders CATALOG-DIR ORDER-DIR CHECKOUTS [BOOKS FIRST-SECOND [SEED]]\n";
         return 2;
     }
     const std::uint64_t count = number(3), remembered = number(4), refusals = number(5);

@@ -1,0 +1,1 @@
+"""The shop, the rows and the meters of tests/bench/everything."""
