@@ -63,8 +63,8 @@ void append_utf8(std::string& out, UChar32 c) {
     icu::UnicodeString(c).toUTF8(sink);
 }
 
-/// Calls `take` with each character, and with a space for each invalid byte. Appends ASCII to `out` instead,
-/// if it follows ASCII.
+/// Calls `take` with each character, and with a space for each invalid byte. Copies ASCII to `out` without
+/// a call, except the first character after other text, which may need a boundary.
 template <typename Take>
 void each_character(std::string_view text, std::string& out, Take take) {
     for (bool after_ascii = true; !text.empty();) {

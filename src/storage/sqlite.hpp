@@ -113,10 +113,11 @@ private:
     std::unique_ptr<sqlite3_stmt, Finalize> handle_;
 };
 
-/// A write transaction: rolled back unless committed.
+/// A transaction: rolled back unless committed.
 class Transaction {
 public:
-    /// IMMEDIATE fails here, before any change, when another process holds the lock.
+    /// The default takes the write lock, so it fails before any change if another process has it. Readers
+    /// pass "BEGIN".
     Transaction(Database& database, std::string operation, const char* begin = "BEGIN IMMEDIATE");
     ~Transaction();
     Transaction(const Transaction&) = delete;

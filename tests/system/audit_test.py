@@ -75,6 +75,16 @@ class Audit(unittest.TestCase):
             self.assertIn('read while the shop sells', said['summary'])
             self.assertIn('replicas at version', audit(shop)[1]['summary'])
 
+    def test_a_replica_that_does_not_follow_is_never_clean_while_the_shop_sells(self) -> None:
+        books = [{'id': i, 'title': 'B', 'topic': 'ds', 'cost': 5, 'stock': 1_000_000} for i in range(1, 2_100)]
+        with Shop(catalogs=3, orders=1, frontends=1, books=books) as shop:
+            shop.start()
+            shop.kill('catalog', 2)
+            with Clients(shop, buyers=2, items=(1, 2_099), pace=0.02) as buyers:
+                buyers.wait_for(20)
+                status, said = audit(shop, 3)
+            self.assertEqual(3, status, said)
+
     def test_a_sale_that_is_about_to_be_confirmed_is_no_disagreement(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:
             shop.start()

@@ -24,7 +24,7 @@ struct ListOrders {
     shop::OrderNumber after{}; ///< 0: from the start
     std::uint64_t limit = 0;   ///< 1 to limits::page_orders_max
     bool with_mails = false;   ///< an unsent mail then flags its order, too
-    std::string needs = {};    ///< payment, packing, books or embargo; frontends also know overdue and refund
+    std::string needs = {};    ///< payment, overdue, packing, books or embargo; frontends also know refund
     std::string sought = {};   ///< parts of a name or a reference, or the number of an invoice
     bool with_tests = false;   ///< orders of Stripe's test mode need packing, too
     static constexpr auto fields() {

@@ -96,8 +96,8 @@ public:
         co_return facts;
     }
 
-    /// For a shop that sells: the copies of all books at one entry, and the orders as they were then. Not
-    /// consistent unless a replica of each group can show these.
+    /// For a shop that sells: the copies of all books at one entry, and the orders as they were then.
+    /// ShopFacts::consistent() is false unless one replica of each group could be read.
     awaitable<ShopFacts> read_at_entry() {
         constexpr std::uint64_t needed_level = 14;
         ShopFacts facts;
@@ -106,8 +106,9 @@ public:
             ReplicaFacts& into = (replica.catalog() ? facts.catalogs : facts.orders).emplace_back();
             into.name = replica.name();
             try {
-                const std::uint64_t level = co_await read_heartbeat(replica, into);
-                if (level < needed_level) continue;
+                const cluster::Heartbeat heartbeat = co_await read_heartbeat(replica, into);
+                if (!heartbeat.ready) throw CommandFailed("it does not serve");
+                if (heartbeat.feature_level < needed_level) continue;
                 if (replica.catalog() && !moment) {
                     moment = co_await read_counts(replica, into);
                 } else if (!replica.catalog() && moment && !facts.consistent()) {
@@ -121,10 +122,30 @@ public:
                 into.failure = e.what();
             }
         }
+        std::size_t catalogs = 0, orders = 0;
+        for (const ReplicaAddress& replica : replicas_) {
+            std::vector<ReplicaFacts>& group = replica.catalog() ? facts.catalogs : facts.orders;
+            const std::size_t index = replica.catalog() ? catalogs++ : orders++;
+            co_await check_progress(replica, group, index);
+        }
         co_return facts;
     }
 
 private:
+    /// Gives a replica a failure if it has still not reached the version at which its group was read.
+    awaitable<void> check_progress(const ReplicaAddress& replica, std::vector<ReplicaFacts>& group,
+                                   std::size_t index) {
+        const auto read = std::ranges::find(group, true, &ReplicaFacts::at_entry);
+        ReplicaFacts& own = group[index];
+        if (read == group.end() || !own.failure.empty() || own.version >= read->version) co_return;
+        try {
+            co_await read_heartbeat(replica, own);
+            if (own.version < read->version) own.failure = "it lags behind " + read->name;
+        } catch (const std::exception& e) {
+            own.failure = e.what();
+        }
+    }
+
     awaitable<http::Response> get(const ReplicaAddress& replica, std::string target) {
         auto answer =
             co_await send_to(context_, replica.endpoint, secret_, http::Verb::get, std::move(target));
@@ -142,15 +163,14 @@ private:
         co_return answer;
     }
 
-    /// Returns the highest feature level that the replica supports.
-    awaitable<std::uint64_t> read_heartbeat(const ReplicaAddress& replica, ReplicaFacts& into) {
+    awaitable<cluster::Heartbeat> read_heartbeat(const ReplicaAddress& replica, ReplicaFacts& into) {
         const http::Response answer = co_await get(replica, "/heartbeat");
         const auto heartbeat = roles::parse_heartbeat(answer.body);
         if (!heartbeat) throw CommandFailed("its heartbeat is invalid");
         into.leader = heartbeat->leader;
         into.version = heartbeat->version;
         into.digest = roles::json::hex(heartbeat->digest);
-        co_return heartbeat->feature_level;
+        co_return *heartbeat;
     }
 
     /// Returns the books of an answer to /resync.
@@ -243,7 +263,7 @@ private:
             co_await get_page(replica, facts, "/v1/journal?after=" + decimal(after));
         for (const shop::Entry& entry : parse<EntryPage>(answer).entries)
             if (entry.number <= last) into.add_entry(entry);
-        co_return into.last() > after&& into.last() < last;
+        co_return (into.last() > after) && (into.last() < last);
     }
 
     /// The journal of a shop without books has no entry to read.
@@ -439,7 +459,7 @@ awaitable<int> audit(Context& context) {
 }
 
 constexpr CommandOption audit_options[] = {
-    {"wait", "SECONDS", "For a quiet moment to begin, at most: 30."},
+    {"wait", "SECONDS", "For a result, at most: 30."},
     {"secret-file", "FILE", "The cluster's credential, when it has one."},
 };
 
@@ -456,7 +476,8 @@ const Command audit_command{
         "journal, numbers rise by one except at shop.restored, the deltas of each item add up to its stock\n"
         "and its open reservations to its reserved copies, and the entries of each order follow the rules\n"
         "and give its state. Disagreements are listed by replica, item, order and entry. While the shop\n"
-        "sells, it reads one replica of each group as it was at one entry of the journal. With more than\n"
+        "sells, it reads one replica of each group as it was at one entry of the journal, recomputes no\n"
+        "digest, and only checks that the other replicas keep up; `verify` compares them. With more than\n"
         "150,000 books it waits for a quiet moment. With --config of a shop that uses Stripe, it also\n"
         "compares payments and refunds with Stripe's. It names open orders whose customer is lost.\n"
         "Charges must follow the refunds of their own lines, and add up to the order's invoices. Invoice\n"

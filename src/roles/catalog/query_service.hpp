@@ -69,7 +69,8 @@ struct ResyncPage {
 
 /// GET /resync: books with the copies sold of each, so that replicas can be compared. Pages have a limit of
 /// resync_page_max. Without a limit, all books of a catalogue of at most resync_books_max, else 422.
-/// Bookstore-Digest is recomputed from the rows; a larger state has none.
+/// Bookstore-Digest is recomputed from the rows; a larger state has none. With `counts`: up to
+/// resync_counts_max books, with Bookstore-Last-Order and no digest.
 http::Response resync_response(const ResyncPage& page, const shop::CatalogState& state);
 inline constexpr std::size_t resync_page_max = 2'000;
 inline constexpr std::size_t resync_books_max = 25'000;       ///< about 4 MB; 15 MB with the longest titles

@@ -512,7 +512,8 @@ Call<std::vector<shop::OrderNumber>> orders_with_name(OrderReplica& replica,
     const base::Selection sold{shop::OrderState::orders_table, range.after, orders.size()};
     CO_TRY(sales, co_await read_archive(replica, replica.state(), sold, deadline));
     for (const base::Row& sale : sales) {
-        constexpr std::size_t lines_column = 4; // has all titles, so most rows need no decoding
+        // This column has every title as plain text. Only a row that matches it is decoded.
+        constexpr std::size_t lines_column = 4;
         if (!pattern.matches(std::get<std::string>(sale.at(lines_column)))) continue;
         if (const shop::Order order = shop::OrderState::order_of(sale); std::ranges::any_of(
                 order.lines, [&](const shop::SoldLine& line) { return pattern.matches(line.title); }))

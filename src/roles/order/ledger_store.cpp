@@ -480,7 +480,7 @@ std::vector<shop::OrderNumber> LedgerStore::orders(OrderIndex index, shop::Order
     const char* select =
         falling ? "SELECT number FROM indexes WHERE kind = ? AND number < ? ORDER BY 1 DESC LIMIT ?"
                 : "SELECT number FROM indexes WHERE kind = ? AND number > ? ORDER BY 1 LIMIT ?";
-    const char* overdue = // the plus makes SQLite use the index of the times
+    const char* overdue = // `+number` keeps SQLite from scanning by number, so it uses deadlines_by_time
         falling ? "SELECT +number FROM deadlines WHERE at < ? AND +number < ? ORDER BY 1 DESC LIMIT ?"
                 : "SELECT +number FROM deadlines WHERE at < ? AND +number > ? ORDER BY 1 LIMIT ?";
     Statement& rows = index == OrderIndex::overdue ? file().sql(overdue, now, after, limit)

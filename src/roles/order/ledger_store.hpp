@@ -38,7 +38,7 @@ public:
     /// Without `entries`, it has orders from before the journal.
     void add(const std::vector<base::Row>& entries, const std::vector<shop::Order>& orders);
 
-    /// As OrderReader::numbers().
+    /// As OrderReader::numbers(). Only OrderIndex::overdue uses `now`.
     std::vector<shop::OrderNumber> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
                                           bool falling, base::WallTime now);
     /// too_large beyond SalesSum::parts_max, except by book. not_ready: it has stored some missing sums; call

@@ -31,8 +31,10 @@ SharedParts share_with(const std::vector<RefundPart>& known, std::vector<RefundP
 
 /// Without this, the journal of an order would grow with the square of its refunds.
 void share_parts(const Purposes& before, Entry& entry, Booking& booking) {
-    if (entry.step && entry.step->purposes)
-        entry.step->shared_parts = share_with(before.refunds, entry.step->purposes->refunds);
+    if (entry.step) {
+        StaffStep& step = *entry.step;
+        if (step.purposes) step.shared_parts = share_with(before.refunds, step.purposes->refunds);
+    }
     if (!booking.purposes || !booking.former_purposes) return;
     booking.shared_parts = share_with(before.refunds, booking.purposes->refunds);
     drop_shared(booking.former_purposes->refunds, booking.shared_parts);

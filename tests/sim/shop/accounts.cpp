@@ -238,9 +238,8 @@ std::optional<std::int64_t> fair_sum(const shop::Entry& entry, const Ledger::Ord
 void check_purposes(const shop::Entry& entry, const Ledger::Order& order, const Ledger::OrderState& state) {
     const std::vector<std::int64_t> back = prices_of_return(entry, order, state);
     const std::int64_t rounding = rounding_of(order, state), written_off = write_offs_of(order, state);
-    const shop::Purposes purposes = entry.booking->purposes.value_or(shop::Purposes());
-    for (const shop::RefundPart& part : purposes.refunds)
-        require(state.refund_ids.contains(part.refund), entry, "gives a purpose to an unknown refund");
+    for (const std::string& refund : state.refunds_with_purposes)
+        require(state.refund_ids.contains(refund), entry, "gives a purpose to an unknown refund");
     // The refund of a return pays for its copies, as far as earlier goodwill does not.
     const Ledger::OrderState& before = order.before(entry);
     const std::int64_t unpaid = sum_of_amounts(back) - (full_price(order, before) - before.charged);
@@ -430,6 +429,17 @@ void follow_tax(const shop::Entry& entry, const Ledger::Order& order, Ledger::Or
     }
 }
 
+/// An entry leaves out the parts at both ends that stay.
+void follow_purposes(const shop::Entry& entry, const shop::Purposes& purposes,
+                     std::vector<std::string>& all) {
+    const shop::SharedParts shared = entry.booking->shared_parts;
+    require(shared.first + shared.last <= all.size(), entry, "shares purposes that its order lacks");
+    auto gap = all.erase(all.begin() + static_cast<std::ptrdiff_t>(shared.first),
+                         all.end() - static_cast<std::ptrdiff_t>(shared.last));
+    for (const shop::RefundPart& part : purposes.refunds)
+        gap = std::next(all.insert(gap, part.refund));
+}
+
 void change_charges(const shop::Entry& entry, const Ledger::Order& order, Ledger::OrderState& state) {
     using namespace shop::entry_type;
     const std::vector<std::int64_t>& changes = entry.booking->charges;
@@ -437,6 +447,8 @@ void change_charges(const shop::Entry& entry, const Ledger::Order& order, Ledger
     if (entry.adjustment) note_adjustment(entry, order, state);
     state.by_totals = state.by_totals || entry.booking->by_totals;
     state.by_purposes = state.by_purposes || entry.booking->purposes;
+    if (const auto& purposes = entry.booking->purposes)
+        follow_purposes(entry, *purposes, state.refunds_with_purposes);
     if (entry.tax_change) follow_tax(entry, order, state);
     follow_discounts(entry, order, state);
     if (state.by_totals || entry.undone || entry.adjustment) // the first two have checks of their own

@@ -89,10 +89,11 @@ struct Ledger {
         std::set<std::string> staff_refunds;             ///< those that Stripe does not have
         std::set<std::string>
             final_refunds; ///< the shop has not noted their method, so they cannot be taken back
-        std::set<std::string> refund_ids; ///< of all refunds that it has ever had
-        std::int64_t ever_refunded = 0;   ///< with failed refunds
-        std::int64_t unsent = 0;          ///< of failed refunds, and not sent again
-        std::int64_t corrections = 0;     ///< of the customer's data
+        std::vector<std::string> refunds_with_purposes; ///< for each part of Purposes::refunds
+        std::set<std::string> refund_ids;               ///< of all refunds that it has ever had
+        std::int64_t ever_refunded = 0;                 ///< with failed refunds
+        std::int64_t unsent = 0;                        ///< of failed refunds, and not sent again
+        std::int64_t corrections = 0;                   ///< of the customer's data
 
         std::int64_t refunded() const;
         /// The payments without `surplus`.

@@ -176,7 +176,7 @@ void book_routes(Routes& routes, const RouteContext& context) {
            .body = BodyType::json,
            .body_bytes_max = shop::ImportBooks::json_bytes_max},
           &import_books);
-    route(get, "/v1/book-exports", {administrator}, &export_books);
+    route(get, "/v1/book-exports", {administrator, 14}, &export_books);
     route(get, "/v1/imports", {administrator}, &list_imports);
     route(post, "/v1/imports/{id}/undo", change, &undo_import);
 }

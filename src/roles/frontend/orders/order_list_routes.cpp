@@ -57,8 +57,9 @@ struct OrderFilter : ListOrders {
 };
 
 /// Replicas know only some needs, and have indexes for the other filters. The caller applies the need again.
-ListOrders for_replicas(ListOrders wanted) {
+ListOrders for_replicas(ListOrders wanted, std::uint64_t level) {
     wanted.with_mails = true;
+    if (wanted.needs == "overdue" && level < 14) wanted.needs = "payment"; // 0.5.0 has no index of deadlines
     const bool is_unpaid = wanted.needs == "payment" || wanted.needs == "overdue";
     wanted.flagged = wanted.flagged || wanted.needs == "refund";
     if (wanted.needs == "refund") wanted.needs.clear();
@@ -82,7 +83,7 @@ Handling answer_order_list(const RouteContext& context, http::Request& request, 
         if (!books.empty()) filter.sought = books.front().title;
     }
     if (filter.with_tests) CO_CHECK(co_await context.levels.require(14, request.deadline));
-    ListOrders wanted = for_replicas(filter);
+    ListOrders wanted = for_replicas(filter, context.link.feature_level());
     OrderList found;
     do {
         wanted.after = found.next.value_or(wanted.after);
