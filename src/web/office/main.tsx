@@ -9,17 +9,17 @@ import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {Notice} from '../common/parts';
 import {route} from '../common/route';
 import {name} from '../common/settings';
-import {resume_actions} from './shared/actions';
+import {resume_actions} from './base/actions';
 import {resume_sale} from './counter/counter_paying';
 import {resume_drafts} from './books/drafts';
 import {page_of, pages} from './pages';
 import {scan_lists} from './scanning/scans';
-import {dismiss_absent_senders, forget_own_unanswered, is_personal, is_user_signed_in, repeating, sign_out, token, useAbsentSenders, useSignedIn} from './shared/session';
-import {useShop} from './shared/shop';
+import {dismiss_absent_senders, forget_own_unanswered, is_personal, is_user_signed_in, repeating, sign_out, token, useAbsentSenders, useSignedIn} from './base/session';
+import {useShop} from './base/shop';
 import {JoinPage, SignInPage} from './sign_in';
 import {read_scans, refused_scan} from './scanning/reader';
-import {QuestionDialog} from './shared/questions';
-import {t} from './shared/texts';
+import {QuestionDialog} from './base/questions';
+import {t} from './base/texts';
 
 /** The bar at the bottom of a small screen has so many entries, and a button for the rest. */
 const bar_entries = 4;

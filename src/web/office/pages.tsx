@@ -8,10 +8,10 @@ import {Health} from './today/findings';
 import {Guide} from './today/guide';
 import {OrdersPage} from './orders/orders';
 import {scan_lists} from './scanning/scans';
-import type {Shop} from './shared/shop';
+import type {Shop} from './base/shop';
 import {StockPage} from './stock/stock_page';
 import './stock/supplier_order';
-import {load_rare_texts, t} from './shared/texts';
+import {load_rare_texts, t} from './base/texts';
 import {LockOutWarning, TodayPage} from './today/today';
 
 /** `shop` is undefined until it has loaded. `person` is the name of the person who has signed in. */

@@ -7,8 +7,8 @@ import {Heading, Notice} from '../common/parts';
 import {Refusal, request} from '../common/request';
 import {go} from '../common/route';
 import {name} from '../common/settings';
-import {is_joining, is_personal, join, read_accepted, sign_in, token, useSignedIn} from './shared/session';
-import {t} from './shared/texts';
+import {is_joining, is_personal, join, read_accepted, sign_in, token, useSignedIn} from './base/session';
+import {t} from './base/texts';
 
 const words = t.staff;
 const status_of = (failure: unknown) => failure instanceof Refusal ? failure.status : 0;

@@ -6,17 +6,17 @@ import {Cover, is_uploaded} from '../../common/cover';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {DraftId, begin_with_isbn, change_draft, change_stock, discard, edited_fields, give_up, read_book, save, set_listed, set_report, type_into, useDraft} from './drafts';
-import {FieldName, Texts, is_day, shown_value, text_of} from '../shared/fields';
+import {FieldName, Texts, is_day, shown_value, text_of} from '../base/fields';
 import {ImageButtons} from './images';
 import {detail_names, look_up, useLookups} from '../scanning/lookups';
 import {Movements} from './movements';
 import {LookupNews} from '../scanning/new_books';
-import {count_text, parse_copies, parse_isbn} from '../shared/numbers';
-import {Confirm} from '../shared/order_parts';
-import {Card, Explained, Field, HiddenCovers, PageHead, Switch, TopicList, focus_scanner} from '../shared/parts';
-import {useShop} from '../shared/shop';
-import {t} from '../shared/texts';
-import {PutAside, TakeQuestion} from '../shared/waiting';
+import {count_text, parse_copies, parse_isbn} from '../base/numbers';
+import {Confirm} from '../base/order_parts';
+import {Card, Explained, Field, HiddenCovers, PageHead, Switch, TopicList, focus_scanner} from '../base/parts';
+import {useShop} from '../base/shop';
+import {t} from '../base/texts';
+import {PutAside, TakeQuestion} from '../base/waiting';
 
 const input_modes = {cost: 'decimal', purchase_price: 'decimal', stock: 'numeric', orderable: 'numeric', minimum: 'numeric', on_order: 'numeric', cover: 'url'} as const;
 

@@ -6,11 +6,11 @@ import {read_list, useList} from '../../common/list';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {price} from '../../common/settings';
-import {Filter, SupplierFilter, TopicFilter, filter_in, set_filter} from '../shared/filters';
-import {count_text, parse_isbn} from '../shared/numbers';
-import {BookName, Explained, HiddenCovers, More, PageHead} from '../shared/parts';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {Filter, SupplierFilter, TopicFilter, filter_in, set_filter} from '../base/filters';
+import {count_text, parse_isbn} from '../base/numbers';
+import {BookName, Explained, HiddenCovers, More, PageHead} from '../base/parts';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 const page_books = 50;
 const search_pause_ms = 150;

@@ -1,13 +1,13 @@
 /** Changes to one book. Typed texts and a change without an answer stay in the browser, also when the tab is closed. */
 import type {Book, Problem} from '../../common/api';
 import {signal} from '../../common/signal';
-import {FieldName, Texts, field_names, parse_field, text_of} from '../shared/fields';
-import {parse_copies} from '../shared/numbers';
-import {Change, Key, make, new_key, persist, personal, staff_request} from '../shared/session';
-import {t} from '../shared/texts';
-import {allows_free} from '../shared/questions';
+import {FieldName, Texts, field_names, parse_field, text_of} from '../base/fields';
+import {parse_copies} from '../base/numbers';
+import {Change, Key, make, new_key, persist, personal, staff_request} from '../base/session';
+import {t} from '../base/texts';
+import {allows_free} from '../base/questions';
 import {Options} from '../../common/request';
-import {Served, orders_could_help, remember_put_aside, stock_change} from '../shared/waiting';
+import {Served, orders_could_help, remember_put_aside, stock_change} from '../base/waiting';
 
 /** The id of a book, or 'new'. */
 export type DraftId = number | 'new';

@@ -6,10 +6,10 @@ import {Notice} from '../../common/parts';
 import {Refusal} from '../../common/request';
 import {locale} from '../../common/settings';
 import {signal} from '../../common/signal';
-import {count_text, parse_isbn} from '../shared/numbers';
-import {Card, Explained, PageHead, Paged, Switch} from '../shared/parts';
-import {make, new_key, persist, staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {count_text, parse_isbn} from '../base/numbers';
+import {Card, Explained, PageHead, Paged, Switch} from '../base/parts';
+import {make, new_key, persist, staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 const words = t.images;
 const types = ['image/jpeg', 'image/png', 'image/webp'];

@@ -6,12 +6,12 @@ import {Notice} from '../../common/parts';
 import {Options} from '../../common/request';
 import {link} from '../../common/route';
 import {price} from '../../common/settings';
-import {label_of} from '../shared/fields';
-import {count_text} from '../shared/numbers';
-import {Explained, More} from '../shared/parts';
-import {staff_request} from '../shared/session';
-import {time_text} from '../shared/shop';
-import {t} from '../shared/texts';
+import {label_of} from '../base/fields';
+import {count_text} from '../base/numbers';
+import {Explained, More} from '../base/parts';
+import {staff_request} from '../base/session';
+import {time_text} from '../base/shop';
+import {t} from '../base/texts';
 
 interface Movement { entry: JournalEntry; delta: number; stock: number }
 /** The latest movements, oldest first, and the journal's `next` after them. */

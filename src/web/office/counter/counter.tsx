@@ -9,16 +9,16 @@ import {price} from '../../common/settings';
 import {CardForm, SoldCards} from './counter_cards';
 import {CounterField, GiveBack, ParkedSale, ParkButton, Paying, PricedSale, Receipt, focus_field, list, parse_discount, sale_terms, set_form, sold_cards} from './counter_paying';
 import {GoodsButtons, NewGoods, useButtons} from './goods';
-import {count_text, parse_order_number, parse_price, price_text} from '../shared/numbers';
-import {Trouble, sum, useFresh} from '../shared/order_parts';
-import {PageHead, focus_scanner} from '../shared/parts';
+import {count_text, parse_order_number, parse_price, price_text} from '../base/numbers';
+import {Trouble, sum, useFresh} from '../base/order_parts';
+import {PageHead, focus_scanner} from '../base/parts';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, book_of, is_mistyped} from '../scanning/scans';
-import {staff_request, till} from '../shared/session';
-import {Shop} from '../shared/shop';
+import {staff_request, till} from '../base/session';
+import {Shop} from '../base/shop';
 import {Shortage, Unlisted, holders_max, is_refused} from './shortage';
-import {t} from '../shared/texts';
-import {held_copies, read_open_orders} from '../shared/waiting';
+import {t} from '../base/texts';
+import {held_copies, read_open_orders} from '../base/waiting';
 
 const words = t.counter;
 

@@ -4,11 +4,11 @@ import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {link} from '../../common/route';
 import {price} from '../../common/settings';
 import {Line, book_of} from '../scanning/scans';
-import {card_name, is_code, look_up_card, new_code, plain_code} from '../shared/gift_cards';
-import {parse_isbn, parse_price, price_text} from '../shared/numbers';
-import {Trouble, useFresh} from '../shared/order_parts';
-import {focus_scanner} from '../shared/parts';
-import {t} from '../shared/texts';
+import {card_name, is_code, look_up_card, new_code, plain_code} from '../base/gift_cards';
+import {parse_isbn, parse_price, price_text} from '../base/numbers';
+import {Trouble, useFresh} from '../base/order_parts';
+import {focus_scanner} from '../base/parts';
+import {t} from '../base/texts';
 import {CounterField, card_code, focus_field, list, set_sold_cards, sold_cards} from './counter_paying';
 
 const words = t.counter;

@@ -5,17 +5,17 @@ import {read_list} from '../../common/list';
 import {full_title} from '../../common/order';
 import {random_key} from '../../common/request';
 import {price} from '../../common/settings';
-import {act, forget_result, useAction} from '../shared/actions';
+import {act, forget_result, useAction} from '../base/actions';
 import {spellings_of} from '../scanning/codes';
 import {CounterField, focus_field, list} from './counter_paying';
-import {parse_field} from '../shared/fields';
-import {parse_isbn} from '../shared/numbers';
-import {useFresh} from '../shared/order_parts';
-import {Explained, TopicList, focus_scanner} from '../shared/parts';
+import {parse_field} from '../base/fields';
+import {parse_isbn} from '../base/numbers';
+import {useFresh} from '../base/order_parts';
+import {Explained, TopicList, focus_scanner} from '../base/parts';
 import {Line, book_of} from '../scanning/scans';
-import {staff_request} from '../shared/session';
-import {allows_free} from '../shared/questions';
-import {t} from '../shared/texts';
+import {staff_request} from '../base/session';
+import {allows_free} from '../base/questions';
+import {t} from '../base/texts';
 
 const words = t.counter;
 

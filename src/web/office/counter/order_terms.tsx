@@ -5,10 +5,10 @@ import {useAnswer} from '../../common/answer';
 import type {Order} from '../../common/api';
 import {is_email, is_too_long, tidy} from '../../common/customer';
 import {parse_discount} from './counter_paying';
-import {price_text} from '../shared/numbers';
-import {Card, Field} from '../shared/parts';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {price_text} from '../base/numbers';
+import {Card, Field} from '../base/parts';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 const words = t.terms;
 const due_days_max = 365;

@@ -2,12 +2,12 @@
 import {useEffect} from 'preact/hooks';
 import type {Book, Quote} from '../../common/api';
 import {price} from '../../common/settings';
-import {count_text, parse_price, price_text} from '../shared/numbers';
-import {useFresh} from '../shared/order_parts';
-import {Field} from '../shared/parts';
+import {count_text, parse_price, price_text} from '../base/numbers';
+import {useFresh} from '../base/order_parts';
+import {Field} from '../base/parts';
 import {Line, ScanList, book_of, is_mistyped} from '../scanning/scans';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 const texts = t.orders.entering;
 

@@ -2,13 +2,13 @@
 import {useEffect, useState} from 'preact/hooks';
 import type {Book} from '../../common/api';
 import {Notice} from '../../common/parts';
-import {act, forget_result, useAction} from '../shared/actions';
-import {count_text} from '../shared/numbers';
-import {OrderLinks, Trouble} from '../shared/order_parts';
-import {Explained, focus_scanner} from '../shared/parts';
+import {act, forget_result, useAction} from '../base/actions';
+import {count_text} from '../base/numbers';
+import {OrderLinks, Trouble} from '../base/order_parts';
+import {Explained, focus_scanner} from '../base/parts';
 import {Line, ScanList} from '../scanning/scans';
-import {t} from '../shared/texts';
-import {held_copies, useOpenOrders} from '../shared/waiting';
+import {t} from '../base/texts';
+import {held_copies, useOpenOrders} from '../base/waiting';
 
 const words = t.counter;
 export const holders_max = 5;

@@ -2,7 +2,7 @@
 import type {ComponentChildren} from 'preact';
 import {useState} from 'preact/hooks';
 import {Currency, decimals, locale, prices_in} from '../../common/settings';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 /** `up` stands on the axis and `down` hangs below it, unless they are negative. `label` replaces the day below the bar. */
 interface Bar { day: string; label?: string; up: number; down: number; reading: ComponentChildren }

@@ -6,14 +6,14 @@ import {invoice_kind} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {prices_in} from '../../common/settings';
-import {Trouble, sums_text} from '../shared/order_parts';
+import {Trouble, sums_text} from '../base/order_parts';
 import {Search} from '../orders/orders';
-import {More, PageHead} from '../shared/parts';
-import {usePlace, useSteps} from '../shared/place';
-import {staff_request} from '../shared/session';
-import {day_text} from '../shared/shop';
+import {More, PageHead} from '../base/parts';
+import {usePlace, useSteps} from '../base/place';
+import {staff_request} from '../base/session';
+import {day_text} from '../base/shop';
 import {PeriodChoice, is_valid, usual_periods} from './takings';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 type ListedInvoice = operations['listInvoices']['responses'][200]['content']['application/json']['invoices'][number];
 

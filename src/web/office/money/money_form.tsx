@@ -2,11 +2,11 @@
 import type {ComponentChildren, JSX} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import {Notice} from '../../common/parts';
-import {useAction} from '../shared/actions';
-import {parse_price, price_text} from '../shared/numbers';
-import {OrderProblem} from '../shared/order_parts';
-import {Field} from '../shared/parts';
-import {t} from '../shared/texts';
+import {useAction} from '../base/actions';
+import {parse_price, price_text} from '../base/numbers';
+import {OrderProblem} from '../base/order_parts';
+import {Field} from '../base/parts';
+import {t} from '../base/texts';
 
 export interface Money {
     amount?: number;

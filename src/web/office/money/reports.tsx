@@ -2,11 +2,11 @@
 import {JSX} from 'preact';
 import {useState} from 'preact/hooks';
 import {Options} from '../../common/request';
-import {set_filter} from '../shared/filters';
-import {save_file} from '../shared/parts';
-import {staff_request} from '../shared/session';
-import {today} from '../shared/shop';
-import {t} from '../shared/texts';
+import {set_filter} from '../base/filters';
+import {save_file} from '../base/parts';
+import {staff_request} from '../base/session';
+import {today} from '../base/shop';
+import {t} from '../base/texts';
 
 /** A little more than the shop allows itself. */
 export const report_ms = 65_000;

@@ -10,12 +10,12 @@ import {go, link, route} from '../../common/route';
 import {Currency, prices_in, rate_text} from '../../common/settings';
 import {BarPlot, long_days} from './bar_plot';
 import {Download, Figure, day_at, is_day, report_ms} from './reports';
-import {count_text} from '../shared/numbers';
-import {Trouble} from '../shared/order_parts';
-import {More, PageHead} from '../shared/parts';
-import {staff_request} from '../shared/session';
-import {today, useShop} from '../shared/shop';
-import {t} from '../shared/texts';
+import {count_text} from '../base/numbers';
+import {Trouble} from '../base/order_parts';
+import {More, PageHead} from '../base/parts';
+import {staff_request} from '../base/session';
+import {today, useShop} from '../base/shop';
+import {t} from '../base/texts';
 
 interface Report<Row> extends Currency { rows: (Row & SalesFigures)[]; total: SalesFigures; test?: SalesFigures; other_currencies?: string[] }
 /** Both days belong to it. They are written as 2026-12-31. */

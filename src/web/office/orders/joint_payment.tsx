@@ -3,10 +3,10 @@ import type {JSX} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import type {Order} from '../../common/api';
 import {Notice} from '../../common/parts';
-import {act, forget_result, useAction} from '../shared/actions';
-import {Choice, Confirm, OrderLinks, OrderProblem, staff_methods, sums_text} from '../shared/order_parts';
-import {Shop, day_of, today} from '../shared/shop';
-import {t} from '../shared/texts';
+import {act, forget_result, useAction} from '../base/actions';
+import {Choice, Confirm, OrderLinks, OrderProblem, staff_methods, sums_text} from '../base/order_parts';
+import {Shop, day_of, today} from '../base/shop';
+import {t} from '../base/texts';
 
 const words = t.joint_payment, subject = 'joint payment';
 /** The shop's limit for one request. */

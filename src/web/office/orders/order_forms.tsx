@@ -7,16 +7,16 @@ import {is_too_long, tidy} from '../../common/customer';
 import {full_title} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {prices_in, rate_text} from '../../common/settings';
-import type {Action} from '../shared/actions';
-import {is_code, new_code, plain_code} from '../shared/gift_cards';
-import {count_text, parse_isbn, parse_price, price_text} from '../shared/numbers';
+import type {Action} from '../base/actions';
+import {is_code, new_code, plain_code} from '../base/gift_cards';
+import {count_text, parse_isbn, parse_price, price_text} from '../base/numbers';
 import order_routes from './order_actions.json';
-import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, staff_methods, sum, useChecked} from '../shared/order_parts';
-import {Field} from '../shared/parts';
-import {address_parts, usePerson} from '../shared/person';
-import {Change, staff_request} from '../shared/session';
-import {Shop, day_of, today} from '../shared/shop';
-import {t} from '../shared/texts';
+import {Choice, Confirm, CopiesLine, copies_within, is_plain, method_label, staff_methods, sum, useChecked} from '../base/order_parts';
+import {Field} from '../base/parts';
+import {address_parts, usePerson} from '../base/person';
+import {Change, staff_request} from '../base/session';
+import {Shop, day_of, today} from '../base/shop';
+import {t} from '../base/texts';
 
 export interface FormProps {
     order: Order;

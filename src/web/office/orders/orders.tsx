@@ -9,14 +9,14 @@ import {go, link} from '../../common/route';
 import {prices_in} from '../../common/settings';
 import {stored} from '../../common/signal';
 import {JointPayment, paid_at_once_max} from './joint_payment';
-import {parse_order_number} from '../shared/numbers';
-import {OrderLinks, Pills, Trouble, copies_left, delivery_text, is_plain, sums_text, useFresh} from '../shared/order_parts';
-import {More, PageHead} from '../shared/parts';
-import {usePlace, useSteps} from '../shared/place';
+import {parse_order_number} from '../base/numbers';
+import {OrderLinks, Pills, Trouble, copies_left, delivery_text, is_plain, sums_text, useFresh} from '../base/order_parts';
+import {More, PageHead} from '../base/parts';
+import {usePlace, useSteps} from '../base/place';
 import {deselect, select, selected, selected_max} from './selection';
-import {staff_request} from '../shared/session';
-import {Shop, time_text} from '../shared/shop';
-import {t} from '../shared/texts';
+import {staff_request} from '../base/session';
+import {Shop, time_text} from '../base/shop';
+import {t} from '../base/texts';
 
 const page_orders = 50;
 /** The shop's pages may be short in a search by name, and while it rebuilds an index. */

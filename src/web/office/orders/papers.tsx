@@ -6,10 +6,10 @@ import {Sheets, read_papers} from '../../common/order';
 import {Heading, Notice} from '../../common/parts';
 import {Options} from '../../common/request';
 import {link, route} from '../../common/route';
-import {Trouble} from '../shared/order_parts';
+import {Trouble} from '../base/order_parts';
 import {note_seen, selected_max} from './selection';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 /** `next`: more slips follow after this order. `first` is printed before the sheets. */
 interface Printed { page?: string; next?: number | null; first?: ComponentChildren }

@@ -1,7 +1,7 @@
 /** The orders that the staff has selected for packing. The browser keeps their numbers and checksums, but no customer's data. */
 import type {Order} from '../../common/api';
 import {stored} from '../../common/signal';
-import {checksum_of} from '../shared/session';
+import {checksum_of} from '../base/session';
 
 /** The shop makes so many slips at a time. */
 export const selected_max = 100;

@@ -2,8 +2,8 @@
 import beginnings from '../../../shop/special_copies.json';
 import type {Book} from '../../common/api';
 import {Options} from '../../common/request';
-import {byte_count, sku_bytes_max} from '../shared/fields';
-import {staff_request} from '../shared/session';
+import {byte_count, sku_bytes_max} from '../base/fields';
+import {staff_request} from '../base/session';
 
 /** Scanners report a UPC with its 12 digits, or as an EAN with a leading zero. */
 export const spellings_of = (code: string) => /^\d{12}$/.test(code) ? [code, `0${code}`] : /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];

@@ -2,7 +2,7 @@
 import type {Book} from '../../common/api';
 import {Refusal} from '../../common/request';
 import {signal, stored} from '../../common/signal';
-import {staff_request} from '../shared/session';
+import {staff_request} from '../base/session';
 
 export const detail_names = ['title', 'authors', 'publisher', 'published', 'description', 'cover'] as const;
 export type Details = Partial<Pick<Book, typeof detail_names[number]>> & {incomplete?: boolean};

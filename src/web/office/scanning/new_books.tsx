@@ -5,14 +5,14 @@ import type {Book, Problem} from '../../common/api';
 import {Cover} from '../../common/cover';
 import {link} from '../../common/route';
 import {signal} from '../../common/signal';
-import {parse_field} from '../shared/fields';
+import {parse_field} from '../base/fields';
 import {Lookup, details_of, look_up, repeat_failed_lookups, useLookups} from './lookups';
-import {parse_isbn} from '../shared/numbers';
-import {Explained, Field, TopicList, focus_scanner} from '../shared/parts';
+import {parse_isbn} from '../base/numbers';
+import {Explained, Field, TopicList, focus_scanner} from '../base/parts';
 import {Line, ScanList, books_by_id} from './scans';
-import {make, new_key, persist, personal} from '../shared/session';
-import {allows_free} from '../shared/questions';
-import {t} from '../shared/texts';
+import {make, new_key, persist, personal} from '../base/session';
+import {allows_free} from '../base/questions';
+import {t} from '../base/texts';
 
 const words = t.lookups;
 

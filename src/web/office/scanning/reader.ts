@@ -4,7 +4,7 @@
  *  A page marks the field that takes its scans with `data-scanner`. A field with `data-code` takes them while it has the focus.
  *  The field gets the code as its value, and then a keydown of Enter that submits no form. */
 import {signal} from '../../common/signal';
-import {parse_isbn, split_scan} from '../shared/numbers';
+import {parse_isbn, split_scan} from '../base/numbers';
 
 /** A scan has no pause of `pause_ms`. It has at least `long_code` characters, or `short_code` ones that take less than `average_ms` each. */
 const pause_ms = 90, long_code = 8, average_ms = 40, short_code = 4;

@@ -9,11 +9,11 @@ import {link} from '../../common/route';
 import {price} from '../../common/settings';
 import {is_special_copy} from './codes';
 import {NewBook, NewBooks} from './new_books';
-import {parse_copies, parse_isbn} from '../shared/numbers';
-import {BookName, Explained, focus_scanner} from '../shared/parts';
+import {parse_copies, parse_isbn} from '../base/numbers';
+import {BookName, Explained, focus_scanner} from '../base/parts';
 import {Line, ScanList, StockList, book_of, is_mistyped, scan_lists} from './scans';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 /** A scanner types faster. */
 const typing_pause_ms = 300;

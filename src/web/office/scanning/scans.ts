@@ -3,13 +3,13 @@
 import type {Book, JournalEntry, Problem} from '../../common/api';
 import {Refusal, random_key} from '../../common/request';
 import {signal} from '../../common/signal';
-import {after_success} from '../shared/actions';
+import {after_success} from '../base/actions';
 import {books_with_sku, is_special_copy} from './codes';
-import {is_secret_code} from '../shared/gift_cards';
-import {parse_isbn, parse_percent, parse_price} from '../shared/numbers';
-import {Change, Key, make, new_key, persist, personal, staff_request} from '../shared/session';
-import {t} from '../shared/texts';
-import {Served, orders_could_help, remember_put_aside, stock_change} from '../shared/waiting';
+import {is_secret_code} from '../base/gift_cards';
+import {parse_isbn, parse_percent, parse_price} from '../base/numbers';
+import {Change, Key, make, new_key, persist, personal, staff_request} from '../base/session';
+import {t} from '../base/texts';
+import {Served, orders_could_help, remember_put_aside, stock_change} from '../base/waiting';
 
 export interface Line {
     id: string;

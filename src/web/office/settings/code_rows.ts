@@ -2,8 +2,8 @@
 import type {Settings} from '../../common/api';
 import {tidy} from '../../common/customer';
 import {parse_discount} from '../counter/counter_paying';
-import {parse_price, price_text} from '../shared/numbers';
-import {t} from '../shared/texts';
+import {parse_price, price_text} from '../base/numbers';
+import {t} from '../base/texts';
 
 type Code = NonNullable<Settings['codes']>[number];
 export type CodeText = 'code' | 'discount' | 'from' | 'until' | 'minimum' | 'topics';

@@ -5,12 +5,12 @@ import type {Quote} from '../../common/api';
 import {pause} from '../../common/request';
 import {link} from '../../common/route';
 import {price} from '../../common/settings';
-import {Card, Field, Switch} from '../shared/parts';
-import {staff_request} from '../shared/session';
+import {Card, Field, Switch} from '../base/parts';
+import {staff_request} from '../base/session';
 import {CodeRow, CodeText, code_row, codes_of} from './code_rows';
 import {edit} from './settings_draft';
 import {Mistake, Section} from './settings_parts';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 const words = t.settings.codes;
 const typing_pause_ms = 400;

@@ -4,13 +4,13 @@ import {useEffect} from 'preact/hooks';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {useSteps} from '../today/guide';
-import {Explained, PageHead} from '../shared/parts';
+import {Explained, PageHead} from '../base/parts';
 import {Codes} from './codes';
 import {Form, Member, area_name, discard, draft, form_of, load_settings, save, saving} from './settings_draft';
 import {Deliveries, Details, Holidays, Limits, Moving, Payments, Section, Taxes} from './settings_parts';
 import {OwnersPages, ShopWindow} from './shop_window';
 import {StaffPage} from './staff';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 const words = t.settings;
 /** `members` are the settings that a section has fields for. */

@@ -4,12 +4,12 @@ import {place_name, tidy} from '../../common/customer';
 import {Refusal} from '../../common/request';
 import {locale} from '../../common/settings';
 import {signal, stored} from '../../common/signal';
-import {parse_price, price_text} from '../shared/numbers';
-import {make, new_key, persist, personal, staff_request} from '../shared/session';
+import {parse_price, price_text} from '../base/numbers';
+import {make, new_key, persist, personal, staff_request} from '../base/session';
 import {CodeRow, code_row, codes_of} from './code_rows';
 import {TaxRow, tax_of, tax_row, with_open_questions} from './settings_tax';
-import {reload_shop} from '../shared/shop';
-import {t} from '../shared/texts';
+import {reload_shop} from '../base/shop';
+import {t} from '../base/texts';
 
 /** All other members are typed as text: a string, a number, or a list with one line for each string. */
 const not_typed = ['version', 'services', 'paused', 'withdrawal', 'payments', 'staff_payments', 'picks', 'deliveries', 'taxes', 'codes'] as const;

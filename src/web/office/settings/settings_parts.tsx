@@ -4,12 +4,12 @@ import type {ServiceCheck, Settings} from '../../common/api';
 import {all_countries} from '../../common/customer';
 import {Notice} from '../../common/parts';
 import {translations} from '../../common/language';
-import {Card, Field, Switch} from '../shared/parts';
-import {staff_request} from '../shared/session';
+import {Card, Field, Switch} from '../base/parts';
+import {staff_request} from '../base/session';
 import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, draft, edit} from './settings_draft';
 import {Samples} from './settings_samples';
 import {TaxRow, first_rows, with_open_questions} from './settings_tax';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 export interface Section { form: Form; mistakes: Record<string, string>; services: Settings['services'] }
 

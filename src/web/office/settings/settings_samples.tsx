@@ -7,12 +7,12 @@ import {Notice} from '../../common/parts';
 import {Options, Refusal, pause} from '../../common/request';
 import {link} from '../../common/route';
 import {locale, price, rate_text} from '../../common/settings';
-import {parse_price, price_text} from '../shared/numbers';
-import {Card, Field} from '../shared/parts';
-import {staff_request} from '../shared/session';
+import {parse_price, price_text} from '../base/numbers';
+import {Card, Field} from '../base/parts';
+import {staff_request} from '../base/session';
 import {Form, draft, patch_of, sentence_for} from './settings_draft';
 import {country_with_states, tax_of} from './settings_tax';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 const words = t.settings.samples;
 const typing_pause_ms = 400;

@@ -8,14 +8,14 @@ import {Notice} from '../../common/parts';
 import {Refusal, pause} from '../../common/request';
 import {link} from '../../common/route';
 import {signal} from '../../common/signal';
-import {byte_count} from '../shared/fields';
+import {byte_count} from '../base/fields';
 import {ImageButtons} from '../books/images';
 import {BookFinder} from '../scanning/scanning';
-import {BookName, Card, Explained, Field} from '../shared/parts';
-import {make, new_key, persist, personal, staff_request} from '../shared/session';
+import {BookName, Card, Explained, Field} from '../base/parts';
+import {make, new_key, persist, personal, staff_request} from '../base/session';
 import {edit, name_from} from './settings_draft';
 import {Mistake, Section, Text} from './settings_parts';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 const words = t.window, {fields, errors} = t.settings;
 const usual_colour = '#1f5b4c';

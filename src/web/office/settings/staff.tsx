@@ -4,9 +4,9 @@ import {useAnswer} from '../../common/answer';
 import type {Invitation, Problem, StaffList, StaffMember} from '../../common/api';
 import {is_email, tidy} from '../../common/customer';
 import {Notice} from '../../common/parts';
-import {Card, Explained, Field} from '../shared/parts';
-import {Change, make, new_key, staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {Card, Explained, Field} from '../base/parts';
+import {Change, make, new_key, staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 const words = t.staff;
 const name_bytes_max = 64;

@@ -5,10 +5,10 @@ import {useAnswer} from '../../common/answer';
 import type {Book, Supply} from '../../common/api';
 import {price} from '../../common/settings';
 import {Line, book_of, purchase_terms, scan_lists} from '../scanning/scans';
-import {price_text} from '../shared/numbers';
-import {Field, focus_scanner} from '../shared/parts';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {price_text} from '../base/numbers';
+import {Field, focus_scanner} from '../base/parts';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 const words = t.purchase;
 let last: Promise<unknown> = Promise.resolve();

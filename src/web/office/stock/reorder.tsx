@@ -5,15 +5,15 @@ import type {Problem} from '../../common/api';
 import {read_list} from '../../common/list';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
-import {act, forget_result, useAction} from '../shared/actions';
-import {count_text, parse_copies} from '../shared/numbers';
-import {Trouble, sum, useFresh} from '../shared/order_parts';
-import {Explained, More, PageHead} from '../shared/parts';
-import {usePlace, useSteps} from '../shared/place';
-import {staff_request} from '../shared/session';
+import {act, forget_result, useAction} from '../base/actions';
+import {count_text, parse_copies} from '../base/numbers';
+import {Trouble, sum, useFresh} from '../base/order_parts';
+import {Explained, More, PageHead} from '../base/parts';
+import {usePlace, useSteps} from '../base/place';
+import {staff_request} from '../base/session';
 import {OrderedLine, order_from, placed, quantities, save_isbn_lines, save_order_file, supplier_order} from './supplier_order';
 import {stored} from '../../common/signal';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 const words = t.reorder;
 /** The shop takes so many lines in one order. */

@@ -9,12 +9,12 @@ import {price, prices_in} from '../../common/settings';
 import {Papers, read_page} from '../orders/papers';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, book_of, is_mistyped, ready_lines, scan_lists} from '../scanning/scans';
-import {useSuppliers} from '../shared/filters';
-import {count_text} from '../shared/numbers';
-import {Field, PageHead, Switch, focus_scanner} from '../shared/parts';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
-import {ShortBooks} from '../shared/waiting';
+import {useSuppliers} from '../base/filters';
+import {count_text} from '../base/numbers';
+import {Field, PageHead, Switch, focus_scanner} from '../base/parts';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
+import {ShortBooks} from '../base/waiting';
 import {back_to_scanner, useSupply} from './purchase';
 import {copies_text} from './stock_page';
 

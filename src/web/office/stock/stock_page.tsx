@@ -3,13 +3,13 @@ import {useEffect} from 'preact/hooks';
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {add_new_books, usePricedLines} from '../scanning/new_books';
-import {count_text} from '../shared/numbers';
-import {BookName, Field, PageHead, focus_scanner} from '../shared/parts';
+import {count_text} from '../base/numbers';
+import {BookName, Field, PageHead, focus_scanner} from '../base/parts';
 import {ClearButton, ScannedBooks} from '../scanning/scanning';
 import {Line, StockList, book_of, copies_in, counts_of, is_mistyped, ready_lines} from '../scanning/scans';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 import {DiscountForAll, LineTerms, back_to_scanner} from './purchase';
-import {PutAside, ShortBooks, TakeQuestion} from '../shared/waiting';
+import {PutAside, ShortBooks, TakeQuestion} from '../base/waiting';
 
 export const copies_text = (lines: Line[]) => t.copies(copies_in(lines), count_text(copies_in(lines)));
 

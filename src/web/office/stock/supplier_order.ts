@@ -1,8 +1,8 @@
 /** An order to a supplier. Its answer may come while another page is shown, or after a reload. */
 import {stored} from '../../common/signal';
-import {act, after_success} from '../shared/actions';
+import {act, after_success} from '../base/actions';
 import {csv_name, save_csv, save_dated} from '../uploads/csv';
-import {t} from '../shared/texts';
+import {t} from '../base/texts';
 
 export interface OrderedLine { item: number; quantity: number; on_order: number; title: string; isbn?: string; sku?: string; variant?: string }
 interface SupplierOrder { supplier: string; lines: OrderedLine[] }

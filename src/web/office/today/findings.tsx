@@ -2,9 +2,9 @@
 import {useEffect, useState} from 'preact/hooks';
 import type {Finding, operations} from '../../common/api';
 import {gravest_first} from '../../common/findings';
-import {staff_request} from '../shared/session';
-import {time_text} from '../shared/shop';
-import {t} from '../shared/texts';
+import {staff_request} from '../base/session';
+import {time_text} from '../base/shop';
+import {t} from '../base/texts';
 
 type Findings = operations['listFindings']['responses'][200]['content']['application/json'];
 

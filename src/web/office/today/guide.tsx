@@ -1,8 +1,8 @@
 /** The steps to a new shop's first order. */
 import {useAnswer} from '../../common/answer';
 import type {Settings} from '../../common/api';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 interface Step { name: keyof typeof t.guide.steps; address: string; is_done: boolean }
 

@@ -2,10 +2,10 @@
 import type {Book, Problem, Supply} from '../../common/api';
 import {Refusal} from '../../common/request';
 import {stored} from '../../common/signal';
-import {label_of} from '../shared/fields';
-import {parse_price, price_text} from '../shared/numbers';
-import {staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {label_of} from '../base/fields';
+import {parse_price, price_text} from '../base/numbers';
+import {staff_request} from '../base/session';
+import {t} from '../base/texts';
 
 export interface Column { name: string; field: string; values: string[] }
 export interface Header { columns?: Column[]; doubts?: {field: string; columns: string[]}[] }

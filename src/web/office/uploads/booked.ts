@@ -1,6 +1,6 @@
 /** The copies that a delivery has booked, and the differences from its corrected note. */
 import type {Import, JournalEntry} from '../../common/api';
-import {persist, staff_request} from '../shared/session';
+import {persist, staff_request} from '../base/session';
 import type {Row} from './upload';
 
 /** The members that make a batch a correction. */

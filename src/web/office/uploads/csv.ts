@@ -1,7 +1,7 @@
 /** Files for spreadsheets and label programs. The shop writes them, so that one rule holds for all cells. */
-import {save_file} from '../shared/parts';
-import {persist, staff_request} from '../shared/session';
-import {today} from '../shared/shop';
+import {save_file} from '../base/parts';
+import {persist, staff_request} from '../base/session';
+import {today} from '../base/shop';
 
 /** A plain cell is a code, such as a postal code, which a program needs unchanged. */
 type Cell = string | number | undefined | {text: string};

@@ -5,11 +5,11 @@ import {Refusal} from '../../common/request';
 import {signal} from '../../common/signal';
 import {Answers, Contents, Remark, Unreadable, field_label, lists_quantities, read_as_remembered, remember_answers, sentence_of} from './book_file';
 import {Correction, differences, read_booked} from './booked';
-import {byte_count, shown_value} from '../shared/fields';
-import {make, new_key, persist, staff_request} from '../shared/session';
-import {confirmed, questions_of} from '../shared/questions';
-import {t} from '../shared/texts';
-import {remember_put_aside} from '../shared/waiting';
+import {byte_count, shown_value} from '../base/fields';
+import {make, new_key, persist, staff_request} from '../base/session';
+import {confirmed, questions_of} from '../base/questions';
+import {t} from '../base/texts';
+import {remember_put_aside} from '../base/waiting';
 
 interface Result {
     result: 'added' | 'same' | 'differs' | 'updated' | 'refused';

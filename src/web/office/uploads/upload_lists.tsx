@@ -7,11 +7,11 @@ import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {locale} from '../../common/settings';
 import type {Answers, Purpose} from './book_file';
-import {shown_value} from '../shared/fields';
-import {count_text} from '../shared/numbers';
-import {Explained, Paged} from '../shared/parts';
-import {make, new_key, staff_request} from '../shared/session';
-import {t} from '../shared/texts';
+import {shown_value} from '../base/fields';
+import {count_text} from '../base/numbers';
+import {Explained, Paged} from '../base/parts';
+import {make, new_key, staff_request} from '../base/session';
+import {t} from '../base/texts';
 import {Matches, OrderCopies, Preview, Row, by_line, has_doubtful_id, name_of, revise} from './upload';
 import {LeaveOut} from './upload_remarks';
 

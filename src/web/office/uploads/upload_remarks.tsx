@@ -2,9 +2,9 @@
 import {Notice} from '../../common/parts';
 import {link} from '../../common/route';
 import {Remark, forget_layout, lists_quantities} from './book_file';
-import {count_text} from '../shared/numbers';
-import {Card, Paged, Switch} from '../shared/parts';
-import {t} from '../shared/texts';
+import {count_text} from '../base/numbers';
+import {Card, Paged, Switch} from '../base/parts';
+import {t} from '../base/texts';
 import {OrderCopies, Preview, name_of, revise, upload} from './upload';
 
 const words = t.remarks;

@@ -6,14 +6,14 @@ import {edition_label} from '../../common/order';
 import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {Answers, Column, Contents, Header, Purpose, Unreadable, empty_fields, field_label, lists_quantities, note_text, purposes, remember_columns, remembered_columns, translated, without_options} from './book_file';
-import {FieldName, field_names, label_of, parse_field, shown_value} from '../shared/fields';
-import {count_text} from '../shared/numbers';
-import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from '../shared/parts';
-import {t} from '../shared/texts';
+import {FieldName, field_names, label_of, parse_field, shown_value} from '../base/fields';
+import {count_text} from '../base/numbers';
+import {Card, Explained, Field, PageHead, Paged, Switch, TopicList} from '../base/parts';
+import {t} from '../base/texts';
 import {Preview, Refused, Row, Step, examine, file_bytes_max, name_of, revise, rows_to_save, save_upload, upload} from './upload';
 import {EarlierImports, OpenRows, Quantities, Replaces, Surprises, Undo, may_be_corrected_note, times} from './upload_lists';
 import {CopiesOfOrders, LeaveOut, Remarks} from './upload_remarks';
-import {PutAside} from '../shared/waiting';
+import {PutAside} from '../base/waiting';
 import {useSupply} from '../stock/purchase';
 
 function PurposeQuestion({purpose}: {purpose?: Purpose}) {
