@@ -21,7 +21,7 @@ class SchoolsAndCodes(counter_test.AtTheCounter):
         office.click('button', 'Add a code')
         for member, text in (('code', 'Spring'), ('discount', '5.01'), ('minimum', '20')):
             office.enter(f'codes.0.{member}', text)
-        office.find('.code-sample', 'a book priced at €20.00 costs €14.99')
+        office.find('.code-sample', 'book priced at €20.00 costs €14.99')
         self.look('settings-codes')
         office.click('.save-bar .main')
         office.find('.save-bar .notice')
