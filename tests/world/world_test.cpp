@@ -157,7 +157,7 @@ TEST_CASE("an undone refund leaves an owed return alone that a higher tax has us
         story.sell({.scans = {{map}, {book, 3}}});
         REQUIRE(story.bring_back(0, 0, 1, Money::owed));
         REQUIRE(story.correct_tax_class(0, 1));
-        REQUIRE(keeps_rest ? story.keep_surplus(0) : story.pay_back(0));
+        REQUIRE((keeps_rest ? story.keep_surplus(0) : story.pay_back(0)));
         REQUIRE(story.lower(0, 1, 349));
         REQUIRE(story.mistake(0, [&] { return story.pay_back(0); }));
     };

@@ -183,7 +183,8 @@ TEST_CASE("a statement has one customer's open invoices, and one request pays th
          {R"({"orders": [1, 1]})", R"({"orders": []})", R"({"orders": [1], "method": "gift_card"})",
           R"({"orders": [1, 2], "date": "2026-02-01"})"})
         at.shop.staff.post("/v1/order-payments", wrong).expect(400);
-    at.shop.staff.post("/v1/order-payments", R"({"orders": [1, 99]})").expect(404);
+    CHECK_THAT(at.shop.staff.post("/v1/order-payments", R"({"orders": [1, 99]})").expect(404).text("/detail"),
+               Contains("order 99"));
     std::string many = "1";
     for (int order = 2; order <= 101; ++order)
         many += filled(",$", order);

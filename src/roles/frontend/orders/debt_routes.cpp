@@ -90,7 +90,12 @@ Handling pay_orders(const RouteContext& context, http::Request& request, json::J
         }
         shop::ChangeOrder command{.action = shop::ChangeOrder::Action::pay, .order = order, .terms = terms};
         json::Payment{std::nullopt, body.method, body.date}.fill(command);
-        CO_CHECK(co_await complete_change(context, request, command));
+        const auto completed = co_await complete_change(context, request, command);
+        if (!completed && completed.error().status == 404)
+            co_return http::problem(
+                404, "There is no order " + std::to_string(number(order)) + "; nothing was paid.",
+                "unknown-order");
+        if (!completed) co_return completed.error();
         commands.push_back(std::move(command));
     }
     json::PaidOrders answer;
