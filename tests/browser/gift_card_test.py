@@ -84,14 +84,15 @@ class GiftCards(counter_test.AtTheCounter):
     def test_scanning_a_card_keeps_the_sale_and_pays_for_no_other_customer(self) -> None:
         office, code = self.office, 'WXYZWXYZWXYZ7777'
         self.add('Kim', 900, isbn=isbn(2))
-        self.ask('POST', '/v1/sales', {'gift_cards': [{'code': code, 'amount': 3000}], 'payments': [{'method': 'cash'}]})
+        self.ask('POST', '/v1/sales', {'gift_cards': [{'code': code, 'amount': 3000}],
+                                       'payments': [{'method': 'cash'}]})
         self.open_counter()
         office.fill(**{'card-amount': '25\n'})
         self.total('25.00')
         office.scan(code)
         office.find('.counter-cards [role=status]', '€30.00')
         self.total('25.00')
-        self.assertNotIn(code, office.run('return JSON.stringify(performance.getEntriesByType("resource").map(({name}) => name))'))
+        self.assertNotIn(code, office.run('return performance.getEntriesByType("resource").map(one => one.name) + ""'))
 
         office.click('button', 'Park this sale')
         office.scan(code)

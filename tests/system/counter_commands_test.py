@@ -112,7 +112,8 @@ class CounterCommands(unittest.TestCase):
             ('gift-cards replace 3 --code=PRINTED-2', r'50\.00'),
             ('till --move=-12.00 --reason=Windows', '-12.00'),
             ('till', r'main .*150\.00 +217\.00'), ('till main', r'217\.00'))
-        self.assertIn('the new code is', self.ctl('return 1 --money-only --refund=99.00 --method=gift_card --code=new', status=1))
+        self.assertIn('the new code is',
+                      self.ctl('return 1 --money-only --refund=99.00 --method=gift_card --code=new', status=1))
         self.assertIn('Void the sale', self.ctl('paid 1 --undo', status=1))
         self.assertIn('--key', self.ctl('counter --gift-cards=new:5.00 --pay=cash --key=second', status=2))
         self.assertIn('does not have that much', self.ctl('gift-cards pay-out 2 --amount=0.01', status=1))
