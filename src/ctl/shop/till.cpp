@@ -107,11 +107,13 @@ std::vector<roles::json::NewCard> read_card_file(const std::string& file, const 
         throw CommandFailed(file + ": its first line must name the columns code and balance");
     std::vector<roles::json::NewCard> cards;
     std::set<std::string> hashes;
+    std::uint64_t line = 0;
+    const auto refuse = [&](const std::string& problem) {
+        throw CommandFailed(file + ", line " + std::to_string(line) + ": " + problem +
+                            "; nothing was imported");
+    };
     while (auto row = rows.next()) {
-        const auto refuse = [&](const std::string& problem) {
-            throw CommandFailed(file + ", line " + std::to_string(row->line) + ": " + problem +
-                                "; nothing was imported");
-        };
+        line = row->line;
         if (!row->problem.empty() || row->cells.size() > names.size())
             refuse("its cells do not fit the columns");
         row->cells.resize(names.size());

@@ -118,8 +118,13 @@ OwedReturns owed_after(const OrderView& before, const OrderView& after, const En
             unfunded[i] = fraction(prices[i], unfunded[i], former[i]);
         }
     }
-    // Taking a refund back does not uncover the hidden part either.
-    const bool refits = entry.type == refund_undone && (level < 14 || unfunded == none);
+    // Taking a refund back does not uncover the hidden part, unless a correction has followed that refund.
+    const auto is_repriced = [&](const RefundPart& part) {
+        return part.refund == entry.refund_id && part.price != 0;
+    };
+    const bool refits =
+        entry.type == refund_undone &&
+        (level < 14 || unfunded == none || std::ranges::any_of(purposes_of(before).refunds, is_repriced));
     if ((entry.tax_change || refits) && !after.is_cancelled()) fit_to_prices(owed, unfunded, after);
     if (settles) owed = plus(unfunded, part_of(shop_debt(after), plus(owed, unfunded, -1)));
     // Without another debt it is only hidden again, so that a step and its undoing leave no trace.

@@ -101,8 +101,8 @@ Handling move_balance(const RouteContext& context, http::Request& request, CardP
     co_return co_await change_card(context, request, std::move(change));
 }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a handler that waits takes its inputs by value
 Handling replace_code(const RouteContext& context, http::Request& request, CardPath path,
+                      // NOLINTNEXTLINE(performance-unnecessary-value-param): handlers take inputs by value
                       json::GivenCode given, shop::ChangeTerms terms) {
     return change_card(
         context, request,

@@ -245,6 +245,8 @@ TEST_CASE("a report by book has pages, and a limit", "[roles][sales][limits][hea
     wanted.first = first.next.value();
     CHECK(store.sales(wanted).value().parts.size() == 100);
     add_old_orders(store, 102, 501, 100);
+    CHECK(store.sales(wanted).value().parts.size() == SalesPage::books_max);
+    wanted.by.clear(); // such a request has no pages
     CHECK(store.sales(wanted).error() == base::Errc::too_large);
 }
 
