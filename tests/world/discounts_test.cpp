@@ -331,7 +331,7 @@ private:
             audit.add_order(record_of<shop::OrderView>(order));
         for (const ctl::FirstTexts& found :
              {audit.gaps, audit.mismatches, audit.unentered, audit.states().faults()})
-            REQUIRE(found.kept == std::vector<std::string>());
+            REQUIRE_THAT(found.kept, Catch::Equals(std::vector<std::string>()));
     }
 
     Shop shop_{
