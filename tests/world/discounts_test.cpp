@@ -107,7 +107,10 @@ private:
             books += shown[i];
             taxed += shown[i] * raise(buyer, i);
         }
-        REQUIRE(std::abs(books - wanted) <= 1.001); // each of two discounts is rounded once
+        // Each of two discounts is rounded once. A code that spares the map also meets the first one's
+        // division among the books, which is off by at most 1.5 cents; the code takes a third of that.
+        const bool is_divided = code == "nomaps" && staff_factor < 1;
+        REQUIRE(std::abs(books - wanted) <= (is_divided ? 1.501 : 1.001));
         const double shipping =
             buyer.by_post ? static_cast<double>(postage) * (books > 0 ? taxed / books : raise(buyer, 0)) : 0;
         REQUIRE(std::abs(static_cast<double>(made.number("/total")) - taxed - shipping) <= 1.2);
