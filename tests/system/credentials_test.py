@@ -69,6 +69,7 @@ ACCESS = {
                  'PATCH /v1/books/{id}': 'administrator',
                  'POST /v1/stock-changes': 'administrator',
                  'POST /v1/book-batches': 'administrator',
+                 'GET /v1/book-exports': 'administrator',
                  'GET /v1/imports': 'administrator',
                  'POST /v1/imports/{id}/undo': 'administrator',
                  'POST /v1/book-files': 'administrator',
