@@ -31,9 +31,12 @@ export const made_code = (last4 = ''): string | undefined => made_codes.value.fi
 export const look_up_card = (code: string, options: Options = {}): Promise<GiftCard> =>
     staff_request<GiftCard>('v1/gift-card-lookups', {...options, method: 'POST', body: {code}});
 
+/** The texts for which is_secret_code() was true. */
+export const secret_codes = new Set<string>();
+
 /** True for the code of a card that pays online. It must not enter a URL, which proxies log. */
 export const is_secret_code = async (text: string): Promise<boolean> =>
-    is_code(text) && is_hard_to_guess(plain_code(text)) && look_up_card(text).then(() => true, () => false);
+    is_code(text) && is_hard_to_guess(plain_code(text)) && look_up_card(text).then(() => Boolean(secret_codes.add(text)), () => false);
 
 export const card_name = ({last4 = ''}: Named): string => t.counter.card_name(last4);
 

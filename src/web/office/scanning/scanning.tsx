@@ -11,6 +11,7 @@ import {is_special_copy} from './codes';
 import {NewBook, NewBooks} from './new_books';
 import {parse_copies, parse_isbn} from '../base/numbers';
 import {BookName, Explained, focus_scanner} from '../base/parts';
+import {card_name, plain_code, secret_codes} from '../base/gift_cards';
 import {Line, ScanList, StockList, book_of, is_mistyped, scan_lists} from './scans';
 import {staff_request} from '../base/session';
 import {t} from '../base/texts';
@@ -118,6 +119,7 @@ function Question({list, line, adding}: ListProps & {line: Line}) {
             </div>
         );
     }
+    if (secret_codes.has(code)) return <div class="question"><strong>{card_name({last4: plain_code(code).slice(-4)})}</strong></div>;
     if (!is_barcode(code)) return <div class="question"><strong class="number">{code}</strong><Matches words={code} kind={list.kind} choose={book => list.choose(id, book)} />{add_book}</div>;
     if (adding && is_addable(line)) return <div class="question"><p><strong class="number">{code}</strong><br />{t.counter.unknown_code}</p></div>;
     return (
