@@ -11,7 +11,7 @@ import {scan_lists} from './scanning/scans';
 import type {Shop} from './base/shop';
 import {StockPage} from './stock/stock_page';
 import './stock/supplier_order';
-import {load_rare_texts, t} from './base/texts';
+import {load_more_texts, t} from './base/texts';
 import {LockOutWarning, TodayPage} from './today/today';
 
 /** `shop` is undefined until it has loaded. `person` is the name of the person who has signed in. */
@@ -34,7 +34,7 @@ const rare_pages = signal<RarePages | null | undefined>(undefined);
 /** Loads the script of the rare pages when one is opened. Only a reload repeats a failed import(). */
 function Rare({page}: {page: (pages: RarePages) => preact.JSX.Element}) {
     const pages = rare_pages.use();
-    useEffect(() => { if (!pages) void load_rare_texts().then(() => import('./rare_pages')).catch(() => null).then(loaded => { rare_pages.value = loaded; }); }, []);
+    useEffect(() => { if (!pages) void load_more_texts('rare').then(() => import('./rare_pages')).catch(() => null).then(loaded => { rare_pages.value = loaded; }); }, []);
     return pages ? page(pages) : pages === null ? <Notice kind="bad">{t.reload_page}</Notice> : null;
 }
 

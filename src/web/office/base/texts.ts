@@ -6,16 +6,15 @@ import {locale} from '../../common/settings';
 declare const TRANSLATIONS: Record<string, string>;
 type Section = typeof english.office;
 
-async function texts_of(part: 'office' | 'rare') {
+async function texts_of(part: 'office' | 'rare' | 'findings') {
     const load = (language: string): Promise<{default: Section}> => import(new URL(TRANSLATIONS[`${part}-${language}`] ?? TRANSLATIONS[`${part}-en`]!, import.meta.url).href);
     return load_texts(part, (await load(locale.split('-')[0]!).catch(() => load('en'))).default);
 }
 
 export const t = await texts_of('office') as Texts<Section, 'problems' | 'hints' | 'entries' | 'order_entries' | 'states' | 'reasons' | 'flags' | 'disputes'>;
 
-/** Adds the groups that build.mjs lists as rare. */
-export async function load_rare_texts() {
-    const {orders, ...others} = await texts_of('rare') as typeof t;
-    Object.assign(t, others);
-    Object.assign(t.orders, orders);
+/** Adds the texts that build.mjs lists as rare, or those of the findings. */
+export async function load_more_texts(part: 'rare' | 'findings') {
+    const groups = t as unknown as Record<string, object>;
+    for (const [name, texts] of Object.entries(await texts_of(part) as typeof groups)) groups[name] = name in groups ? Object.assign(groups[name]!, texts) : texts;
 }

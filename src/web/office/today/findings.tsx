@@ -4,20 +4,26 @@ import type {Finding, operations} from '../../common/api';
 import {gravest_first} from '../../common/findings';
 import {staff_request} from '../base/session';
 import {time_text} from '../base/shop';
-import {t} from '../base/texts';
+import {load_more_texts, t} from '../base/texts';
 
 type Findings = operations['listFindings']['responses'][200]['content']['application/json'];
 
 const refresh_ms = 30_000;
-/** By code. A newer frontend may know more codes. */
-const texts: Record<string, {problem: string; remedy?: string} | undefined> = t.findings.codes;
+/** Undefined until they are loaded, or if that has failed. The shop's own English then stands in. */
+const loaded_texts = (): typeof t.findings | undefined => t.findings;
+
+async function read_findings(): Promise<Findings> {
+    const answer = await staff_request<Findings>('v1/findings');
+    if (answer.findings.length > 0 && !loaded_texts()) await load_more_texts('findings').catch(() => null);
+    return answer;
+}
 
 /** The latest answer. A failed request changes nothing. */
 function useFindings(): Findings | undefined {
     const [answer, setAnswer] = useState<Findings>();
     useEffect(() => {
         const ask = (): void => {
-            if (!document.hidden) staff_request<Findings>('v1/findings').then(got => { if (Array.isArray(got.findings)) setAnswer(got); }).catch(() => null);
+            if (!document.hidden) read_findings().then(got => { if (Array.isArray(got.findings)) setAnswer(got); }).catch(() => null);
         };
         const timer = setInterval(ask, refresh_ms);
         document.addEventListener('visibilitychange', ask);
@@ -33,13 +39,14 @@ function useFindings(): Findings | undefined {
 /** Shows all of `findings` that have the code of `first`. */
 function Entry({first, findings}: {first: Finding; findings: Finding[]}): preact.JSX.Element {
     const all = findings.filter(({code}) => code === first.code);
-    const text = texts[first.code], since = all.map(finding => finding.since).sort()[0];
+    const texts = loaded_texts(), codes: Record<string, {problem: string; remedy?: string} | undefined> = texts?.codes ?? {}; // a newer frontend may know more
+    const text = codes[first.code], since = all.map(finding => finding.since).sort()[0];
     // The effect is that on the whole shop, so it is said once.
-    const effect = first === findings[0] ? t.findings.effects[first.effect] : '';
+    const effect = first === findings[0] ? texts?.effects[first.effect] : '';
     return (
         <li class={first.severity}>
             <p><strong lang={text ? undefined : 'en'}>{text?.problem ?? first.problem}</strong></p>
-            <p>{effect} {text?.remedy ?? t.findings.ask_operator}</p>
+            <p>{effect} {text?.remedy ?? texts?.ask_operator}</p>
             <details>
                 <summary class="small">{since && `${t.health.since(time_text(since))} · `}{t.health.details}</summary>
                 {all.map(({where, problem, remedy}) => (
