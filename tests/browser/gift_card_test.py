@@ -87,7 +87,11 @@ class GiftCards(counter_test.AtTheCounter):
         self.ask('POST', '/v1/sales', {'gift_cards': [{'code': code, 'amount': 3000}],
                                        'payments': [{'method': 'cash'}]})
         self.open_counter()
+        office.click('[name=card-code]')
+        office.scan('PRINTED4711')
+        office.find('.counter-cards [role=status]', 'No card has this code yet')
         office.fill(**{'card-amount': '25\n'})
+        office.find('.sold-cards', '4711')
         self.total('25.00')
         office.scan(code)
         office.find('.counter-cards [role=status]', '€30.00')

@@ -12,9 +12,10 @@ from support.shop import wait_until
 SEED = int(os.environ.get('SCANNER_SEED', '1'))
 # What a French computer makes of the keys of a scanner that is set up for the USA.
 AZERTY = dict(zip('1234567890-AQZWM', '&é"\'(-è_çà)QAWZ?'))
+# The field for the code of a gift card is there to be scanned into; gift_card_test.py does that.
 CONTROLS = """const kinds = '.office :is(a, button, input, select, textarea, summary)';
 const controls = [...document.querySelectorAll(kinds)]
-    .filter(control => control.checkVisibility() && !control.disabled);"""
+    .filter(control => control.checkVisibility() && !control.disabled && control.name !== 'card-code');"""
 # All that a stray key or Enter could change on the page, apart from the copies of the scanned books.
 STATE = CONTROLS + """return [location.href, window.presses, controls
     .filter(control => !control.matches('.scanned .copies *, [data-scanner]'))

@@ -7,7 +7,7 @@ import {Notice} from '../../common/parts';
 import {go, link} from '../../common/route';
 import {price} from '../../common/settings';
 import {CardForm, SoldCards} from './counter_cards';
-import {CounterField, GiveBack, ParkedSale, ParkButton, Paying, PricedSale, Receipt, focus_field, list, parse_discount, sale_terms, set_form, sold_cards} from './counter_paying';
+import {CounterField, GiveBack, ParkedSale, ParkButton, Paying, PricedSale, Receipt, TermFields, focus_field, list, parse_discount, sale_terms, set_form, sold_cards} from './counter_paying';
 import {GoodsButtons, NewGoods, useButtons} from './goods';
 import {count_text, parse_order_number, parse_price, price_text} from '../base/numbers';
 import {Trouble, sum, useFresh} from '../base/order_parts';
@@ -122,10 +122,11 @@ function Counter({shop, terms: {staff_payments, tax_classes = [], discounts}, bu
                 <ParkedSale />
                 {(!is_empty || Object.keys(form).length > 0) && <div class="buttons"><ParkButton /><ClearButton list={list} /></div>}
                 <GoodsButtons buttons={buttons} classes={tax_classes} />
+                <TermFields form={form} takes_codes={discounts} />
                 <CardForm />
                 <ReturnField />
             </div>
-            <Paying sale={sale} scanned={scanned} priced={has_items && is_typed ? priced.value : undefined} is_ready={is_ready} has_question={has_question} offered={staff_payments} takes_codes={discounts} />
+            <Paying sale={sale} scanned={scanned} priced={has_items && is_typed ? priced.value : undefined} is_ready={is_ready} has_question={has_question} offered={staff_payments} />
         </div>
     );
 }

@@ -76,17 +76,17 @@ const term_names = ['code', 'tax_exempt', 'reference'] as const;
 /** The members of a sale for a discount code, an exemption and a reference. */
 export const sale_terms = (form: Record<string, string>) => Object.fromEntries(term_names.map(name => [name, form[name]?.trim() || undefined]));
 
-function TermFields({form, takes_codes}: {form: Record<string, string>; takes_codes?: boolean}) {
+export function TermFields({form, takes_codes}: {form: Record<string, string>; takes_codes?: boolean}) {
     const field = (name: typeof term_names[number]) => <CounterField name={name} label={t.terms.fields[name]} value={form[name] ?? ''} change={text => set_form(name, text)} />;
     const [is_open, setOpen] = useState(false), is_used = Boolean(form['tax_exempt'] || form['reference']);
     return (
-        <>
+        <section class="card padded stack">
             {(takes_codes || form['code']) && field('code')}
             <details class="further" open={is_open || is_used} onToggle={event => setOpen(event.currentTarget.open)}>
                 <summary>{t.terms.at_counter}</summary>
                 <div class="stack">{field('tax_exempt')}{field('reference')}</div>
             </details>
-        </>
+        </section>
     );
 }
 
@@ -208,7 +208,7 @@ function Total({priced, is_empty}: {priced?: PricedSale; is_empty: boolean}) {
 }
 
 /** `is_ready`: `priced` is the price of `scanned`, and no line has a question. `offered` are the shop's methods. */
-interface PayingProps { sale: object; scanned: Line[]; priced?: PricedSale; is_ready: boolean; has_question: boolean; offered?: string[]; takes_codes?: boolean }
+interface PayingProps { sale: object; scanned: Line[]; priced?: PricedSale; is_ready: boolean; has_question: boolean; offered?: string[] }
 
 /** Asks the shop how much the card pays after the other `tenders`. `rest` is a method for whatever it leaves. */
 async function card_tender(sale: object, tenders: Tender[], card: {code: string; amount?: number}, rest: string): Promise<Tender> {
@@ -219,7 +219,7 @@ async function card_tender(sale: object, tenders: Tender[], card: {code: string;
 }
 
 /** An amount below the rest becomes one of several tenders. Without an amount, another method pays the rest. */
-export function Paying({sale, scanned, priced, is_ready, has_question, offered = ['cash', 'card'], takes_codes}: PayingProps) {
+export function Paying({sale, scanned, priced, is_ready, has_question, offered = ['cash', 'card']}: PayingProps) {
     const {form = {}, tenders = []} = list.state.use(), [was_early, setEarly] = useState(false), [refusal, setRefusal] = useState<string>();
     const usual = Object.keys(method_keys).filter(method => offered.includes(method)), methods = [...usual.some(method => method !== 'voucher') ? [] : ['bank'], ...usual, 'gift_card'];
     const code = card_code.use(), [card_problem, setCardProblem] = useState<string | null>(null); // null: no code is asked for
@@ -290,7 +290,6 @@ export function Paying({sale, scanned, priced, is_ready, has_question, offered =
             </div>
             <CounterField name="discount" label={words.sale_discount} value={form['discount'] ?? ''} hint={words.discount_hint(price_text(150))}
                 problem={parse_discount(form['discount']).problem} change={text => set_form('discount', text)} />
-            <TermFields form={form} takes_codes={takes_codes} />
             <CounterField name="received" label={words.received} value={form['received'] ?? ''} inputMode="decimal" hint={words.received_hint}
                 problem={is_unreadable ? t.bad_price(typed!, price_text(1250)) : refusal} change={text => set_form('received', text)}
                 done={() => typed && methods.includes('cash') ? pay('cash') : focus_scanner()} />

@@ -190,6 +190,9 @@ ROUTES = [
     *(route(f'POST /v1/orders/{{number}}/{step}', order(), {})
       for step in ('payment', 'ready', 'cancellation', 'invoices')),
     route('DELETE /v1/orders/{number}/payment', order('payment')),
+    route('POST /v1/order-payments', body=lambda h: {'orders': [h.order() for _ in range(10)]}),
+    route('GET /v1/orders/{number}/statement', order('invoices')),
+    command('statement X', order('invoices')),
     route('POST /v1/orders/{number}/shipment', order('payment'), {}),
     route('PATCH /v1/orders/{number}/shipment', shipped, {'tracking': 'T-1'}),
     route('POST /v1/orders/{number}/returns', shipped, {'refund': 1070}),
