@@ -59,7 +59,7 @@ bool stderr_is_journal() {
     return std::to_string(self.st_dev) + ":" + std::to_string(self.st_ino) == stream;
 }
 
-/// Whether stderr takes PIPE_BUF bytes, or refuses them, within the time. -1: waits for that.
+/// Whether a write of PIPE_BUF bytes would return without blocking. Waits up to `within_ms`; -1: no limit.
 bool stderr_has_room(int within_ms = 0) {
     pollfd wanted{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
     return ::poll(&wanted, 1, within_ms) > 0;

@@ -20,7 +20,8 @@ constexpr double restarts_min = 5; ///< an upgrade or a change to TLS needs fewe
 constexpr double start_time_max = 10;
 constexpr double failed_sales_min = 4;
 
-/// Nothing under systemd, which is also the guess if no process answers. Empty: the command is unknown.
+/// The command that starts a process; empty if it is unknown. Returns nothing under systemd, which is also
+/// assumed if no process answers.
 std::optional<std::string> own_start_command(const Facts& facts) {
     for (const Process& process : facts.processes)
         for (const Sample& sample : samples_of(process, "bookstored_start_info"))

@@ -9,7 +9,7 @@
 namespace bookstore::http {
 namespace {
 
-/// A page can remove neither header. PowerShell has only the first, and Node.js only the second.
+/// A page can remove neither of these headers. PowerShell sends only the first, and Node.js only the second.
 bool is_from_browser(const Request& request) {
     return request.header("User-Agent").value_or("").starts_with("Mozilla/") &&
            request.header("Accept-Language");

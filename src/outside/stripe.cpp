@@ -281,7 +281,7 @@ std::string_view shortened(std::string_view name) {
 }
 
 /// The books, the shipping and the tax on top. Books beyond Stripe's limit share one line. Stripe takes no
-/// negative line, so a checkout with a gift card has one for its rest.
+/// negative line, so a checkout with a gift card has a single line with the amount left to pay.
 std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines, const shop::CheckoutTerms& terms,
                                           std::int64_t total, const Labels& labels) {
     if (terms.gift_card) return {{{}, labels.rest, 1, total - terms.paid_by_card()}};

@@ -42,7 +42,7 @@ bool is_language_tag(const std::string& text) {
            language_bytes <= 3;
 }
 
-/// 0 unless it is from 0 to 100.
+/// Returns 0 unless `text` is a percentage from 0 to 100.
 std::int64_t parse_percent(const std::string& text) {
     const std::int64_t rate = base::parse_amount(text, 3).value_or(0);
     return rate <= 100 * TaxRate::per_percent ? rate : 0;

@@ -1,7 +1,8 @@
 /// \file
 /// The shop against real shelves and purses, for orders with codes, discounts and exemptions. They wait for
-/// books, are paid by gift cards, move to another country, and come back copy by copy. WORLD_SEED and
-/// WORLD_STORIES choose the stories.
+/// Compares the shop with a model of shelves and purses, for orders with codes, discounts and exemptions. The
+/// orders wait for books, are paid by gift cards, move to another country, and come back copy by copy.
+/// WORLD_SEED and WORLD_STORIES choose the stories.
 #include <cmath>
 #include <map>
 

@@ -1,6 +1,7 @@
 /// \file
 /// The shop against the cash in two real drawers, and against what the holders of three gift cards have put
-/// on them and spent. WORLD_SEED and WORLD_STORIES choose the stories.
+/// Compares the shop with a model of two cash drawers, and of the money that the holders of three gift cards
+/// have put on them and spent. WORLD_SEED and WORLD_STORIES choose the stories.
 #include <map>
 
 #include <bookstore/base/random.hpp>

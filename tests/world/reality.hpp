@@ -20,7 +20,7 @@ using Copies = std::array<std::int64_t, title_count>; ///< of each title
 struct Outlay {
     std::int64_t price = 0; ///< of the last delivery
     std::int64_t bought = 0;
-    bool has_found = false; ///< copies, at a rounded average, that an undoing has then explained
+    bool has_found = false; ///< copies were found at a rounded average, and an undoing explained them later
     double left = 0, sold = 0, returned = 0, lost = 0; ///< `returned`: to the supplier
     double slack = 0;                                  ///< the cents by which the shop may have rounded these
 };
@@ -57,7 +57,7 @@ struct Title {
         outlay.left -= value;
     }
 
-    /// Below 0, the copies are found, and multiply the error of a rounded average.
+    /// Negative `copies` are found ones. They multiply the error of a rounded average.
     void lose(std::int64_t copies) {
         if (copies < 0 && shelf > 0)
             outlay.slack *= static_cast<double>(shelf - copies) / static_cast<double>(shelf);

@@ -43,14 +43,14 @@ Level parse_level(std::string_view text);
 
 bool enabled(Level level);
 
-/// While the reader of stderr takes nothing, lines wait up to this size. Further ones are dropped, and a
-/// later line gives their number.
+/// While stderr is blocked, lines are buffered up to this size. Further lines are dropped, and a later line
+/// says how many.
 inline constexpr std::size_t backlog_bytes_max = 4u << 20;
 
 /// Any thread. Never throws, and never waits for a reader.
 void write(Level level, std::string_view message, Fields fields);
-/// Before the process ends: gives the reader a second for the lines that wait. Returns whether stderr has
-/// room for a last line.
+/// Call it before the process ends. Waits up to a second for the buffered lines to be written. Returns
+/// whether stderr has room for a last line.
 bool flush();
 
 inline void debug(std::string_view message, Fields fields = {}) {

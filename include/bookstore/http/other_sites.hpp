@@ -9,7 +9,7 @@
 
 namespace bookstore::http {
 
-/// The sites that a server takes for its own.
+/// The host names and origins that a server accepts as its own.
 struct OwnSites {
     bool refuses_others = true;
     /// In lower case. IP addresses and names without a dot need no entry: no stranger can register those.
@@ -20,8 +20,9 @@ struct OwnSites {
     bool admits_host(const Request& request) const;
 };
 
-/// `routes`, which answer 403 to a foreign Host, and to a page of a foreign origin that asks for a change.
-/// Browsers let no such page read an answer, so links to the server work. `own` may change between requests.
+/// Wraps `routes` so that they answer 403 to a foreign Host, and to a change that a page of a foreign origin
+/// asks for. Reads pass, so that links work; browsers hide the answer from such a page. `own` may change
+/// between requests.
 std::vector<Route>
 closed_to_other_sites(std::vector<Route> routes,
                       const std::shared_ptr<const OwnSites>& own = std::make_shared<OwnSites>());

@@ -209,8 +209,8 @@ public:
     const std::vector<RowRemark>& remarks() const;
     /// In the file's order; none for ONIX. Those of JSON are complete after the last row.
     const std::vector<FileColumn>& columns() const;
-    /// The doubts that the names of the columns have decided, and those about purchase prices, which stay
-    /// open. Other doubts refuse the file.
+    /// The doubts about columns that their names have settled, and the open doubts about purchase prices. Any
+    /// other doubt makes the reader refuse the file.
     const std::vector<ColumnDoubt>& doubts() const;
     /// Whether the stock includes the copies in open orders: its column is not named "Stock" or "Available".
     bool counts_shelf() const;

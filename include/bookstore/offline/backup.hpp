@@ -78,7 +78,7 @@ struct BackupOrigin {
     std::uint64_t generation = 0;
     std::uint64_t journal = 0; ///< the number of the last entry
 };
-/// Of a backup that has a journal. Verifies nothing. Throws as verify_backup().
+/// The backup must have a journal. Verifies nothing. Throws as verify_backup().
 BackupOrigin origin_of_backup(const std::filesystem::path& file);
 
 } // namespace bookstore::offline

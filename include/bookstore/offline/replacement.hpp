@@ -21,8 +21,8 @@ public:
     Replacement(const Replacement&) = delete;
     Replacement& operator=(const Replacement&) = delete;
 
-    /// Locks `directory`, which may be missing. Returns the folder for its new contents, on the same file
-    /// system. The folder is empty and has the owner of `directory`, or is missing like it.
+    /// Locks `directory`, which may be missing. Returns an empty folder for its new contents, on the same
+    /// file system and with the same owner. If `directory` is missing, so is that folder.
     std::filesystem::path add(const std::filesystem::path& directory);
     /// Unlocks the directories, and returns the folders with their former data. After a failure, all data is
     /// where it was. A crash may leave some directories empty, but never former data beside new data.

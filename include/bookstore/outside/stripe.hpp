@@ -129,7 +129,7 @@ struct Filter {
 
 /// The names of the lines that are no books, in the shop's language.
 struct Labels {
-    std::string delivery = {}; ///< for one that the owner has given no label; empty: its name
+    std::string delivery = {}; ///< for a delivery without a label; empty: use its name
     std::string tax = "Tax";
     std::string rest = "Rest after the gift card";
 };

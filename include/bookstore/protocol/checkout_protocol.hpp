@@ -117,8 +117,8 @@ struct ReadOrderAnswer {
     }
 };
 
-/// shop::flags_of(), and the flag that time alone raises. An order whose time to pay has not begun could
-/// keep books from sale for months without a payment.
+/// shop::flags_of(), and the flag that depends on `now`. That flag is needed because an unpaid order whose
+/// time to pay has not begun could keep books from sale for months.
 inline std::vector<std::string> flags_at(const shop::OrderView& order, base::WallTime now) {
     std::vector<std::string> flags = shop::flags_of(order);
     if (order.is_early() && order.is_unpaid() && order.due_days == 0 &&

@@ -165,7 +165,7 @@ inline constexpr Method<RecallReservation, FoundReservations> recall_reservation
 inline constexpr Method<ListOrders, OrderList> list_orders{0x2010, Callee::orders};
 inline constexpr Method<ReadSales, SalesPage> read_sales{0x2011, Callee::orders};
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_customer{0x2020, Callee::orders};
-/// The same with `seen`.
+/// The same with EditCustomer::seen.
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_seen_customer{0x2021, Callee::orders};
 inline constexpr Method<MailsRequest, UnsentMails> unsent_mails{0x2040, Callee::orders};
 inline constexpr Method<shop::NoteStripeAccount, shop::OrderOutcome> note_stripe_account{0x2041,

@@ -18,7 +18,7 @@ struct NoMembers {
     void fill(shop::ChangeOrder& /*command*/) const {}
 };
 
-/// Nothing if the method, which may be empty, fits the code of a gift card.
+/// The problem with a payment method and a gift card's code, if they do not fit. Both may be empty.
 inline record::Problem problem_with_way(const std::string& method, const std::string& code) {
     if (method.empty() && code.empty()) return std::nullopt;
     const record::Problem found = shop::problem_with_tender(method, !code.empty());

@@ -8,7 +8,7 @@
 
 namespace bookstore::roles {
 
-/// Nothing for a name of a till. A name must fit into a header and a path.
+/// Returns nothing if `name` is valid for a till. A name must fit into a header and a path.
 inline record::Problem problem_with_till(std::string_view name) {
     constexpr std::string_view signs = "-_. ";
     const auto is_allowed = [&](char c) {

@@ -102,7 +102,7 @@ struct StockRow {
 };
 
 struct StockTotal {
-    std::int64_t copies = 0, value = 0, copies_without_value = 0; ///< `copies` includes the last
+    std::int64_t copies = 0, value = 0, copies_without_value = 0; ///< `copies` includes those without value
     static constexpr auto fields() {
         using T = StockTotal;
         return list(field("copies", &T::copies), field("value", &T::value),
@@ -153,7 +153,7 @@ struct MarginRow : Margin {
                     field("day", &R::day, may_be_absent)) +
                Margin::fields();
     }
-    /// It has at most one of its texts.
+    /// At most one of these four texts is set.
     std::string name() const { return title + topic + supplier + day; }
 };
 

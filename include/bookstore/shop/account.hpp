@@ -22,7 +22,7 @@ inline constexpr std::string_view gift_card = word(words, "gift_card"); ///< the
 inline constexpr record::Rules rules{.optional = true, .level_of = record::level_in<words>};
 } // namespace money_method
 
-/// Nothing for a method by which the staff takes or returns money, apart from gift cards.
+/// Accepts the methods by which the staff takes or returns money, except gift cards.
 inline record::Problem problem_with_method(std::string_view method) {
     if (method != money_method::stripe && method != money_method::gift_card &&
         std::ranges::count(money_method::words, method, &Word::text) > 0)
@@ -159,7 +159,7 @@ struct Purposes {
     bool operator==(const Purposes&) const = default;
 };
 
-/// An entry leaves out the parts at both ends of Purposes::refunds that its order has already.
+/// How many parts at each end of Purposes::refunds an entry omits, because its order has them already.
 struct SharedParts {
     std::size_t first = 0, last = 0;
     static constexpr auto fields() {

@@ -200,7 +200,7 @@ struct AwaitedCopies {
 /// The lines of a checkout with the facts that `terms` records.
 std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, const CheckoutTerms& terms);
 
-/// One line for each item, with all its copies, and otherwise like the item's first.
+/// Merges the lines of each item: adds up the copies, and takes the other members from the first line.
 std::vector<OrderLine> lines_by_item(const std::vector<OrderLine>& lines);
 
 struct Refund {

@@ -307,7 +307,7 @@ struct ImportBooks {
     bool take_from_orders = false;     ///< as in ChangeStock, for a count
     EntryNumber replaces{};            ///< the rows correct this delivery
     std::int64_t replaced_entries = 0; ///< the number of journal entries that ChosenMatch::booked sums up
-    /// In the first of a delivery's batches: the sum of their Imported::checksum, after each of them.
+    /// Only in a delivery's first batch: the running sum of Imported::checksum after each batch.
     std::vector<std::uint32_t> checksums = {};
     std::vector<std::string> tax_classes = {}; ///< of the shop, in lower case; empty: a book may get any
     static constexpr auto fields() {
@@ -474,8 +474,8 @@ struct LimitMemory {
 struct RenumberChanges {
     std::uint64_t last_known = 0;
     std::uint64_t next = 1;
-    /// Only from `restore`, whose backup may have people who were removed since. Ends all sign-ins, links and
-    /// e-mail addresses of the staff. Unless it is empty, it is the hash of a new link for an owner.
+    /// Only `restore` sets it, because the backup may have people who were removed since. It ends all
+    /// sign-ins, links and e-mail addresses of the staff. A non-empty text is the hash of a new owner link.
     std::optional<std::string> owner_code = {};
     static constexpr auto fields() {
         using R = RenumberChanges;

@@ -22,7 +22,7 @@ struct CardCode {
 
 /// Nothing if `text` is a code. The problem does not repeat the text.
 record::Problem problem_with_code(std::string_view text);
-/// Nothing for gift_card with a code, and for another method of the staff without one.
+/// Accepts gift_card with a code, and the staff's other methods without a code.
 record::Problem problem_with_tender(std::string_view method, bool has_code);
 /// Whether strangers may use the code. A serial number could be guessed.
 bool is_hard_to_guess(std::string_view code);

@@ -275,7 +275,7 @@ struct Purchasing {
     std::vector<PurchasedCopies> lines = {};
     bool revalues = false;       ///< all copies of the book get its purchase price as their value
     std::string supplier = {};   ///< of supplier.returned
-    bool clears_minimum = false; ///< the same: its books get the Book::minimum 0
+    bool clears_minimum = false; ///< of supplier.returned: sets Book::minimum of its books to 0
     static constexpr auto fields() {
         using P = Purchasing;
         constexpr record::Rules optional{.optional = true};
@@ -438,7 +438,7 @@ struct Entry : EntryDetails {
     Subject subject() const;
     /// Whether a completed or cancelled order is open again.
     bool reopens() const { return type == entry_type::order_reopened || (undone && undone->reopens()); }
-    /// Whether it makes a checkout or an order in Stripe's test mode, or concerns such a stray payment.
+    /// Whether the entry makes a checkout or an order, or concerns a stray payment, in Stripe's test mode.
     bool is_test() const {
         return (booking && booking->test) || (checkout && checkout->sale && checkout->sale->test);
     }

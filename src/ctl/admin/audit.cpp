@@ -96,8 +96,8 @@ public:
         co_return facts;
     }
 
-    /// For a shop that sells: the copies of all books at one entry, and the orders as they were then.
-    /// ShopFacts::consistent() is false unless one replica of each group could be read.
+    /// Audits a shop that is selling: reads the copies of all books at one journal entry, and the orders as
+    /// they were then. ShopFacts::consistent() is false unless one replica of each group could be read.
     awaitable<ShopFacts> read_at_entry() {
         constexpr std::uint64_t needed_level = 14;
         ShopFacts facts;

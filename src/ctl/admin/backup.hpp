@@ -50,8 +50,8 @@ boost::asio::awaitable<int> daily_backup(Context& context);
 /// The value of --until. Throws UsageError.
 std::optional<base::WallTime> restored_until(const Options& options);
 
-/// Throws CommandFailed while a shop answers at `url`, unless the command makes a rehearsal. A shop that
-/// takes no orders passes if one of `own_frontends` runs: its other hosts may have been restored already.
+/// Throws CommandFailed while a shop answers at `url`, unless the command makes a rehearsal. Tolerates a shop
+/// that takes no orders if one of `own_frontends` runs: its other hosts may have been restored already.
 boost::asio::awaitable<void> require_url_silent(Context& context, std::string url,
                                                 std::vector<net::Endpoint> own_frontends);
 

@@ -181,8 +181,8 @@ void remove_old_backups(Context& context, const DailyRun& run) {
     }
 }
 
-/// Another host of the shop may have stored a later backup meanwhile, so only a fresh one is refused for
-/// good.
+/// If the repository has a later backup, perhaps from another host of the shop, this tries once more with a
+/// fresh backup. Only the second refusal is an error.
 awaitable<void> store_newest_offsite(Context& context, const DailyRun& run) {
     for (bool is_fresh = false;; is_fresh = true) {
         try {

@@ -68,7 +68,7 @@ awaitable<std::vector<std::string>> list_locks(Restic& restic) {
     co_return ids;
 }
 
-/// `restic unlock` takes the process of another user on this host for ended, so it must not decide.
+/// `restic unlock` mistakes another user's process on this host for dead, so this function judges instead.
 ResticLocks judge_lock(const boost::json::value& lock, base::WallTime now) {
     constexpr double age_seconds_max = 30 * 60; // restic renews its lock every five minutes
     const auto at = parse_time_with_zone(std::string(lock.at("time").as_string().subview())).value_or(now);
@@ -94,7 +94,7 @@ awaitable<ResticLocks> read_locks(Context& context, Restic& restic) {
     co_return std::ranges::is_permutation(ids, ids_now) ? strongest : ResticLocks::shared;
 }
 
-/// Runs `backup`, which another restic may keep waiting until `deadline`.
+/// Runs restic with the arguments `backup`. Waits until `deadline` for another restic's exclusive lock.
 awaitable<void> store_when_free(Context& context, Restic& restic, std::vector<std::string> backup,
                                 base::TimePoint deadline) {
     constexpr base::Duration pause = base::seconds(5);
@@ -201,7 +201,7 @@ awaitable<void> store_and_read_back(Context& context, Restic& restic, std::vecto
     }
 }
 
-/// Returns why old snapshots stay; empty: none does. That is no failure of the backup.
+/// Returns the reason why old snapshots remain, or an empty text. The backup succeeds either way.
 awaitable<std::string> forget_old_snapshots(Context& context, Restic& restic, std::size_t keep) {
     const std::string hint = "If the key may not delete, run restic forget --prune now and then with another "
                              "one; see docs/operate/backup.md#a-key-that-may-only-append";

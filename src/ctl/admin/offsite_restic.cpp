@@ -87,9 +87,9 @@ std::string remedy_for(const std::string& said) {
     return said.empty() ? "its server does not answer" : "restic has failed";
 }
 
-/// Only words tell this in restic 0.14, and of a missing bucket. restic asks its question after any failure
-/// to read the repository's `config`, and `init` would then replace that file. S3 also says of a wrong access
-/// key that it "does not exist".
+/// Matches restic's message, because the exit status does not show this in restic 0.14, or for a missing
+/// bucket. The phrases are narrow: restic suggests a missing repository after any failure to read `config`,
+/// and `init` would then replace that file. S3 also says of a wrong access key that it "does not exist".
 bool reports_no_repository(const std::string& said) {
     constexpr std::array signs{"no such file",
                                "file does not exist",

@@ -16,7 +16,7 @@ namespace bookstore::ctl {
 
 using Variables = std::map<std::string, std::string>;
 
-/// Those in the text of a backup.env.
+/// The variables in the text of a backup.env.
 Variables variables_in(const std::string& text);
 Variables own_environment();
 bool names_password(const Variables::value_type& variable);

@@ -491,7 +491,7 @@ void add_first_certificates(const cluster::Config& config, const std::vector<std
     plan.steps.push_back({this_machine, "lets a following backup fetch the authority", "sleep 5"});
 }
 
-/// Running processes notice them by themselves.
+/// Running processes load new certificates without a restart.
 void add_new_certificates(const cluster::Config& config, const std::vector<std::string>& hosts,
                           HostPlan& plan) {
     for (const std::string& host : hosts)

@@ -119,7 +119,7 @@ std::string provide_certificate(const cluster::Config& config, const std::string
         if (!belong_together({folder / "cert.pem", folder / "key.pem", tls.authority}))
             throw CommandFailed((top / "ca.pem").string() + " is not an authority of " +
                                 tls.authority.string() + "; it may belong to another shop");
-        // Only the shop's own authority has no end. The key of the operator's stays here.
+        // Only the shop's own authority never expires. The key of an operator's authority is not copied.
         const net::Tls made({folder / "cert.pem", folder / "key.pem", top / "ca.pem"});
         if (made.authority_expires() == net::no_expiry) {
             fs::copy_file(top / "ca-key.pem", folder / "ca-key.pem", fs::copy_options::overwrite_existing);
@@ -127,7 +127,7 @@ std::string provide_certificate(const cluster::Config& config, const std::string
         }
         fs::rename(folder / "cert.pem", certificate);
         fs::rename(folder / "key.pem", key);
-        // The authority may have lost its end, too. A file with several authorities is the operator's.
+        // Copy the authority too: it may now have no expiry. A file with several is the operator's.
         const std::string trusted = contents_of_file(tls.authority);
         if (tls.authority.filename() == "ca.pem" && trusted.find("-----BEGIN") == trusted.rfind("-----BEGIN"))
             files.append(" ").append(folder / "ca.pem");

@@ -336,7 +336,7 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
                                  passed;
     if (options.has("shop-is-gone")) passed += " --shop-is-gone";
     const fs::path folder = fs::path(top_folder) / ("restore-" + base::sha256_hex(identity).substr(0, 8));
-    // In a repetition, the restored shop may answer. The first host asks again before it restores anything.
+    // On a repeated run the restored shop may answer, so skip this check. The first host checks again.
     if (!runs || !fs::exists(folder))
         co_await require_url_silent(context, shop.one("checkout.url"), std::vector<net::Endpoint>());
     if (!rehearses) co_await require_shop_gone(context, shop, hosts);

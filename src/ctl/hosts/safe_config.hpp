@@ -15,8 +15,8 @@ inline constexpr std::string_view tls_advice =
     "The ports of the replica lines use TLS. Their clients on other machines, such as Prometheus, need\n"
     "/etc/bookstored/ca.pem of a host.\n";
 
-/// Whether a shop without TLS gets it on `hosts`: if it leaves loopback, or its only host. A shop that had
-/// several hosts keeps its choice. `former` is empty for a new shop.
+/// Whether a shop without TLS gets it on `hosts`: it does if it leaves loopback, or grows from one host to
+/// several. A shop that had several hosts keeps its choice. `former` is empty for a new shop.
 bool gets_tls(const std::vector<std::string>& former, const std::vector<std::string>& hosts);
 
 /// The text of a configuration in which empty replicas need a permit, and which has TLS if `tls` is set.

@@ -51,8 +51,7 @@ public:
     /// After the preview: reads the imports that may have had the same key, or the same copies.
     boost::asio::awaitable<void> read_earlier();
 
-    /// Names an earlier delivery that the shop asks about, unless the key has kept this one from counting
-    /// twice.
+    /// Warns if an earlier delivery has booked the same copies of the same books.
     void warn_of_same_delivery() const;
 
     /// The copies that an undoing could not take back are still booked.

@@ -100,7 +100,7 @@ awaitable<int> change_stock(Context& context, StockMember member) {
     co_return co_await change_stock_of_book(context, member);
 }
 
-/// `count` lacks the last four.
+/// The command `count` lacks the last four options.
 constexpr CommandOption stock_options[] = {
     {"file", "FILE", "Books and quantities, as CSV, xlsx or JSON; - is the\nstandard input."},
     {"take-from-orders", "",

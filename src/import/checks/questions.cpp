@@ -29,8 +29,9 @@ void note_rival(const Rival& rival, const Columns& columns, Notes& notes) {
               taken.name);
 }
 
-/// "cost" is the shop's own name for a price in the smallest unit. Others mean amounts by it, or what they
-/// paid. A file of the shop has its own names, and it has ids, is JSON, or has no tiny prices.
+/// In the shop's own files, "cost" is the price in the smallest unit. In other files it is an ordinary
+/// amount, or a purchase price. An own file has the shop's column names, and it has ids, is JSON, or has no
+/// tiny prices.
 bool has_own_cost(const Columns& columns, const Column& cost, const Sample& rows,
                   const CatalogFileOptions& options) {
     const auto is_own = [](const Column& column) {

@@ -238,7 +238,7 @@ void take_best(Columns& columns, const Sample& rows, const CatalogFileOptions& o
     }
     for (const Column& column : candidates)
         columns.add_rivals(column, rows, options);
-    // A binding only tells repeated rows apart. The other names are in responses of this shop.
+    // A binding only tells repeated rows apart. The three names below occur in the shop's own responses.
     for (const Column& column : columns.all)
         if (is_among(columns.field_at(column.index), " binding") && !is_among(column.field, "remark total") &&
             !is_among(folded(column.name), " version reserved waiting"))

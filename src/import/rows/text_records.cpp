@@ -32,7 +32,7 @@ bool is_blank(int c) {
     return c == ' ' || c == '\t';
 }
 
-/// The encoding in <?xml ... ?>. UTF-8 without one, and for UTF-16, which text with such bytes cannot be.
+/// The encoding in <?xml ... ?>, or else UTF-8. Ignores a declared UTF-16: `bytes` would not read as ASCII.
 std::string declared_encoding(std::string_view bytes) {
     if (!bytes.starts_with("<?xml")) return "UTF-8";
     bytes = bytes.substr(0, bytes.find('>'));
@@ -196,7 +196,7 @@ void TextReader::decode(std::string_view bytes) {
                    nullptr, ended_ ? 1 : 0, &failure);
     icu::UnicodeString(false, units.data(), static_cast<std::int32_t>(out - units.data()))
         .toUTF8String(text_);
-    // No header has zeros, but UTF-16 without its mark would pass as UTF-8 with them.
+    // UTF-16 without a byte order mark would pass as UTF-8. Its zero bytes reveal it: no header has any.
     const bool has_zero = decoded_lines_ == 0 && text_.find('\0') < 2 && text_[0] != text_[1];
     if (!has_zero)
         decoded_lines_ += static_cast<std::uint64_t>(

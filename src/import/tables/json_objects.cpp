@@ -213,7 +213,7 @@ private:
         for (const Column& column : columns.taken)
             take_member(column, row.cells[column.index], book);
         if (book.currency.empty()) book.currency = book.text("currency");
-        // The shop's own JSON has this member in the smallest unit, and only `cost` or `price` tells.
+        // The shop's own JSON has this member in the smallest unit. Only `cost` or `price` shows the unit.
         if (const Column* paid = columns.find("purchase_price");
             paid != nullptr && paid->name == "purchase_price" && options_.decimals > 0 && !book.has("cost") &&
             !book.has("price") && all_digits(book.text("purchase_price"))) {

@@ -180,7 +180,7 @@ bool refuses_customer(MethodId called, std::string_view request) {
 
 Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
                                           base::TimePoint deadline) const {
-    // Only this read of a recorded order waits for no election.
+    // Only find_order, which reads a recorded order, does not wait for an election.
     const bool finds_order = called.number == method::find_order.number;
     ReplicaAttempts attempts(context, selector, budget, Role::order, deadline,
                              finds_order ? read_retries : purchase_retries);

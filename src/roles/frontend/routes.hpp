@@ -35,7 +35,7 @@ AddRoutes book_routes, image_routes, reservation_routes, checkout_routes, order_
 /// POST /v1/orders with a body that names a reservation.
 http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context);
 
-/// Most routes of orders and of the staff have one of these. They wait until both groups are known.
+/// The rules of most routes for orders and the staff. Requests wait until both groups' levels are known.
 inline constexpr RouteRules for_customers{.access = http::Access::open, .level = base::feature_floor},
     for_staff{http::Access::administrator, for_customers.level},
     for_owners{http::Access::owner, for_customers.level};

@@ -26,8 +26,8 @@ public:
     }
     /// The refusal unless has(level).
     Checked<void> check(std::uint64_t level) const { return has(level) ? Checked<void>() : refusal(level); }
-    /// The same after a wait, because only the next heartbeat tells of a new level. It lasts two heartbeats
-    /// and half the time to `deadline` at most.
+    /// Like check(), but waits for the level, because only the next heartbeat reports a new one. The wait
+    /// lasts at most two heartbeats, and at most half the time to `deadline`.
     Checking<void> require(std::uint64_t level, base::TimePoint deadline) const;
     /// 503 to a request that needs `level`. Asks for an upgrade only if replicas that are up use a lower one.
     http::Response refusal(std::uint64_t level) const;

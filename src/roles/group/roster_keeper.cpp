@@ -39,8 +39,8 @@ void RosterKeeper::start() {
     tick();
 }
 
-/// Most frontends are not members, but must read what the new level stores. One that does not answer delays
-/// nothing. A new group, which has no roster yet, and one below the floor do not wait.
+/// Most frontends are not members, but must be able to read the data of the new level. A frontend that does
+/// not answer is ignored. A new group, which has no roster yet, and a group below the floor skip this check.
 bool RosterKeeper::frontends_allow_higher_level() {
     if (replica_.roster().empty() || replica_.feature_level() < base::feature_floor) return true;
     if (probed_at_ && context_.scheduler.now() < *probed_at_ + file_report_lifetime)

@@ -44,7 +44,7 @@ public:
 
     /// The feature level that the encoded `command` needs, if the shop is known to use a lower one.
     std::optional<std::uint64_t> missing_level(std::string_view command) const;
-    /// Today in `time_zone`, for a command. 0 while the shop's commands cannot have it.
+    /// Today in `time_zone`, for a command. 0 while the feature level does not allow a day in commands.
     shop::ShopDay today(const std::string& time_zone) const;
     struct Decision {
         shop::CatalogOutcome outcome;

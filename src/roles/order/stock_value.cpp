@@ -85,7 +85,7 @@ struct DeliveredLot {
     std::optional<std::int64_t> price; ///< nothing: it came without one
     Lot rate;                          ///< at which its copies have entered
     Lot before;                        ///< the book's other copies at that time
-    bool is_addition = false;          ///< of a book with a price, but without one: no supplier has sent it
+    bool is_addition = false;          ///< the book has a price, these copies none: no supplier sent them
     std::vector<Former> former = {};
     static constexpr auto fields() {
         using D = DeliveredLot;
@@ -187,8 +187,8 @@ private:
         shift_value(book_, copies, rate.worth(copies));
     }
 
-    /// Gives the first of `lots` more or fewer copies, and another rate. Sales since then have taken a part
-    /// of its value along, so the copies that stay keep at least the lowest rate among them.
+    /// Gives the first of `lots` more or fewer copies, and another rate. Later sales have already removed a
+    /// part of its value, so the remaining copies are valued at no less than the lowest of their rates.
     void correct(std::span<DeliveredLot> lots, std::int64_t copies, Lot rate) {
         DeliveredLot& lot = lots.front();
         const Lot former = std::exchange(lot.rate, rate);

@@ -156,7 +156,7 @@ std::int64_t move_cards(LedgerTables& tables, const shop::Entry& entry, const sh
     return sum;
 }
 
-/// Gives the movement by which a checkout has debited its card the number of the order.
+/// Adds the order's number to the movement by which its checkout has debited the card.
 void name_order(LedgerTables& tables, const shop::Entry& placed, shop::CardNumber card) {
     auto event = tables.find<CardEvent>("SELECT value FROM card_events WHERE card = ? AND entry = ?", card,
                                         placed.reservation);

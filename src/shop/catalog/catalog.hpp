@@ -419,7 +419,7 @@ CatalogOutcome decide(Catalog& catalog, const ServeQueues& command);
 ShopDay day_of(const ChangeTerms& terms);
 /// Book::published if that is a day after `day`, and otherwise an empty text. Also empty without a `day`.
 std::string embargo_of(const Catalog& catalog, ItemId item, ShopDay day);
-/// Enters embargo_of() each line into its `facts`, and returns the last of those days.
+/// Enters each line's embargo_of() into its `facts`, and returns the last of those days.
 std::string note_embargoes(const Catalog& catalog, const std::vector<SoldLine>& lines,
                            std::vector<LineFacts>& facts, ShopDay day);
 /// An open order whose lines of the book have another embargo than the book.
@@ -474,7 +474,7 @@ void enact_settings(Catalog& catalog, const Entry& entry);
 void undo_settings(Catalog& catalog, const Entry& entry);
 /// Copies settings and staff into `entry`, for an order group that has missed their entries.
 void restate_settings(const Catalog& catalog, Entry& entry);
-/// See RenumberChanges::owner_code. Nobody is signed in from now on, whatever a takeover brings.
+/// See RenumberChanges::owner_code. Signs everybody out, including staff that a takeover brings in later.
 void suspend_staff(Catalog& catalog, const std::string& owner_code);
 /// After suspend_staff(), gives `restored` the staff without its secrets, and with the owner's link.
 void resume_staff(Catalog& catalog, Entry& restored);

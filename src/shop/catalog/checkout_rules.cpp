@@ -117,8 +117,8 @@ void count_waiting_order(Catalog& catalog, std::uint32_t client, base::WallTime 
         counts.erase(counts.front().id);
 }
 
-/// `price` is that of the books after their discounts. It counts only with terms, because released logs have
-/// judged an agreed cost by the list price.
+/// `price` is the price of the books after their discounts. It is used only for a checkout with terms,
+/// because released logs check an agreed cost against the quota at the list price.
 std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout& checkout,
                                       const std::vector<Line>& lines, std::int64_t price,
                                       base::WallTime now) {

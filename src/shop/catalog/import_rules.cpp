@@ -677,7 +677,8 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
         std::ranges::replace_if(plan, std::not_fn(is_refused),
                                 refuse_row("other_row", "another row is refused"));
     else if (NeedsConfirmation asked; repeats_delivery(catalog, import, plan)) {
-        // Only a new key can answer. The shop may have forgotten the outcome of an old one.
+        // Only a request with a new key can confirm. With an old key it may be a retry whose outcome the shop
+        // has forgotten.
         const bool is_old_key = std::ranges::any_of(catalog.imports.rows(), [&](const ImportRecord& one) {
             return !one.undone && !one.key.empty() && one.key == import.terms.key;
         });

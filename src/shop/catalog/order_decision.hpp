@@ -126,7 +126,7 @@ private:
     CatalogOutcome pay(Payment payment, std::optional<bool> for_returns = std::nullopt);
     /// Copies that came back without a refund leave the debt, as in an order that was never paid.
     CatalogOutcome undo_payment();
-    /// `refund_method`: the lowered amount also goes back; by the ways that it came if the text is empty.
+    /// With `refund_method`, also refunds the amount. An empty text means the methods by which it was paid.
     CatalogOutcome adjust(Adjustment adjustment, const std::optional<std::string>& refund_method = {});
     /// Publishes `adjusted` and its refund as one step.
     CatalogOutcome refund_adjustment(Entry adjusted, Booking booking, const std::string& method);
@@ -162,8 +162,8 @@ private:
     OrderView complete(Entry& made, Booking& booking);
     /// Publishes the entry. Below level 11, its credit note follows at once.
     CatalogOutcome commit(Entry made, Booking booking = {});
-    /// Each method by which the refund of `made` goes back has an entry. `only_automatic`: money that neither
-    /// Stripe nor a gift card gets stays a debt.
+    /// Makes one entry for each method of the refund of `made`. With `only_automatic`, only Stripe and gift
+    /// cards get money back, and the rest stays a debt.
     CatalogOutcome commit_refund(Entry made, Booking booking, bool only_automatic = false);
     void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing);
     void credit(Invoice note);

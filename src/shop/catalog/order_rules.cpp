@@ -245,8 +245,8 @@ std::optional<Reason> OrderDecision::take_copies_back(const Return& wanted, Entr
     auto named = order_.lines_for(wanted.lines.value_or(std::vector<ReturnedLine>()));
     if (!named) return Reason::not_in_order;
     made.returned = std::move(*named);
-    // An item alone selects its waiting lines first, but a return without restocking means copies that have
-    // arrived. So the staff must name the line.
+    // A return that names only the item would select its waiting lines first. But a return without restocking
+    // concerns copies that have arrived, so the staff must name the line.
     const auto is_unclear = [&](const ReturnedLine& back) {
         return back.line == 0 && order_.line_at(order_.index_of(back.item)) != 0;
     };

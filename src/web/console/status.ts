@@ -22,7 +22,7 @@ const events_max = 200;
 
 export const status = signal<Status | null>(null);
 export const silent_since = signal<number | null>(null);
-/** With a process's name after it, it starts that process again. Empty: unknown. */
+/** The command that restarts a process, without the process's name. Empty: unknown. */
 export const restart_command = signal('');
 export const samples = signal<Sample[]>([]);
 export const events = signal<Event[]>([]);
@@ -58,7 +58,7 @@ function has_restarted(now: Status, before: Status) {
         now.purchases.times.at(-1)!.count < before.purchases.times.at(-1)!.count;
 }
 
-/** It is needed when the frontend does not answer any more. Only a process without systemd has the metric. */
+/** Reads the command early, while the frontend answers. Only a process without systemd has the metric. */
 async function learn_restart_command() {
     const response = await fetch('metrics', {signal: AbortSignal.timeout(3000)});
     if (!response.ok) return;
@@ -67,7 +67,7 @@ async function learn_restart_command() {
     restart_command.value = metric ? command && `${command} ` : 'systemctl restart bookstored@';
 }
 
-/** For each place whose calls fail: its last heartbeat when that began. */
+/** For each place whose calls fail: its last heartbeat at the time when the failures began. */
 let first_heartbeats = new Map<string, string | null | undefined>();
 
 /** A process that has died still has its last heartbeat. That looks like a fault of the network, until the next one is due. */

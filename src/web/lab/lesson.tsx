@@ -15,7 +15,7 @@ function show(player: Player, {flow, message, at_us}: Outcome) {
 
 const endOf = ({outcome: {flow, message, at_us}}: Taken) => flow?.at_us ?? message?.[0] ?? at_us!;
 
-/** The times of a step's events, in their order. Those of a step that only waits may lie before its button was pressed. */
+/** The times of a step's events, in order. If the step only waits, they may precede its button press. */
 function eventsOf(recording: Recording, step: Taken, before?: Taken): number[] {
     if (step.outcome.flow) return step.outcome.flow.rows.map(row => row.at_us).sort((one, other) => one - other);
     const to_us = endOf(step), from_us = Math.min(before ? endOf(before) : step.began_us, to_us);

@@ -76,8 +76,8 @@ function body_of({form: filled, quote}: Attempt) {
     };
 }
 
-/** The shop has made the checkout that `failure` names, but Stripe does not open its payment. Giving the checkout up frees the
- *  copies and the cart. Throws the refusal that the customer then sees. */
+/** The shop has made the checkout that `failure` names, but Stripe has not opened its payment page. Cancels
+ *  the checkout, which frees the copies and the cart. Throws the refusal that the customer then sees. */
 async function end_without_stripe(failure: unknown, key: string) {
     const checkout = failure instanceof Refusal && failure.temporary && failure.problem.checkout;
     if (!checkout) return;

@@ -460,7 +460,7 @@ private:
         co_await find_drawer();
     }
 
-    /// A present gets a new code, and is paid out in part.
+    /// Issues a gift card as a present, gives it a new code, and pays it out in part.
     awaitable<void> issue_card() {
         const SentChange made = co_await change_at_till(
             "/v1/gift-cards", members(R"({"code":"PRESENT$X$","amount":300})", number_, keys_));
@@ -539,7 +539,7 @@ private:
         co_await find_elsewhere(book_path() + "/supply", members(R"({"/on_order":$})", on_order_));
     }
 
-    /// It never changes, so the value of any copies is known.
+    /// An item's purchase price never changes, so the value of any copies is known.
     static std::int64_t purchase_price(std::uint64_t item) { return 37 * static_cast<std::int64_t>(item); }
 
     awaitable<void> return_copies() {

@@ -57,7 +57,7 @@ TEST_CASE("lines that nobody reads wait, and beyond the limit they are counted",
     for (std::size_t line = 0; line < lines; ++line)
         log::info(message, {{"number", line}});
 
-    // Each line arrives in its place, or is counted there.
+    // Each line arrives in order, or a notice of dropped lines in its place counts it.
     std::FILE* reader = ::fdopen(ends[0], "r");
     std::array<char, 2 * line_bytes> text{};
     std::size_t next = 0, dropped = 0, misplaced = 0;

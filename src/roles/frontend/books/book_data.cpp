@@ -60,7 +60,7 @@ std::string source_key(const boost::json::value& given, std::string_view prefix)
     return is_key ? key : "";
 }
 
-/// A publisher or an author, which have the same rules. Empty for the marks of an unknown one.
+/// Cleans the name of a publisher or an author. Empty for placeholders such as "[s.n.]" or "unknown".
 std::string source_name(const std::string& text) {
     std::string name = fitted_to_book<&shop::Book::publisher>(text), letters = base::lower_ascii(name);
     std::erase_if(letters,

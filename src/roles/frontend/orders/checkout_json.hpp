@@ -102,7 +102,7 @@ struct Cart : Remarks {
             if (line.cost) agreed.push_back({line.item, *line.cost});
         return agreed;
     }
-    /// Nothing if the request asks for none.
+    /// Returns nothing if the request asks for no terms.
     record::Boxed<shop::AskedTerms> terms_with(std::uint32_t due_days) const {
         shop::AskedTerms asked{{discount, base::lower_ascii(code), !tax_exempt.empty(), due_days}};
         for (const CartLine& line : lines)

@@ -63,7 +63,7 @@ json::ShownQuote shown_quote(const shop::Quote& quote) {
     return shown;
 }
 
-/// Refuses the staff's members from others, and those that the shop's feature level lacks.
+/// Refuses staff-only members of the cart from other callers, and members that need a higher feature level.
 Checking<void> check_members(const RouteContext& context, const http::Request& request,
                              const json::Cart& cart, bool has_due_days) {
     const bool has_discount =

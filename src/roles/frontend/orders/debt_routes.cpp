@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t statement_invoices_max = 500;
 
-/// The unpaid orders with an invoice whose customer has this e-mail address, or without one this name.
+/// The customer's unpaid orders with an invoice. They match by e-mail address, or by name if both lack one.
 Checking<std::vector<ShownOrder>> open_invoices(const RouteContext& context, const shop::Customer& customer,
                                                 const std::string& currency, base::TimePoint deadline) {
     ListOrders wanted{.payment = std::string(shop::payment_status::unpaid),

@@ -62,9 +62,9 @@ Checking<std::uint64_t> store_billing(const RouteContext& context, shop::OrderNu
     co_return base::Errc::overloaded;
 }
 
-/// The recipient for an invoice that replaces the one in `found`: with the customer's present reason and
-/// reference, and with the name and address as corrected since, if that invoice names the customer. 0: the
-/// recipient stays. `former` is the address before a correction that is under way.
+/// Returns the recipient for an invoice that replaces the one in `found`, or 0 if the recipient stays. It has
+/// the customer's present reason and reference. If the old invoice names the customer, it also has the
+/// corrected name and address. `former` is the address before a correction that is under way.
 Checking<std::uint64_t> corrected_billing(const RouteContext& context, const ReadOrderAnswer& found,
                                           std::optional<shop::Address> former, base::TimePoint deadline) {
     if (!found.order || !found.customer || found.erased) co_return std::uint64_t{0};

@@ -61,8 +61,8 @@ Handling sell_cards(const RouteContext& context, shop::SellAtCounter sale, base:
     co_return Reply(sold, 201).with("Idempotency-Key", sale.terms.key);
 }
 
-/// Returns the id of a sale's reason and reference. A refused sale leaves its key free for other ones, and
-/// data that no order uses is erased.
+/// Stores a sale's reason and reference, and returns their id. The store's key includes both texts, because a
+/// refused sale may be sent again with other ones. Data that no order uses is erased.
 Checking<std::uint64_t> store_remarks(const RouteContext& context, shop::Customer remarks,
                                       const shop::ChangeTerms& terms, base::TimePoint deadline) {
     const std::string both = std::string(shop::unquoted_key(terms.key)) + "\n" + record::encode(remarks);

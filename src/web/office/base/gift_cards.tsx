@@ -8,7 +8,7 @@ import {t} from './texts';
 
 type Named = Partial<Pick<GiftCard, 'card' | 'last4'>>;
 
-/** Without those that look alike. There are 32, so each is as likely as the others. */
+/** The characters of a code, without look-alikes. There are 32, so all are equally likely. */
 const signs = 'ABCDEFGHJKLMNPQRSTUVWXYZ23456789';
 const remembered_max = 50;
 const made_codes = personal<string[]>('office-codes', [], Array.isArray, 'sessionStorage');

@@ -26,7 +26,7 @@ export const token: Signal<string | null> = {
 /** FNV-1a. */
 export const checksum_of = (text: string) => [...text].reduce((hash, letter) => Math.imul(hash ^ letter.codePointAt(0)!, 16777619), 2166136261);
 
-/** The people of this browser's latest tokens. */
+/** The names of the people behind this browser's latest tokens. */
 const names = stored<[checksum: number, name: string][]>('office-names', [], Array.isArray);
 const names_max = 20;
 const note_name = (secret: string, name: string) => { names.value = [...names.value.slice(1 - names_max), [checksum_of(secret), name]]; };

@@ -128,7 +128,8 @@ export function resume_drafts() {
     for (const [id, {sent, key}] of Object.entries(drafts.value)) if (sent && !followed.has(key!.key)) void finish(id === 'new' ? id : Number(id), true);
 }
 
-/** The book with its supplier, purchase price, minimum and copies on order, which have its version. A change between the two requests makes a save compare the fields. */
+/** The book with its supplier, purchase price, minimum and copies on order. If the book changes between the
+ *  two requests, its version is outdated, so a save compares the fields. */
 export async function read_book(id: number, options?: Options): Promise<Book> {
     return {...await staff_request<Book>(`v1/books/${id}`, options), ...await staff_request<object>(`v1/books/${id}/supply`, options)};
 }

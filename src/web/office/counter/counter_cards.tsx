@@ -13,7 +13,7 @@ import {CounterField, card_code, focus_field, list, set_sold_cards, sold_cards} 
 
 const words = t.counter;
 
-/** A scan that is no book's code may be a card's. The card then leaves the list, and shows its balance. */
+/** A scan that matches no book may be a gift card. If so, removes it from the list and shows its balance. */
 function useScannedCard(lines: Line[], show: (code: string) => void): void {
     const line = lines.find(({books, code}) => books?.length === 0 && is_code(code) && !parse_isbn(code));
     useEffect(() => {

@@ -39,7 +39,7 @@ type MadeSale = Partial<Order>;
 export const set_form = (name: string, text: string) => list.change({form: {...list.state.value.form, [name]: text}});
 
 interface SoldCard { code: string; amount: number }
-/** They are a part of the form, so they are parked, sent and cleared with it. */
+/** The gift cards being sold. They are part of the form, so they are parked, sent and cleared with it. */
 export const sold_cards = (form: Record<string, string> = {}) => JSON.parse(form['cards'] ?? '[]') as SoldCard[];
 export const set_sold_cards = (cards: SoldCard[]) => set_form('cards', JSON.stringify(cards));
 /** Of the gift card that the clerk has scanned or typed. */

@@ -47,7 +47,7 @@ export function usual_periods(): Record<keyof typeof texts.periods, Period> {
 type Asked = Period & {currency?: string; basis?: 'supply'};
 const report_path = (period: Asked, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
 
-/** The shop reports with or without the tests, so theirs are the differences. */
+/** The figures of test orders: the report with them, less the report without them. */
 function tests_of<Row>(all: Report<Row>, real: Report<Row>): Report<Row> {
     const names = ['takings', 'refunds', 'tax', 'copies'] as const, key_of = (row: object) => JSON.stringify(row, ['day', 'item', 'rate', 'country', 'method']);
     const real_rows = new Map(real.rows.map(row => [key_of(row), row]));

@@ -26,7 +26,7 @@ function Report({orders}: {orders: Paid[]}): JSX.Element {
     );
 }
 
-/** `chosen` counts only as far as `orders` has its numbers. */
+/** Ignores the numbers in `chosen` that `orders` lacks. */
 export function JointPayment({orders, chosen, choose, shop}: JointPaymentProps): JSX.Element {
     const {sent, result} = useAction(subject), locked = Boolean(sent), methods = staff_methods(shop);
     const [is_open, setOpen] = useState(false), [method, setMethod] = useState('bank' in methods ? 'bank' : Object.keys(methods)[0]!), [day, setDay] = useState(today);

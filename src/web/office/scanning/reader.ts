@@ -38,7 +38,8 @@ function restorer(control: Element | null) {
     };
 }
 
-/** A scanner with US keys types "ç" for 9 on a French computer. Its code then has no digit, and the places of its keys count. */
+/** A scanner with a US layout types "ç" for 9 on a French computer. Its code then has no digit, so this reads
+ *  the physical keys instead of their characters. */
 function text_of(some: Stroke[]) {
     const events = some.map(({event}) => event);
     const is_foreign = !events.some(({key}) => /\d/.test(key)) && events.some(({code, shiftKey}) => code.startsWith('Digit') && !shiftKey);

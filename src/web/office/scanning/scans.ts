@@ -105,7 +105,8 @@ async function has_changed_since(item: number, time: number) {
     }
 }
 
-/** A count gets its book's version from the look-up. After a late one, as when the page was offline, that version hides a sale since the scan. */
+/** The books that have changed since their scan. A count gets the book's version from the look-up, so a late
+ *  look-up, as when the page was offline, would hide a sale since the scan. */
 async function outdated_counts(lines: Line[], found: Map<string, Book[]>) {
     const outdated: Book[] = [];
     for (const {code, at = Date.now()} of lines)
@@ -216,7 +217,7 @@ export class StockList<Kind extends StockKind = 'delivery' | 'count'> extends Sc
 
     constructor(override readonly kind: Kind) { super(kind, kind, 'localStorage'); }
 
-    /** A purchase price or a discount is no number. */
+    /** True if a typed purchase price or discount is not a valid number. */
     get has_bad_terms() { return [...this.lines, {discount: this.state.value.form?.['discount']}].some(one => !purchase_terms(one)); }
 
     /** Continues a booking that had no answer before a reload, or in another tab, which may be closed by now. */

@@ -16,7 +16,7 @@ const words = t.settings.codes;
 const typing_pause_ms = 400;
 const usual_cost = 2000;
 
-/** The shop calculates it, by the rules of its checkout. */
+/** An example of the code's effect. The shop calculates it by the rules of its checkout. */
 function Sample({row}: {row: CodeRow}): JSX.Element {
     const mistakes = {}, [code] = codes_of([row], mistakes), cost = Math.max(usual_cost, code!.minimum);
     const {value, current} = useAnswer<Quote>(Object.keys(mistakes).length === 0 ? JSON.stringify(code) : null, async (_, options) => {

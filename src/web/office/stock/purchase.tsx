@@ -24,7 +24,8 @@ export function useSupply(book?: Book): Supply | undefined {
 
 export const back_to_scanner = (event: KeyboardEvent): void => { if (event.key === 'Enter') focus_scanner(); };
 
-/** Typing into one field empties the other, until the typed one is empty again, as after a scan. The grey text of an empty field is what applies. */
+/** Typing into one field empties the other. Its text returns when the typed field is empty again, as after a
+ *  scan. An empty field shows in grey the value that applies. */
 export function LineTerms({line}: {line: Line}): JSX.Element {
     const list = scan_lists.delivery, book = book_of(line), former = useSupply(book)?.purchase_price;
     const terms = purchase_terms(line), for_all = list.state.value.form?.['discount']?.trim(), is_empty = !line.price && !line.discount;

@@ -23,7 +23,7 @@ const list = scan_lists.returns;
 
 const set_form = (changed: Record<string, string>): void => list.change({form: {...list.state.value.form, ...changed}});
 
-/** The first book that has a supplier names that of the return. */
+/** The return's supplier defaults to that of the first book that has one. */
 function LineDetails({line, book}: {line: Line; book: Book}): JSX.Element {
     const {supplier, minimum, purchase_price} = useSupply(book) ?? {}, chosen = list.state.value.form?.['supplier']?.trim();
     useEffect(() => { if (supplier && list.state.value.form?.['supplier'] === undefined) set_form({supplier}); }, [supplier]);

@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::string_literals;
 
-/// These three take less than 250 bytes.
+/// These three functions need a `body` of less than 250 bytes.
 std::string segment(char marker, const std::string& body) {
     return "\xff"s + marker + '\0' + static_cast<char>(body.size() + 2) + body;
 }
