@@ -487,6 +487,9 @@ struct JournalPage {
     Cursor end() const;
     /// Removes the entries up to `number`.
     void drop_until(EntryNumber number);
+    /// For a full page that `next` follows: removes the last entries if they belong to the same change of an
+    /// order, unless the page has no others. A recovery then keeps such a change whole or not at all.
+    void end_before_change_of(std::string_view next);
 };
 
 /// An entry as the order group has it.

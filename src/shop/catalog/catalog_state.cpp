@@ -301,7 +301,10 @@ JournalPage CatalogState::confirmed_entries(const std::vector<base::Row>& rows, 
         if (page.after != end) break; // the entries between them were taken over
         end = page.end();
         for (std::string& entry : page.entries) {
-            if (all.entries.size() == JournalPage::entries_max || bytes >= JournalPage::bytes_max) return all;
+            if (all.entries.size() == JournalPage::entries_max || bytes >= JournalPage::bytes_max) {
+                all.end_before_change_of(entry);
+                return all;
+            }
             bytes += all.entries.emplace_back(std::move(entry)).size();
         }
     }

@@ -22,6 +22,38 @@ TEST_CASE("a shop has at most 100,000 gift cards, and still tops them up", "[sho
     CHECK(shop.state.outstanding() == 100'001);
 }
 
+TEST_CASE("no page of the journal ends between an order and the payment by its gift card",
+          "[shop][counter]") {
+    test::CheckoutShop shop;
+    shop.state.apply(SwitchRules{.level_12 = true, .is_last_page = true, .level_13 = true, .level_14 = true});
+    const CardCode code = CardCode::of("SERIAL-0001");
+    REQUIRE(!std::holds_alternative<InvalidCommand>(shop.state.apply(
+        ChangeGiftCard{.code = code, .amount = 100, .terms = {.author = {"alice", test::noon}}})));
+    Reserve wanted = test::CheckoutShop::checkout("web", "stripe");
+    wanted.checkout->sale.emplace();
+    wanted.checkout->gift_card = code;
+    Reservation checkout = shop.reserved(wanted);
+    checkout.session = "cs_web";
+    ConfirmPayment payment = shop.payment_for(shop.act(test::ReservationAction::open_session, checkout));
+    payment.amount -= 100;
+
+    // Enough entries for a full page come first, so that one of the pages below would end with the order.
+    const EntryNumber first = shop.state.journal().head.number;
+    for (std::size_t i = 0; i < JournalPage::entries_max; ++i)
+        shop.state.apply(Update{ItemId{1}, 1, std::nullopt});
+    REQUIRE(shop.reserved(payment).order == OrderNumber{1});
+    REQUIRE(shop.entries().back().type == entry_type::order_paid);
+
+    const EntryNumber paid = shop.state.journal().head.number;
+    std::size_t whole = 0, cut = 0;
+    for (std::uint64_t after = number(first); after < number(paid) - 1; ++after) {
+        const EntryNumber end = shop.state.waiting_entries(EntryNumber{after}).end().number;
+        REQUIRE(number(end) != number(paid) - 1);
+        ++(end == paid ? whole : cut);
+    }
+    CHECK((whole > 0 && cut > 0));
+}
+
 TEST_CASE("a repetition completes a sale of which a recovery has kept a part", "[shop][counter]") {
     const SwitchRules rules{.level_12 = true, .is_last_page = true, .level_13 = true};
     SellAtCounter sale{.lines = {{ItemId{2}}}, .payments = {{"card", 50}, {"cash"}}, .currency = "EUR"};

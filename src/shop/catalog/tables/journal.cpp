@@ -70,6 +70,17 @@ void JournalPage::drop_until(EntryNumber number) {
     entries.erase(entries.begin(), first);
 }
 
+void JournalPage::end_before_change_of(std::string_view next) {
+    const Entry first_left = decode_entry(next).value();
+    if (first_left.order == OrderNumber{}) return;
+    const auto last_kept =
+        std::ranges::find_if(entries.rbegin(), entries.rend(), [&](const std::string& bytes) {
+            const Entry entry = decode_entry(bytes).value();
+            return entry.order != first_left.order || entry.at != first_left.at;
+        });
+    if (last_kept != entries.rend()) entries.erase(last_kept.base(), entries.end());
+}
+
 base::result<Entry> decode_entry(std::string_view bytes) {
     return record::decode<Entry>(bytes);
 }
@@ -99,7 +110,10 @@ JournalPage Journal::waiting_after(EntryNumber after) const {
     if (before != nullptr) page.after = {before->number, before->hash};
     std::size_t bytes = 0;
     for (const WaitingEntry& row : waiting_.rows_from(EntryNumber{number(page.after.number) + 1})) {
-        if (page.entries.size() == JournalPage::entries_max || bytes >= JournalPage::bytes_max) break;
+        if (page.entries.size() == JournalPage::entries_max || bytes >= JournalPage::bytes_max) {
+            page.end_before_change_of(row.entry);
+            break;
+        }
         bytes += page.entries.emplace_back(row.entry).size();
     }
     return page;
