@@ -121,7 +121,10 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command, const Payment& pay
     case OrderAction::undo_payment:
         return undo_payment();
     case OrderAction::ship:
-        return track(entry_type::order_shipped, command.text);
+        track(entry_type::order_shipped, command.text);
+        return order_.due_days > 0 && order_.invoice() == nullptr
+                   ? invoice(command.issuer.value_or(Issuer()), command.billing)
+                   : done();
     case OrderAction::correct_tracking:
         return command.text == order_.tracking ? done() : track(entry_type::tracking_changed, command.text);
     case OrderAction::ready:

@@ -63,8 +63,9 @@ private:
     static constexpr std::int64_t note = 5'000;     ///< every customer hands it over
 
     awaitable<void> open_till() {
-        const SentChange saved = co_await change(
-            "/v1/settings", members(R"({"staff_payments":["bank","cash","voucher"]})"), http::Verb::patch);
+        json::object settings = members(R"({"staff_payments":["bank","cash","voucher"]})");
+        if (!context_.scenario.upgrade) settings["codes"] = json::parse(R"([{"code":"School3","amount":3}])");
+        const SentChange saved = co_await change("/v1/settings", std::move(settings), http::Verb::patch);
         shows(saved, 200);
         const SentChange card = co_await change(
             "/v1/books",
@@ -320,16 +321,21 @@ private:
                               members(R"({"/flags/0":null})"));
     }
 
-    /// A discount of one cent splits the book into two lines. The order leaves unpaid, with its invoice.
+    /// A discount of one cent, or a code of three, splits the book into two lines. The order leaves unpaid,
+    /// with its invoice.
     awaitable<void> bill_school() {
         if (till_.stock[item_] < 2) co_return;
-        const std::int64_t total = 2 * list_costs_.at(item_) - 1;
-        const SentChange made = co_await change(
-            "/v1/checkouts",
-            members(
-                R"({"lines":[{"item":$,"quantity":2}],"delivery":"pickup","discount":{"amount":1},)"
-                R"("due_days":30,"tax_exempt":"School","reference":"PO 1","customer":{"name":"A School"}})",
-                item_));
+        const bool uses_code = one_in(context_.random, 2);
+        const std::int64_t total = 2 * list_costs_.at(item_) - (uses_code ? 3 : 1);
+        json::object cart =
+            members(R"({"lines":[{"item":$,"quantity":2}],"delivery":"pickup","due_days":30,)"
+                    R"("tax_exempt":"School","reference":"PO 1","customer":{"name":"A School"}})",
+                    item_);
+        if (uses_code)
+            cart["code"] = "school3";
+        else
+            cart["discount"] = members(R"({"amount":1})");
+        const SentChange made = co_await change("/v1/checkouts", std::move(cart));
         if (!shows(made, 201, members(R"({"/total":$})", total))) co_return;
         till_.stock[item_] -= 2;
         till_.accounts["assets:cash"] += total;

@@ -91,6 +91,17 @@ TEST_CASE("a school gets one invoice without tax, which falls due after its days
                !Contains("PO-4711") && !Contains("Public school"));
 }
 
+TEST_CASE("the shipment and the invoice of a school's order are one change", "[api][schools]") {
+    Store at;
+    at.enter(copies_of(1, 1, school));
+    const auto clerk = at.shop.staff.new_key();
+    for (int times = 0; times < 2; ++times)
+        CHECK(clerk.post(at.path + "/shipment", "{}").expect(200).json("/invoices").as_array().size() == 1);
+    const Json entries = at.shop.staff.get("/v1/journal?order=1").json("/entries");
+    CHECK(each(entries, "type") == R"(["order.placed","order.shipped","invoice.issued"])");
+    CHECK(entries.at(1).at("at") == entries.at(2).at("at"));
+}
+
 TEST_CASE("an invoice from late at night is due on the right day in summer", "[api][schools]") {
     Store at;
     at.shop.skip(std::chrono::minutes(10 * 60 + 30)); // 23:31 on 31 January in Berlin

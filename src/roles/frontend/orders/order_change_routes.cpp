@@ -116,13 +116,12 @@ Checked<void> add_tax_rates(const shop::Settings& settings, const shop::OrderVie
     return {};
 }
 
-/// Gives the order an invoice, unless it has one that the command does not replace. `given`: its recipient,
-/// if that is not the customer.
-Checking<ReadOrderAnswer> make_invoice(const RouteContext& context, shop::ChangeOrder& command,
-                                       std::optional<shop::Billing>& given, base::TimePoint deadline) {
-    CO_TRY(found, co_await read_with_customer(context, command.order, deadline));
-    CO_TRY(view, co_await context.settings.read(deadline));
-    CO_CHECK(co_await add_invoice_terms(context, view->settings, found, command, deadline));
+/// For a change that may give the order its first invoice. `given`: its recipient, if that is not the
+/// customer.
+Checking<void> prepare_invoice(const RouteContext& context, const shop::Settings& settings,
+                               const ReadOrderAnswer& found, shop::ChangeOrder& command,
+                               std::optional<shop::Billing>& given, base::TimePoint deadline) {
+    CO_CHECK(co_await add_invoice_terms(context, settings, found, command, deadline));
     const bool replaces = command.action == shop::ChangeOrder::Action::replace_invoice && found.order &&
                           found.order->invoice() != nullptr;
     const shop::Customer customer = found.customer.value_or(shop::Customer());
@@ -134,30 +133,25 @@ Checking<ReadOrderAnswer> make_invoice(const RouteContext& context, shop::Change
         CO_TRY(stored, co_await store_billing(context, command.order, *recipient, deadline));
         command.billing = stored;
     }
-    co_return co_await make_order_change(context, command, deadline);
+    co_return Checked<void>();
+}
+
+/// An order with days to pay gets its invoice when it leaves. Otherwise it would never fall due.
+Checking<void> prepare_shipment(const RouteContext& context, const shop::Settings& settings,
+                                shop::ChangeOrder& command, base::TimePoint deadline) {
+    const auto found = co_await read_with_customer(context, command.order, deadline);
+    if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
+    if (!found->order || found->order->due_days == 0) co_return Checked<void>();
+    if (found->order->invoice() != nullptr) co_return Checked<void>();
+    std::optional<shop::Billing> recipient;
+    co_return co_await prepare_invoice(context, settings, *found, command, recipient, deadline);
 }
 
 Handling change_order(const RouteContext& context, const http::Request& request, shop::ChangeOrder command,
                       int status) {
-    using Action = shop::ChangeOrder::Action;
     CO_CHECK(co_await complete_change(context, request, command));
-    const bool ships = command.action == Action::ship;
     shop::OrderChanged change;
     CO_TRY(made, co_await make_order_change(context, std::move(command), request.deadline, &change));
-    // Without an invoice, the order would never fall due.
-    if (const auto& order = made.order;
-        ships && order && order->due_days > 0 && order->invoice() == nullptr) {
-        shop::ChangeOrder invoice{Action::invoice, order->number};
-        invoice.terms.author = author_of(context.node, request);
-        std::optional<shop::Billing> recipient;
-        auto billed = co_await make_invoice(context, invoice, recipient, request.deadline);
-        if (!billed)
-            co_return http::problem_from(
-                base::Errc::outcome_unknown,
-                "The order has left, but may lack its invoice. Repeat the request with "
-                "the same Idempotency-Key, or make the invoice.");
-        made = std::move(*billed);
-    }
     co_return shown_order(context, std::move(made), request, status, change);
 }
 
@@ -168,7 +162,11 @@ Handling issue_invoice(const RouteContext& context, const http::Request& request
     CO_CHECK(prepare_change(context, request, command));
     if (wanted.billing && wanted.billing->has_remarks())
         co_return http::problem(400, "An invoice takes tax_exempt and reference from the order's customer.");
-    CO_TRY(made, co_await make_invoice(context, command, wanted.billing, request.deadline));
+    CO_TRY(found, co_await read_with_customer(context, command.order, request.deadline));
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    CO_CHECK(
+        co_await prepare_invoice(context, view->settings, found, command, wanted.billing, request.deadline));
+    CO_TRY(made, co_await make_order_change(context, command, request.deadline));
     const auto& order = made.order;
     const shop::Invoice* invoice = order ? order->invoice() : nullptr;
     if (invoice == nullptr) co_return order_change_failure(base::Errc::outcome_unknown, true);
@@ -317,6 +315,8 @@ Checking<void> complete_change(const RouteContext& context, const http::Request&
     if (command.action == ship || command.action == ready) {
         CO_TRY(view, co_await context.settings.read(request.deadline));
         command.terms.day = context.link.today(view->settings.time_zone);
+        if (command.action == ship)
+            CO_CHECK(co_await prepare_shipment(context, view->settings, command, request.deadline));
     }
     // An order that opens again, or gets other rates, gets a new invoice.
     if (command.action == pay || command.action == undo || command.action == correct_tax_class) {
