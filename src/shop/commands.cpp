@@ -2,15 +2,15 @@
 
 #include <set>
 
-#include <bookstore/base/money.hpp>
 #include <bookstore/record/codec.hpp>
+
+#include "shop/money/places.hpp"
 
 namespace bookstore::shop {
 namespace {
 
 record::Problem problem_with_discount(const std::string& percent) {
-    const std::int64_t rate = percent.empty() ? 0 : base::parse_amount(percent, 3).value_or(-1);
-    if (rate >= 0 && rate <= 100 * TaxRate::per_percent) return std::nullopt;
+    if (percent.empty() || parse_tax_rate(percent)) return std::nullopt;
     return R"(purchase_discount must be a percentage from 0 to 100, such as "42" or "42.5")";
 }
 

@@ -42,12 +42,6 @@ bool is_language_tag(const std::string& text) {
            language_bytes <= 3;
 }
 
-/// Returns 0 unless `text` is a percentage from 0 to 100.
-std::int64_t parse_percent(const std::string& text) {
-    const std::int64_t rate = base::parse_amount(text, 3).value_or(0);
-    return rate <= 100 * TaxRate::per_percent ? rate : 0;
-}
-
 bool has_tax_class(const std::vector<Tax>& taxes, const std::string& name) {
     return std::ranges::any_of(
         taxes, [&](const Tax& tax) { return base::lower_ascii(tax.tax_class) == base::lower_ascii(name); });
@@ -296,7 +290,7 @@ public:
             if (settings.find_code(one.code) != &one)
                 fail({path + "code", "duplicate", "is in an earlier line already", {}, {}, one.code});
             if (one.percent.empty() ? one.amount.value_or(0) <= 0
-                                    : one.amount || parse_percent(one.percent) <= 0)
+                                    : one.amount || parse_tax_rate(one.percent).value_or(0) == 0)
                 fail({path + (one.percent.empty() && one.amount ? "amount" : "percent"), "discount",
                       "must be above 0; a code has either a percent up to 100, or an amount"});
             for (const auto& [name, day] : {std::pair("from", one.from), std::pair("until", one.until)})

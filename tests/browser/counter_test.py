@@ -106,6 +106,12 @@ class AtTheCounter(unittest.TestCase):
         """Waits until the sale can be paid with this total."""
         self.office.find(f'.summary:has({SELL.split(" ", 1)[1]}) .figure', text)
 
+    def paper(self, name: str, *texts: str) -> None:
+        sheet = wait_until(lambda: ' '.join(self.office.sheets()), what=name)
+        self.office.look(name)
+        for text in texts:
+            self.assertIn(text, sheet)
+
     def look(self, name: str) -> None:
         self.office.run('scrollTo(0, 0)')
         self.office.look(name)

@@ -16,12 +16,6 @@ class GiftCards(counter_test.AtTheCounter):
         self.office.click('form .main', 'Close the till')
         self.office.find('.notice', report)
 
-    def paper(self, name: str, *texts: str) -> None:
-        sheet = wait_until(lambda: ' '.join(self.office.sheets()), what=name)
-        self.office.look(name)
-        for text in texts:
-            self.assertIn(text, sheet)
-
     def test_a_card_is_sold_spent_in_two_places_and_filled_by_a_return(self) -> None:
         office = self.office
         item = self.add('Emma', 2000, isbn=isbn(1))

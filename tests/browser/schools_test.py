@@ -8,12 +8,6 @@ from support.shop import wait_until
 
 
 class SchoolsAndCodes(counter_test.AtTheCounter):
-    def paper(self, name: str, *texts: str) -> None:
-        sheet = wait_until(lambda: ' '.join(self.office.sheets()), what=name)
-        self.office.look(name)
-        for text in texts:
-            self.assertIn(text, sheet)
-
     def test_a_code_is_made_and_used_in_the_cart_and_at_the_counter(self) -> None:
         office = self.office
         item = self.add('Emma', 1299, isbn=isbn(1))

@@ -11,6 +11,7 @@
 
 #include "ctl/admin/audit_journal.hpp"
 #include "unit/api/counter.hpp"
+#include "world/story.hpp"
 
 namespace bookstore::api::world::discounts_test {
 
@@ -352,12 +353,9 @@ private:
 
 TEST_CASE("orders with codes and exemptions give back what was paid in random stories",
           "[world][discounts]") {
-    const auto setting = [](const char* name, std::uint64_t otherwise) -> std::uint64_t {
-        const char* value = std::getenv(name);
-        return value == nullptr ? otherwise : std::stoull(value);
-    };
     constexpr std::uint64_t usual_stories = 20;
-    const std::uint64_t first = setting("WORLD_SEED", 1), stories = setting("WORLD_STORIES", usual_stories);
+    const std::uint64_t first = from_environment("WORLD_SEED", 1);
+    const std::uint64_t stories = from_environment("WORLD_STORIES", usual_stories);
     Promotion::Counts counts;
     for (std::uint64_t seed = first; seed < first + stories; ++seed) {
         INFO("WORLD_SEED=" << seed << " WORLD_STORIES=1 world [discounts]");

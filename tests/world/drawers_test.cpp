@@ -7,6 +7,7 @@
 #include <bookstore/base/random.hpp>
 
 #include "unit/api/counter.hpp"
+#include "world/story.hpp"
 
 namespace bookstore::api::world::drawers_test {
 
@@ -243,12 +244,9 @@ private:
 };
 
 TEST_CASE("the shop agrees with real drawers and gift cards in random stories", "[world][drawers]") {
-    const auto setting = [](const char* name, std::uint64_t otherwise) -> std::uint64_t {
-        const char* value = std::getenv(name);
-        return value == nullptr ? otherwise : std::stoull(value);
-    };
     constexpr std::uint64_t usual_stories = 30;
-    const std::uint64_t first = setting("WORLD_SEED", 1), stories = setting("WORLD_STORIES", usual_stories);
+    const std::uint64_t first = from_environment("WORLD_SEED", 1);
+    const std::uint64_t stories = from_environment("WORLD_STORIES", usual_stories);
     Day::Counts counts;
     for (std::uint64_t seed = first; seed < first + stories; ++seed) {
         INFO("WORLD_SEED=" << seed << " WORLD_STORIES=1 world [drawers]");

@@ -1,11 +1,17 @@
 #pragma once
 /// \file
 /// Events that happen in reality, and that the staff enters into a shop. After each, both must agree.
+#include <cstdlib>
 #include <set>
 
 #include "world/inspector.hpp"
 
 namespace bookstore::api::world {
+
+inline std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? otherwise : std::stoull(value);
+}
 
 struct Stage {
     Reality reality;

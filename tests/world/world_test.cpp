@@ -321,11 +321,6 @@ private:
     bool tax_on_top_;
 };
 
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
-    const char* value = std::getenv(name);
-    return value == nullptr ? otherwise : std::stoull(value);
-}
-
 TEST_CASE("the shop agrees with reality in random stories", "[world][random]") {
     constexpr std::uint64_t usual_stories = 30;
     const std::uint64_t first = from_environment("WORLD_SEED", 1);

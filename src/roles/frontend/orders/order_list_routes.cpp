@@ -123,20 +123,19 @@ http::Response report_response(ReportRequest request, const SalesSum& sum, const
     const SalesReport report = make_report(request, sum.parts(), currency);
     const std::string overflow = "The sums of these days do not fit in 64 bits.";
     if (report.total.has_overflow()) return report_too_large(overflow);
-    if (!request.as_csv) return http::json_response(record::to_json(report));
-    http::Response response = http::text_response(to_csv(report));
+    if (!request.as_csv)
+        return http::json_response(record::to_json(report)).with("Cache-Control", "no-store");
+    std::string csv = to_csv(report);
     if (request.currency.empty()) { // each line names its currency
         for (const std::string& other : report.other_currencies) {
             request.currency = other;
             const SalesReport more = make_report(request, sum.parts(), currency);
             if (more.total.has_overflow()) return report_too_large(overflow);
-            response.body += to_csv(more, false);
+            csv += to_csv(more, false);
         }
     }
-    response.content_type = "text/csv; charset=utf-8";
-    const std::string name = "sales-by-" + report.by + (report.basis.empty() ? "-" : "-supply-") +
-                             report.from + "-" + report.to + ".csv";
-    return std::move(response).with("Content-Disposition", "attachment; filename=\"" + name + '"');
+    return csv_response(std::move(csv), "sales-by-" + report.by + (report.basis.empty() ? "-" : "-supply-") +
+                                            report.from + "-" + report.to);
 }
 
 /// A report may take longer than other requests, so its request is parked.
@@ -149,9 +148,7 @@ struct PendingReport {
 
 Handling compile_report(const RouteContext& context, const PendingReport& pending) {
     const NodeContext& node = context.node;
-    const auto call_deadline = [&] {
-        return std::min(pending.deadline, node.scheduler.now() + node.config.http.request_time);
-    };
+    const auto call_deadline = [&] { return step_deadline(context, pending.deadline); };
     const auto view = co_await context.settings.read_or_last();
     // Any employee may count the drawer.
     const auto today = base::parse_day(base::local_day(node.scheduler.wall_now(), view->settings.time_zone));
