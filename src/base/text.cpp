@@ -9,6 +9,7 @@
 #include <unicode/bytestream.h>
 #include <unicode/normalizer2.h>
 #include <unicode/uchar.h>
+#include <unicode/ustring.h>
 #include <unicode/utf8.h>
 
 namespace bookstore::base {
@@ -23,23 +24,25 @@ std::string_view trim_ascii(std::string_view text) {
 
 /// White space and the zero-width characters that text copied from web pages and files may have: U+200B zero
 /// width space, U+2060 word joiner, U+FEFF byte order mark. Not the joiners, which can end letters and emoji.
-bool is_blank(UChar32 c) {
-    return u_isUWhiteSpace(c) || c == 0x200b || c == 0x2060 || c == 0xfeff;
+bool is_blank(char32_t c) {
+    return u_isUWhiteSpace(static_cast<UChar32>(c)) || c == 0x200b || c == 0x2060 || c == 0xfeff;
 }
 
 /// `text` without blanks at its ends. Nothing when it is not valid UTF-8.
 std::optional<std::string_view> trim_utf8(std::string_view text) {
-    std::size_t first = text.size();
-    std::size_t last = 0; ///< end of the last non-blank character
-    for (std::string_view rest = text; !rest.empty();) {
-        const std::size_t start = text.size() - rest.size();
-        const auto character = take_code_point(rest);
-        if (!character) return std::nullopt;
-        if (is_blank(static_cast<UChar32>(*character))) continue;
-        first = std::min(first, start);
-        last = text.size() - rest.size();
+    UErrorCode status = U_ZERO_ERROR;
+    u_strFromUTF8(nullptr, 0, nullptr, text.data(), static_cast<std::int32_t>(text.size()), &status);
+    if (status == U_INVALID_CHAR_FOUND) return std::nullopt; // without a buffer, it only checks and counts
+    for (std::string_view rest = text; !rest.empty() && is_blank(take_code_point(rest).value_or(0));)
+        text = rest;
+    while (!text.empty()) {
+        std::size_t start = text.size() - 1;
+        while (U8_IS_TRAIL(text[start]))
+            --start;
+        if (std::string_view last = text.substr(start); !is_blank(take_code_point(last).value_or(0))) break;
+        text = text.substr(0, start);
     }
-    return first < last ? text.substr(first, last - first) : std::string_view();
+    return text;
 }
 
 /// ICU fails here only when it cannot allocate memory or read its own data.
@@ -59,6 +62,7 @@ std::string normalised(const icu::Normalizer2& form, std::string_view text) {
 }
 
 void append_utf8(std::string& out, UChar32 c) {
+    if (c < 0x80) return out.push_back(static_cast<char>(c));
     icu::StringByteSink<std::string> sink(&out);
     icu::UnicodeString(c).toUTF8(sink);
 }

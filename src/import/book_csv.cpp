@@ -17,7 +17,8 @@ namespace {
 /// A spreadsheet that takes another separator than the comma ignores our quotes, and begins a cell after each
 /// of these.
 bool may_begin_cell(std::string_view text, std::size_t at) {
-    return at == 0 || std::string_view(";\t\r\n").find(text[at - 1]) != std::string_view::npos;
+    const char before = at == 0 ? ';' : text[at - 1];
+    return before == ';' || before == '\t' || before == '\r' || before == '\n';
 }
 
 /// Skips apostrophes, too, so that a reader can tell those of the text from an added one.

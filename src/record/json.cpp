@@ -64,9 +64,21 @@ std::string Place::path() const {
     return before + (before.empty() ? "" : ".") + (index ? std::to_string(*index) : std::string(name));
 }
 
-const json::value* JsonReader::member_of(const json::object& object, std::string_view name) const {
-    const json::value* member = object.if_contains(name);
-    return form_ != nullptr && member != nullptr && member->is_null() ? nullptr : member;
+void JsonReader::find_members(const json::object& object, std::span<const std::string_view> names,
+                              std::span<const json::value*> members) const {
+    // Objects have few of a record's fields, and usually in its order. So a search begins after the last hit.
+    std::size_t next = 0;
+    for (const auto& member : object) {
+        if (form_ != nullptr && member.value().is_null()) continue;
+        const std::string_view given = member.key();
+        for (std::size_t tried = 0; tried < names.size(); ++tried) {
+            const std::size_t at = next;
+            next = next + 1 == names.size() ? 0 : next + 1;
+            if (names[at] != given) continue;
+            members[at] = &member.value();
+            break;
+        }
+    }
 }
 
 const json::object* JsonReader::object_of(const json::value& value, const Place& at) {

@@ -85,17 +85,27 @@ public:
     const Problem& problem() const { return problem_; }
 
 private:
+    template <Record R>
+    static std::array<std::string_view, field_count<R>> names_of(Hidden hidden) {
+        std::array<std::string_view, field_count<R>> names{};
+        for_each_field<R>([&]<typename F>(F) {
+            if (!F::rules.hidden || hidden == Hidden::written) names[F::index] = F::name;
+        });
+        return names;
+    }
+
     /// `given`: of a Patch. A record may define tidy() to bring a request's values into their standard form.
     template <Record R>
     void read_members(const boost::json::object& object, R& into, const Place& outer,
                       std::vector<std::string>* given = nullptr) {
-        std::array<std::string_view, field_count<R>> names{};
-        for_each_field<R>([&]<typename F>(F) { names[F::index] = F::rules.hidden ? "" : F::name; });
+        static const auto all_names = names_of<R>(Hidden::written), names = names_of<R>(Hidden::left_out);
         if (source_ == Source::request && form_ == nullptr) allow_only(object, outer, names);
+        std::array<const boost::json::value*, field_count<R>> members{};
+        find_members(object, all_names, members);
         for_each_field<R>([&]<typename F>(F) {
             if constexpr (!F::name.empty()) {
                 const Place at{F::name, &outer};
-                const auto* member = member_of(object, F::name);
+                const auto* member = members[F::index];
                 if (member != nullptr && given != nullptr) given->emplace_back(F::name);
                 if (source_ == Source::request && (F::rules.read_only || F::rules.hidden)) return;
                 if (member == nullptr) {
@@ -112,7 +122,9 @@ private:
             if (source_ == Source::request) into.tidy();
     }
 
-    const boost::json::value* member_of(const boost::json::object& object, std::string_view name) const;
+    /// Sets `members[i]` to the member with `names[i]`, if the object has one.
+    void find_members(const boost::json::object& object, std::span<const std::string_view> names,
+                      std::span<const boost::json::value*> members) const;
     const boost::json::object* object_of(const boost::json::value& json, const Place& at);
     const boost::json::array* array_of(const boost::json::value& json, const Place& at, const Rules& rules);
     std::int64_t integer_of(const boost::json::value& json, const Place& at, const Rules& rules);
