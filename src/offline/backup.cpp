@@ -311,6 +311,17 @@ void BackupReader::verify_orders() {
     read_orders(orders, [&] { orders.take_changes(); });
 }
 
+void BackupReader::count_orders() {
+    shop::OrderState orders;
+    const auto forget = [&] { orders.take_changes(); };
+    visit_part("order", contents_.summary.order, [&](std::uint8_t table, const base::Row& row) {
+        if (table != shop::OrderState::orders_table) return;
+        orders.restore(table, row, catalog_.last_order(), catalog_.journal().head.number);
+        if (orders.changed_rows() >= changes_at_once) forget();
+    });
+    complete_orders(orders, forget);
+}
+
 void BackupReader::visit_part(const std::string& group, const BackupPart& part, const VisitRow& visit) {
     const auto machine = make_machine(group); // owns the tables
     storage::RowReader rows(database_, machine->tables());

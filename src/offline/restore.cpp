@@ -88,7 +88,7 @@ storage::StateStore::Position write_state(const std::filesystem::path& folder, B
     const auto& part = is_order ? backup.contents().summary.order : backup.contents().summary.catalog;
     storage::StateStore::Position position{part.version, part.term};
     if (restored.set.empty()) {
-        if (!is_order) backup.verify_orders();
+        if (!is_order) backup.count_orders();
         restored.digest = is_order ? write_orders(*state, backup, position)
                                    : write_catalog(*state, backup, position, target, restored);
         return position;

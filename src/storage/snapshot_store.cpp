@@ -68,8 +68,16 @@ public:
     std::uint64_t bytes_to_make() override { return bytes_to_copy(directory_); }
     std::optional<SnapshotSummary> make(const std::function<bool()>& wanted) override {
         drop_made();
-        const auto summary = copy_sqlite_state(directory_, tables_, 0, made_path_, wanted);
-        if (summary) made_file_.emplace(made_path_, File::Mode::read);
+        auto summary = copy_sqlite_state(directory_, tables_, 0, made_path_, wanted);
+        if (!summary) return summary;
+        const File& file = made_file_.emplace(made_path_, File::Mode::read);
+        FileChecksum checksum;
+        while (checksum.step(file)) {
+            if (wanted()) continue;
+            drop_made();
+            return std::nullopt;
+        }
+        summary->checksum = checksum.value();
         return summary;
     }
     std::string read_made(std::uint64_t offset, std::size_t bytes) override {
@@ -197,11 +205,8 @@ std::optional<SnapshotSummary> copy_sqlite_state(const std::string& directory,
     if (rows.digest() != stored.digest)
         throw CorruptionError(state.path() +
                               ": damaged: its rows do not add up to the digest stored with them");
-    FileChecksum checksum;
-    while (checksum.step(file))
-        if (!wanted()) return std::nullopt;
     file.keep();
-    return SnapshotSummary{stored.position, count, stored.digest, checksum.value(), checksum.bytes()};
+    return SnapshotSummary{stored.position, count, stored.digest, 0, file.size()};
 }
 
 } // namespace bookstore::storage

@@ -36,7 +36,7 @@ public:
 
     /// About how much disk space make() needs.
     virtual std::uint64_t bytes_to_make() = 0;
-    /// Makes a snapshot as copy_sqlite_state() does. It stays until drop_made().
+    /// Makes a snapshot as copy_sqlite_state() does, and adds its checksum. It stays until drop_made().
     virtual std::optional<SnapshotSummary> make(const std::function<bool()>& wanted) = 0;
     /// Reads up to `bytes` of the snapshot, fewer only at its end.
     virtual std::string read_made(std::uint64_t offset, std::size_t bytes) = 0;

@@ -77,7 +77,7 @@ private:
 };
 
 struct EntryRow {
-    static constexpr std::size_t order_column = 3;
+    static constexpr std::size_t order_column = 3, details_column = 5;
 
     EntryNumber number{};
     base::WallTime at{};
@@ -208,7 +208,8 @@ struct OrderState::Impl {
             if (MUTANT("skips-entry") && number(stored.entry.number) % 16 == 0 && &stored != &entries.back())
                 continue;
             complete(stored.entry, command.at);
-            store(stored);
+            store(stored,
+                  record::to_json(static_cast<const EntryDetails&>(stored.entry), record::Hidden::written));
         }
         return Done{};
     }
@@ -228,10 +229,10 @@ struct OrderState::Impl {
         if (entry.at == base::WallTime{}) entry.at = now;
     }
 
-    void store(const StoredEntry& stored) {
+    /// `details`: the entry's EntryDetails as JSON.
+    void store(const StoredEntry& stored, std::string details) {
         const Entry& entry = stored.entry;
-        journal.put({entry.number, entry.at, entry.type, entry.order, stored.hash,
-                     record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written)});
+        journal.put({entry.number, entry.at, entry.type, entry.order, stored.hash, std::move(details)});
         std::int64_t id = static_cast<std::int64_t>(entry.number) * Movement::per_entry;
         for (const auto& [item, delta] : entry.stock) {
             movements.put({id++, item, delta});
@@ -465,7 +466,7 @@ void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber l
         return;
     case journal_table:
         if (const StoredEntry stored = entry_of(row); stored.entry.number <= last_entry) {
-            impl_->store(stored);
+            impl_->store(stored, std::get<std::string>(row[EntryRow::details_column]));
             impl_->customers.restore(stored.entry);
         }
         return;
