@@ -7,7 +7,6 @@
 
 #include <unicode/uloc.h>
 
-#include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/record/json_reader.hpp>

@@ -86,7 +86,7 @@ public:
 
 private:
     template <Record R>
-    static std::array<std::string_view, field_count<R>> names_of(Hidden hidden) {
+    static constexpr std::array<std::string_view, field_count<R>> names_of(Hidden hidden) {
         std::array<std::string_view, field_count<R>> names{};
         for_each_field<R>([&]<typename F>(F) {
             if (!F::rules.hidden || hidden == Hidden::written) names[F::index] = F::name;
@@ -98,7 +98,7 @@ private:
     template <Record R>
     void read_members(const boost::json::object& object, R& into, const Place& outer,
                       std::vector<std::string>* given = nullptr) {
-        static const auto all_names = names_of<R>(Hidden::written), names = names_of<R>(Hidden::left_out);
+        static constexpr auto all_names = names_of<R>(Hidden::written), names = names_of<R>(Hidden::left_out);
         if (source_ == Source::request && form_ == nullptr) allow_only(object, outer, names);
         std::array<const boost::json::value*, field_count<R>> members{};
         find_members(object, all_names, members);
