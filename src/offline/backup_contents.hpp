@@ -17,7 +17,7 @@
 namespace bookstore::offline {
 
 /// Rows between two checkpoints. Larger syncs would delay the purchases of a shop on the same disk.
-inline constexpr std::size_t changes_at_once = 32'768;
+inline constexpr std::size_t changes_at_once = 5'000;
 
 class BackupReader {
 public:
@@ -35,7 +35,7 @@ public:
     void read_orders(shop::OrderState& into, const std::function<void()>& full);
     /// The same, without a result.
     void verify_orders();
-    /// The same, but it only compares the journal with its checksums, and decodes no entry.
+    /// Like verify_orders(), but decodes only the orders. It compares the other rows with their checksums.
     void count_orders();
 
     struct Replayed {

@@ -1,5 +1,4 @@
 /// \file
-/// The shop against real shelves and purses, for orders with codes, discounts and exemptions. They wait for
 /// Compares the shop with a model of shelves and purses, for orders with codes, discounts and exemptions. The
 /// orders wait for books, are paid by gift cards, move to another country, and come back copy by copy.
 /// WORLD_SEED and WORLD_STORIES choose the stories.

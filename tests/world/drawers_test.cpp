@@ -1,5 +1,4 @@
 /// \file
-/// The shop against the cash in two real drawers, and against what the holders of three gift cards have put
 /// Compares the shop with a model of two cash drawers, and of the money that the holders of three gift cards
 /// have put on them and spent. WORLD_SEED and WORLD_STORIES choose the stories.
 #include <map>

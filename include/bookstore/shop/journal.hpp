@@ -488,7 +488,7 @@ struct JournalPage {
     /// Removes the entries up to `number`.
     void drop_until(EntryNumber number);
     /// For a full page that `next` follows: removes the last entries if they belong to the same change of an
-    /// order, unless the page has no others. A recovery then keeps such a change whole or not at all.
+    /// order, unless the page has no others. Otherwise a recovery could keep only a part of that change.
     void end_before_change_of(std::string_view next);
 };
 

@@ -73,7 +73,7 @@ std::uint64_t bytes_to_copy(const std::string& directory);
 /// Copies the `state.db` in `directory`, as it is committed now, to `file` and verifies the copy. Does not
 /// delay the state's store, but SQLite's write-ahead log grows meanwhile. Returns nothing, and leaves no
 /// file, when the state is older than version `least`, or when `wanted` returns false. `wanted` is called at
-/// the beginning and after every few megabytes; what it throws is passed on.
+/// the beginning and after every few megabytes; what it throws is passed on. The summary has no checksum.
 ///
 /// Thread: any; blocks until it is done. Throws CorruptionError when the rows do not add up to the digest
 /// stored with them, and std::runtime_error that names the file for other failures.

@@ -10,7 +10,7 @@ PricedLines counter_lines(const Catalog& catalog, const SellAtCounter& sale) {
     for (const SaleLine& line : sale.lines) {
         const StoredBook* book = catalog.inventory.find(line.item);
         if (book == nullptr || (book->unlisted && !book->at_counter)) return UnknownItem{line.item};
-        // A line's own refusal precedes those of later lines, because released logs have it so.
+        // A line's own refusal precedes those of later lines, so that released logs replay unchanged.
         if (!discounted({{0, line.quantity, line.cost.value_or(book->cost)}},
                         line.discount.value_or(Discount())))
             return Refused{Reason::discount_above_price};

@@ -122,7 +122,7 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command, const Payment& pay
         return undo_payment();
     case OrderAction::ship:
         track(entry_type::order_shipped, command.text);
-        return order_.due_days > 0 && order_.invoice() == nullptr
+        return command.issuer && order_.due_days > 0 && order_.invoice() == nullptr
                    ? invoice(command.issuer.value_or(Issuer()), command.billing)
                    : done();
     case OrderAction::correct_tracking:

@@ -79,8 +79,8 @@ TEST_CASE_METHOD(GrowingState, "a snapshot is installed whichever side has grown
     const std::string sender = folder.string();
     reopen(grown_tables);
     if (sender_has_grown) put(0, {2, "owned", 7});
-    const auto summary =
-        copy_sqlite_state(sender, grown_tables, 0, folder.path() / "copy", [] { return true; });
+    const auto made = open_sqlite_snapshots(sender, grown_tables);
+    const auto summary = made->make([] { return true; });
     REQUIRE(summary);
 
     GrowingState receiver;
@@ -88,7 +88,7 @@ TEST_CASE_METHOD(GrowingState, "a snapshot is installed whichever side has grown
     if (!sender_has_grown) receiver.put(1, {9, "extra", 7});
     const auto snapshots = open_sqlite_snapshots(receiver.folder.string(), grown_tables);
     snapshots->resume("label");
-    snapshots->append(test::read_file(folder.path() / "copy"));
+    snapshots->append(made->read_made(0, summary->bytes));
     REQUIRE(snapshots->verify(summary->checksum));
     receiver.store->install();
     CHECK(receiver.store->read({0, 0, 9}) == store->read({0, 0, 9}));

@@ -141,8 +141,9 @@ Checking<void> prepare_shipment(const RouteContext& context, const shop::Setting
                                 shop::ChangeOrder& command, base::TimePoint deadline) {
     const auto found = co_await read_with_customer(context, command.order, deadline);
     if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
-    if (!found->order || found->order->due_days == 0) co_return Checked<void>();
-    if (found->order->invoice() != nullptr) co_return Checked<void>();
+    const auto& order = found->order;
+    if (!order) co_return unknown_order();
+    if (order->due_days == 0 || order->invoice() != nullptr) co_return Checked<void>();
     std::optional<shop::Billing> recipient;
     co_return co_await prepare_invoice(context, settings, *found, command, recipient, deadline);
 }

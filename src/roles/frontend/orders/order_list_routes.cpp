@@ -123,8 +123,7 @@ http::Response report_response(ReportRequest request, const SalesSum& sum, const
     const SalesReport report = make_report(request, sum.parts(), currency);
     const std::string overflow = "The sums of these days do not fit in 64 bits.";
     if (report.total.has_overflow()) return report_too_large(overflow);
-    if (!request.as_csv)
-        return http::json_response(record::to_json(report)).with("Cache-Control", "no-store");
+    if (!request.as_csv) return http::json_response(record::to_json(report));
     std::string csv = to_csv(report);
     if (request.currency.empty()) { // each line names its currency
         for (const std::string& other : report.other_currencies) {
