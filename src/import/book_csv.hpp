@@ -14,9 +14,9 @@ inline constexpr std::string_view csv_byte_order_mark = "\xef\xbb\xbf";
 
 /// A cell that a spreadsheet shows as text and does not evaluate, whichever separator it assumes.
 std::string csv_text(std::string_view text);
-/// A cell for a program that needs it unchanged, such as a postal code. Only a formula gets an apostrophe.
+/// A cell for a value that must stay unchanged, such as a postal code. Only a formula gets an apostrophe.
 std::string csv_code(std::string_view text);
-/// With a hyphen an ISBN is no number, which a spreadsheet would round.
+/// Inserts a hyphen, so that a spreadsheet does not take the ISBN for a number and round it.
 std::string csv_isbn(std::string isbn);
 /// The text that csv_text() was given, from the cell without its quotes.
 std::string without_csv_guards(std::string_view cell);

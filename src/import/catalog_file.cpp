@@ -22,7 +22,7 @@ namespace {
 
 /// A file lacks a field if this many rows at its beginning do. As many are read ahead for the order of dates.
 constexpr std::size_t rows_sampled_max = 100;
-/// Of the records in which no value can be read, such as `null` or `<Product/>`.
+/// A file is refused if it has more records without a readable value, such as `null` or `<Product/>`.
 constexpr std::size_t unreadable_rows_max = 100'000;
 
 CatalogFileOptions checked(CatalogFileOptions options) {
@@ -74,13 +74,13 @@ std::string id_key(const BookRow& row) {
     return std::ranges::count(row.members, "id") == 0 ? "" : "\tid " + std::to_string(number(row.book.id));
 }
 
-/// Sellers of used books list each copy in a row of its own.
+/// Whether the row is a single used copy. Sellers of used books list each copy in a row of its own.
 bool is_used_copy(const BookRow& row) {
     return !row.book.condition.empty() && row.book.stock <= 1 && id_key(row).empty();
 }
 
-/// Gives `first` the mean purchase price or discount of both rows' copies. If the rows have not the same
-/// kind, the one with more copies decides: a free copy must not make the others free.
+/// Gives `first` the mean purchase price or discount of both rows' copies. Unless both rows have a price or
+/// both a discount, the row with more copies decides: a free copy must not make the others free.
 void join_purchases(BookRow& first, const BookRow& row) {
     const auto mean = [&](std::int64_t one, std::int64_t other) -> std::int64_t {
         const auto copies = static_cast<double>(std::max<std::int64_t>(first.book.stock + row.book.stock, 1));

@@ -46,7 +46,7 @@ std::string shown(std::string_view text);
 std::string_view unwrapped(std::string_view text);
 
 /// Whether a spreadsheet may take `text` for a formula, a number, a date or a truth value, or drop its first
-/// character. Exports put an apostrophe before such a text, and before 0.6.0 also before codes such as B2.
+/// character. Exports put an apostrophe before such a text. Those older than 0.6.0 also guard codes like B2.
 bool needs_apostrophe(std::string_view text);
 
 /// Whether `mark` is a currency's code or sign, such as "EUR", "$" or "kr".

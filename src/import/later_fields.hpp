@@ -11,7 +11,7 @@ constexpr bool is_supply_field(std::string_view name) {
     return name == "supplier" || name == "minimum" || name == "on_order" || name == "purchase_price";
 }
 
-/// Only a catalogue gives these. In a supplier's file their names mean something else.
+/// Whether only a catalogue may set the field. In a supplier's file, its name means something else.
 constexpr bool is_catalogue_field(std::string_view name) {
     return is_supply_field(name) || name == "counter_only" || name == "untracked";
 }

@@ -28,7 +28,7 @@ struct Remark {
     /// unless the value is Column::usual, else empty.
     Field role;
     std::string column, text;
-    bool is_constant = false; ///< the first rows all have it
+    bool is_constant = false; ///< all sampled rows have this text in this column
 };
 
 struct RawBook {

@@ -8,11 +8,11 @@
 
 namespace bookstore::shop::files {
 
-/// The heads of a file's lists, each with its entries, which blanks separate. names.txt explains the format.
+/// Parses `file` into pairs of a list's name and its blank-separated entries. names.txt explains the format.
 std::vector<std::pair<std::string, std::string>> lists_in(std::string_view file);
 /// The entries of a list of words.txt.
 std::string_view word_list(std::string_view head);
-/// The same for a list of KEY=VALUE.
+/// The entries of a list of words.txt that have the form KEY=VALUE.
 std::multimap<std::string_view, std::string_view> word_pairs(std::string_view head);
 
 /// Lower-case letters, digits and question marks: "In stock?" is no number of copies.

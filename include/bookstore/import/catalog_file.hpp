@@ -32,7 +32,7 @@ struct FileColumn {
     }
 };
 
-/// These columns could give the price, the stock, or what the shop pays.
+/// Several columns could give one field: the selling price, the stock or the purchase price.
 struct ColumnDoubt {
     std::string field;
     std::vector<std::string> columns; ///< names, the likeliest first
@@ -77,7 +77,7 @@ struct RowRemark {
     }
 };
 
-/// How a line of a file reads in an encoding.
+/// A line of a file, decoded with one encoding.
 struct EncodedText {
     std::string encoding, text;
 
@@ -100,7 +100,7 @@ public:
 
     /// The fields that the file lacks and that a default can give: "topic", "price". what() names the option.
     std::vector<std::string> missing;
-    /// The first unreadable line in the usual values of CatalogFileOptions::encoding.
+    /// The first unreadable line, decoded with each usual encoding, so that the user can choose one.
     std::vector<EncodedText> encodings;
 };
 
@@ -176,7 +176,8 @@ struct BookRow {
     /// matching.
     std::string form{};
     std::int64_t purchase_discount =
-        0;                   ///< in thousandths of a percent; 0 beside a purchase price, or if unknown
+        /// In thousandths of a percent. 0 if it is unknown, or if the row has a purchase price.
+        0;
     bool keeps_cost = false; ///< the price can start a new book, but must not replace one that the shop has
     std::uint64_t exported = 0; ///< the column "version" of the shop's own export
     bool left_out = false;      ///< by CatalogFileOptions::rows, or as uncounted. The row has no values.
@@ -209,8 +210,8 @@ public:
     const std::vector<RowRemark>& remarks() const;
     /// In the file's order; none for ONIX. Those of JSON are complete after the last row.
     const std::vector<FileColumn>& columns() const;
-    /// The doubts about columns that their names have settled, and the open doubts about purchase prices. Any
-    /// other doubt makes the reader refuse the file.
+    /// The choices among columns that the reader made by their names, and the unused columns that may hold
+    /// purchase prices. Any other doubt makes the reader refuse the file.
     const std::vector<ColumnDoubt>& doubts() const;
     /// Whether the stock includes the copies in open orders: its column is not named "Stock" or "Available".
     bool counts_shelf() const;

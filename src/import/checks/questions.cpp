@@ -29,9 +29,9 @@ void note_rival(const Rival& rival, const Columns& columns, Notes& notes) {
               taken.name);
 }
 
-/// In the shop's own files, "cost" is the price in the smallest unit. In other files it is an ordinary
-/// amount, or a purchase price. An own file has the shop's column names, and it has ids, is JSON, or has no
-/// tiny prices.
+/// Whether "cost" is the price in the smallest unit, as in the shop's own files. In other files it is an
+/// ordinary amount, or a purchase price. A file counts as the shop's own if it has the shop's column names,
+/// and it has ids, is JSON, or has mostly costs of at least one whole unit.
 bool has_own_cost(const Columns& columns, const Column& cost, const Sample& rows,
                   const CatalogFileOptions& options) {
     const auto is_own = [](const Column& column) {
@@ -125,7 +125,7 @@ void note_columns(const Columns& columns, Notes& notes) {
 
 void ask_about_guesses(const Columns& columns, const Sample& rows, bool is_workbook,
                        const CatalogFileOptions& options, Notes& notes) {
-    // A workbook stores 12.00 as 12.
+    // Always ask about a workbook's `cost`: it stores 12.00 as 12, which could also mean 12 cents.
     if (const Column* cost = columns.find("cost");
         cost != nullptr && options.decimals > 0 && !options.columns.contains("cost") &&
         (is_workbook || !has_own_cost(columns, *cost, rows, options))) {

@@ -7,7 +7,7 @@
 namespace bookstore::shop::files {
 namespace {
 
-/// Whether the day in `text` is certain, and is not after (for `ends`: before) `today`.
+/// Whether the date in `text` is on or before `today` (with `ends`: on or after), in both day-month orders.
 bool includes_today(std::string text, bool ends, std::string_view today) {
     if (text.size() > 3 && text.find_last_of("./-") == text.size() - 3 && text.find_first_of("./-") < 3)
         text.insert(text.size() - 2, "20"); // 01.03.27

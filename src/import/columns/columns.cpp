@@ -27,7 +27,7 @@ HeaderFacts facts_of(const Columns& columns, Purpose purpose) {
     };
     const bool is_list = purpose == Purpose::prices, has_unit_price = has_key("unitprice einzelpreis");
     return {has_field("isbn") || has_field("barcode"), has_field("title"), is_list && has("price", "fresh"),
-            columns.system.empty() && // the price beside a net price is not the net one
+            columns.system.empty() && // a price list with a net price column is not taken for an invoice
                 (has_unit_price ? has_key(word_list("invoice-total")) || has_key(word_list("invoice"))
                                 : has_key(word_list("invoice")) && !(is_list && has("amount", "net")))};
 }
@@ -47,7 +47,7 @@ std::optional<std::string> usual_value(const Sample& rows, std::size_t index) {
     return std::nullopt;
 }
 
-/// Column::kind where the name does not show it. `leads`: no column of a book is before this one.
+/// Guesses Column::kind if the name does not show it. `leads`: no earlier column has a field.
 Field kind_by_values(const Column& column, const Sample& rows, bool leads) {
     if (column.field == "stock") return "copies";
     if (!column.field.empty() && column.field != "status") return "detail";
@@ -73,7 +73,7 @@ bool has_titles(const Sample& rows, std::size_t index) {
     return texts.size() >= 5 && 4 * texts.size() >= 3 * rows.size();
 }
 
-/// Gives a column without a usual name the field that its values confirm. A stock needs a known name, too.
+/// Guesses the field of an unknown column from its values. A stock column also needs a name of known words.
 void confirm_by_values(Column& column, const Sample& rows, bool has_isbn, Purpose purpose) {
     const std::string_view name = column.name;
     const std::size_t rank = guessed_rank + column.index;
@@ -85,7 +85,8 @@ void confirm_by_values(Column& column, const Sample& rows, bool has_isbn, Purpos
     if (!has_isbn && purpose != Purpose::catalogue && column.kind == "detail" && !names_isbn &&
         is_among(column.field, " title description") && has([](auto text) { return !isbn_in(text).empty(); }))
         return set_field(column, "barcode", rank);
-    if (!column.field.empty() || column.key.empty() || is_digit(column.key[0])) return; // it may be no header
+    // A name that begins with a digit may be data, in a file without a header.
+    if (!column.field.empty() || column.key.empty() || is_digit(column.key[0])) return;
     if (!has_isbn && !mentions(name, word_list("other-isbn")) && has(is_isbn))
         set_field(column, names_isbn ? "isbn" : "barcode", rank);
     else if (column.sense.has_only("copies held supplied counted") && column.sense.has("copies held") &&
@@ -99,11 +100,11 @@ void confirm_by_values(Column& column, const Sample& rows, bool has_isbn, Purpos
 void fit_to_purpose(Column& column, const Sample& rows, Purpose purpose) {
     constexpr std::size_t quantity_rank = 30'000;
     const Field field = column.field;
-    if (purpose == Purpose::catalogue) { // in other files these names are the supplier's own
+    if (purpose == Purpose::catalogue) { // in a supplier's file, these names describe the supplier's data
         if (is_catalogue_field(folded(column.name))) set_field(column, field_named(folded(column.name)));
         return;
     }
-    // The values are no numbers, like those of a column "Received" with dates.
+    // True if most values are words or dates instead of counts, as in a column "Received" with dates.
     const bool has_words = has_mostly(rows, column.index, [](std::string_view text) {
         return parse_count(text, ',').value_or(parse_count(text, '.').value_or(amount_max)) >=
                lowest_day_number;
@@ -128,7 +129,7 @@ void fit_to_purpose(Column& column, const Sample& rows, Purpose purpose) {
         set_field(column, column.key == "stock" ? "stock" : "", column.rank, column.key == "stock" ? -1 : 0);
 }
 
-/// Weighs a price, and applies the user's choice of columns.
+/// Sets the weight by which price columns compete, and applies the user's choice of columns.
 void weigh(Column& column, bool is_invoice, const CatalogFileOptions& options) {
     constexpr int country_weight = 3, currency_weight = 10, cost_weight = -20;
     if (column.field == "cost") column.weight = cost_weight;
@@ -143,7 +144,7 @@ void weigh(Column& column, bool is_invoice, const CatalogFileOptions& options) {
         if (theirs.empty() || folded(theirs) != folded(column.name)) continue;
         if (!is_purchase_field(given))
             set_field(column, field_named(given), 0, named_weight);
-        else if (column.field != "total") // which still shows a credit
+        else if (column.field != "total") // keep the total, since a negative one reveals a credit
             set_field(column, "");
         column.is_retail = true;
     }
@@ -158,7 +159,7 @@ void weigh(Column& column, bool is_invoice, const CatalogFileOptions& options) {
         column.weight += country == home ? country_weight : -country_weight;
 }
 
-/// Completes a column, once those before it are complete.
+/// Decides the field and the kind of `column`. Call it for the columns from left to right.
 void judge_column(Columns& columns, Column& column, const HeaderFacts& header, const Sample& rows,
                   const CatalogFileOptions& options) {
     const Purpose purpose = options.purpose;
@@ -211,7 +212,7 @@ bool takes_several(std::string_view system, Field field) {
            (!is_among(system, " own") && is_among(field, "topic description cover published"));
 }
 
-/// Takes the best column of each field, and notes the rivals and the columns that are left.
+/// Takes the best column for each field, and records the rivals and the ignored columns.
 void take_best(Columns& columns, const Sample& rows, const CatalogFileOptions& options) {
     std::vector<Column> candidates = columns.all;
     std::ranges::stable_sort(candidates, {}, [](const Column& column) {
@@ -238,7 +239,8 @@ void take_best(Columns& columns, const Sample& rows, const CatalogFileOptions& o
     }
     for (const Column& column : candidates)
         columns.add_rivals(column, rows, options);
-    // A binding only tells repeated rows apart. The three names below occur in the shop's own responses.
+    // Report a binding column as ignored: it only tells repeated rows apart. Do not report "version",
+    // "reserved" and "waiting", which the shop's own responses contain.
     for (const Column& column : columns.all)
         if (is_among(columns.field_at(column.index), " binding") && !is_among(column.field, "remark total") &&
             !is_among(folded(column.name), " version reserved waiting"))

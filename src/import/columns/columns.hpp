@@ -9,13 +9,13 @@
 
 namespace bookstore::shop::files {
 
-/// The meanings of the words of a name, as names.txt has them.
+/// The meanings that names.txt gives to the words of a column's name.
 struct Sense {
     std::set<std::string_view> meanings;
     std::string currency, country;
 
     bool has(std::string_view any) const;
-    bool is_within(std::string_view allowed) const; ///< true without a meaning
+    bool is_within(std::string_view allowed) const; ///< also true if `meanings` is empty
     bool has_only(std::string_view allowed) const {
         return !meanings.empty() && is_within(allowed) && currency.empty();
     }
@@ -26,7 +26,7 @@ struct Column {
     std::string name;
     std::string key, remark; ///< "price" and "EUR" for "Price (EUR)", "Price in EUR" and "price_eur"
     Sense sense;             ///< empty unless all words of the name are known
-    Sense hints;             ///< of its known words. They may raise a question, but never give a field.
+    Sense hints; ///< the meanings of the known words; they may raise a question, but never set `field`
     Field field;
     std::size_t rank = 0;   ///< among the columns of one field, lower is better
     int weight = 0;         ///< of a price or stock: how clearly the name says so. It counts before the rank.
@@ -36,16 +36,16 @@ struct Column {
     /// a "total", a "percent", the "stock", "ordered" or other "copies", a "backorder", the copies in a
     /// "pack" or a "carton", or a "detail". Else empty.
     Field kind;
-    std::string currency, country;    ///< of a price; the country only beside the shop's currency
+    std::string currency, country;    ///< of a price; `country` is set only for the shop's currency
     std::optional<std::string> usual; ///< of an unknown column: the value that is no remark
-    std::string constant;             ///< the value of all first rows, if there are several
+    std::string constant;             ///< the value that all sampled rows share; empty with only one row
 
     explicit Column(std::string_view text);
     /// Sets the field, the kind, the rank and the weight that the name has in an export of `system`.
     void look_up(std::string_view system);
-    /// Sets the field and the rank that the name has among purchase prices; else no field.
+    /// Sets the field and the rank if names.txt lists the name as a purchase column; else clears the field.
     void look_up_purchase(bool is_delivery);
-    /// "Authors", whose commas may separate names.
+    /// Whether the name is a plural such as "Authors", so that commas in a cell may separate people.
     bool is_plural() const { return is_among(key, word_list("plural-authors")) || remark == "s"; }
 };
 
@@ -62,14 +62,14 @@ struct Rival {
 using Sample = std::vector<const TextRecord*>;
 
 struct Columns {
-    std::string_view system;   ///< that has exported the table, such as "Shopify" or "own"; empty if unknown
-    std::vector<Column> all;   ///< by index
-    std::vector<Column> taken; ///< by rank; some fields have several
+    std::string_view system;          ///< the table's source, such as "Shopify" or "own"; empty if unknown
+    std::vector<Column> all;          ///< by index
+    std::vector<Column> taken;        ///< by rank; some fields have several
     std::vector<std::size_t> ignored; ///< indexes
     std::string duplicate;            ///< a name that leaves open which of two columns to take
     std::vector<Rival> rivals;
     std::vector<Column> remarks;            ///< by Remark::role; none in a catalogue
-    std::vector<Column> possible_purchases; ///< may say what the shop pays, while no column is taken for it
+    std::vector<Column> possible_purchases; ///< unused columns that may hold what the shop pays
     bool keeps_cost = false;                ///< the price is an invoice's
     bool has_cents_only = false;            ///< the prices are whole numbers that are too high for books
     bool is_delivery = false;
@@ -122,11 +122,11 @@ bool counts_rows(const Sample& rows, std::size_t index);
 /// Whether two prices may be for different countries, and the shop's country does not favour the first.
 bool is_country_open(const Column& first, const Column& second, const CatalogFileOptions& options);
 
-/// Columns::system.
+/// Recognises the exporting system by its column names; see Columns::system.
 std::string_view system_of(const std::vector<Column>& columns);
 /// The key of CatalogFileOptions::columns for a column with this field or role; else empty.
 Field option_field(Field field);
-/// Fields of one group exclude each other: a till's "Cost" beside its price is what the shop paid.
+/// Only one field of a group is taken. For example, a till's "Cost" is not taken as `cost` beside its price.
 Field group_of(Field field);
 /// The field for which `name` is a usual name in any system; else empty.
 Field usual_field(std::string_view name);

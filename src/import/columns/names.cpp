@@ -70,7 +70,8 @@ std::vector<std::string> words_of(std::string_view name) {
     return words;
 }
 
-/// The sum of the longest entries that the words make up. An unknown word empties it, unless `skips_unknown`.
+/// Combines the meanings of `words`, matching the longest entries of names.txt first. An unknown word makes
+/// the result empty, unless `skips_unknown`.
 Sense sense_of(const std::vector<std::string>& words, bool skips_unknown = false) {
     constexpr std::ptrdiff_t entry_words_max = 4;
     Sense sum;
@@ -94,7 +95,7 @@ bool names_stock(const std::string& key, const Sense& sense) {
            sense.has_only("copies held") || key == "count";
 }
 
-/// Whether a stock with this remark is still one: "Qty (pcs)" and "Stock (31.12.)", but not "Copies (sold)".
+/// Whether a column with this remark still holds the stock: "Qty (pcs)" does, "Copies (sold)" does not.
 bool leaves_stock(const std::string& remark, bool is_location) {
     return all_digits(key_of(remark)) ||
            sense_of(words_of("qty " + remark), is_location).has_only("copies held supplied counted fresh");
@@ -150,7 +151,7 @@ Column::Column(std::string_view text) : name(text) {
     key = key_of(plain);
     const Sense before = sense_of(words_of(plain));
     if (!remark.empty() && names_stock(key, before) && !leaves_stock(remark, of_location))
-        key += ' ' + remark; // no list has such a key
+        key += ' ' + remark; // so that the look-up fails, and the column is not taken as stock
     else if (sense.meanings.empty() &&
              (of_location || is_currency_mark(remark) || !before.has("price money")))
         sense = before;

@@ -12,8 +12,8 @@ bool has_numbers(const Column& column, const Sample& rows) {
         rows, [&](const TextRecord* row) { return number_at(*row, column.index).value_or(0) != 0; });
 }
 
-/// Whether the values are percentages that the book trade gives. Others may be amounts, fractions, or a cash
-/// discount off a net price.
+/// Whether the values look like the book trade's usual discounts in percent. Other values may be amounts,
+/// fractions, or a cash discount off a net price.
 bool has_trade_discounts(const Column& column, const Sample& rows) {
     int balance = 0;
     for (const TextRecord* row : rows) {
@@ -27,20 +27,21 @@ bool has_trade_discounts(const Column& column, const Sample& rows) {
     return balance > 0 && !column.hints.has("money") && !rows[0]->is_object;
 }
 
-/// Whether the remark, the values and the other columns bear out the field that the name gives.
+/// Whether the column really holds the field that its name suggests, judged by its remark, its values and the
+/// other columns.
 bool is_borne_out(const Column& column, const Columns& columns, const Sample& rows) {
     if (!is_among(column.remark, " %") && !is_currency_mark(column.remark) &&
         !mentions(column.remark, word_list("without-tax")))
         return false;
     if (column.field == "purchase_discount")
         return column.key == "purchasediscount" || has_trade_discounts(column, rows);
-    if (column.field == "purchase_total" && // it may be that of the ordered copies
+    if (column.field == "purchase_total" && // the total may cover ordered copies that did not come
         (columns.find("stock") == nullptr || std::ranges::count(columns.all, "ordered", &Column::kind) > 0))
         return false;
-    if (column.field != "purchase_total" && columns.is_delivery && // it may be the price of a pack
+    if (column.field != "purchase_total" && columns.is_delivery && // the price may be per pack
         std::ranges::count(columns.all, "pack", &Column::kind) > 0)
         return false;
-    // A packing slip may have 0 for every price.
+    // Reject a delivery's column that has only zeros: a packing slip may print 0 for every price.
     return !columns.is_delivery || rows[0]->is_object || has_numbers(column, rows) ||
            !has_mostly(rows, column.index, [](auto) { return true; });
 }
@@ -60,7 +61,7 @@ void take(Columns& columns, Column column) {
     columns.taken.push_back(std::move(column));
 }
 
-/// False if the user has said nothing about purchase prices.
+/// Takes the purchase columns that the user has chosen. Returns false if the user has made no choice.
 bool take_chosen(Columns& columns, const CatalogFileOptions& options) {
     bool is_chosen = false;
     for (const auto& [field, name] : options.columns) {
@@ -93,7 +94,7 @@ void Columns::take_purchase_prices(const Sample& rows, const CatalogFileOptions&
         if (!column.field.empty() && has_numbers(column, rows))
             possible_purchases.push_back(std::move(column));
     }
-    // Without a selling price, the discount may be taken off another price, or be part of it already.
+    // With a net price but no selling price, the discount is unclear: the net price may include it already.
     const auto has_named = [&](Field field) { return std::ranges::count(named, field, &Column::field) > 0; };
     if (find("price") == nullptr && has_named("purchase_discount") && !has_named("purchase_price") &&
         !has_named("purchase_total") &&

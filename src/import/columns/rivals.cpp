@@ -1,4 +1,5 @@
-// Checks the names of a price and a quantity against the values: other columns that could be meant instead.
+// Finds other columns that could be the price or the quantity, and compares their values with the chosen
+// ones.
 #include <algorithm>
 #include <cmath>
 
@@ -48,7 +49,8 @@ struct Comparison {
     bool counts_boxes() const {
         return rows >= rows_min && *values.begin() >= 1 && std::ranges::includes(std::set{0.0, 1.0}, steps);
     }
-    /// Running numbers after rows were deleted or sorted: all differ, and they are close or in order.
+    /// Whether the values may be row numbers after deleting or sorting: all differ, and are close or in
+    /// order.
     bool may_number_rows() const {
         return rows > 1 && std::ssize(values) == rows &&
                (*values.rbegin() - *values.begin() + 1 < 2 * rows ||
@@ -194,8 +196,8 @@ bool is_country_open(const Column& first, const Column& second, const CatalogFil
     return home.empty() || (!first.country.empty() && first.country != home);
 }
 
-/// An unknown column is the quantity of a delivery or a count if no other column can be, and it is no running
-/// number. Beside the ordered copies it must never be higher.
+/// Takes an unknown column as the quantity of a delivery or a count, if no other column can be the quantity.
+/// The column must not number the rows, nor exceed the ordered copies in any row.
 void Columns::take_only_quantity(const Sample& rows, const CatalogFileOptions& options) {
     const auto can_be = [&](const Column& column) {
         return column.field.empty() && is_among(column.kind, " stock copies pack carton") &&

@@ -160,7 +160,7 @@ bool TextReader::fill() {
     return !text_.empty();
 }
 
-/// Removes a byte order mark from `bytes`.
+/// Chooses the encoding by the file's first `bytes`, and removes a byte order mark from them.
 void TextReader::choose_converter(std::string_view& bytes) {
     zip_ = bytes.starts_with("PK\x03\x04");
     for (const auto& [signature, format] : binary_formats)

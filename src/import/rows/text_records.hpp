@@ -23,10 +23,11 @@ inline constexpr std::size_t columns_max = 1'024;
 /// The names of the columns are within this many rows from the top.
 inline constexpr std::size_t header_rows_max = 50;
 
-/// Counts the parts of a file that have no values. They cost time, and no limit on books sees them.
+/// Limits the empty rows and cells of a file. They take time to read, and the limits on books miss them.
 class EmptyRows {
 public:
-    /// A spreadsheet has 2^20 rows, and may write them all.
+    /// The limit admits the 2^20 empty rows that a spreadsheet may write. Each row counts as at least 48
+    /// bytes.
     static constexpr std::size_t bytes_max = 64u << 20, row_bytes_min = 48;
 
     /// Throws CatalogFileError beyond the limit.
@@ -41,8 +42,8 @@ class TextReader {
 public:
     static constexpr int end = -1;
 
-    /// An empty `encoding` is that of the file's byte order mark or XML declaration, else UTF-8. Throws
-    /// std::invalid_argument for an unknown one.
+    /// If `encoding` is empty, uses the file's byte order mark or XML declaration, else UTF-8. Throws
+    /// std::invalid_argument for an unknown encoding.
     TextReader(ByteSource source, const std::string& encoding);
 
     /// Returns the next byte, or `end`; '\n' for CRLF, LF and CR.

@@ -81,7 +81,8 @@ private:
     std::uint64_t merge_bytes_left_ = 0; ///< as bytes_left_, for read_layout()
     std::vector<Merge> merges_;          ///< those that have not begun, the next one last
     std::map<std::size_t, std::pair<std::uint64_t, Cell>> open_merges_; ///< last row and value, by column
-    EmptyRows empty_, empty_in_rows_;                                   ///< of the two readings of each sheet
+    /// Each sheet is read twice, for its merged cells and for its rows. Each pass has its own limit.
+    EmptyRows empty_, empty_in_rows_;
     bool from_1904_ = false;
     std::optional<XmlReader> rows_; ///< refers to archive_
     std::uint64_t row_ = 0, lines_before_ = 0;

@@ -16,7 +16,7 @@ std::vector<Cell> merged_names(const TextRecord& upper, const TextRecord& lower)
         if (!above.empty()) group = above.substr(0, 200);
         const std::string both = join({group, below}, " ");
         const bool is_purchase = is_among(folded(group), word_list("purchase"));
-        // "Old" above "Price", "Sold" above "Qty" and "Net price" above "€" are neither price nor stock.
+        // Join "Old" above "Price", or "Sold" above "Qty", so that the column is not taken as price or stock.
         const bool is_one_name =
             !above.empty() &&
             (!usual_field(both).empty() || Column(both).sense.has("old net other ordered backorder"));

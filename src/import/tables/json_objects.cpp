@@ -14,19 +14,20 @@ struct JsonObject {
     std::vector<Cell> names;
     TextRecord row;
     std::size_t bytes = 0;
-    bool is_frame = false; ///< the rest of a response around its list of books
+    bool is_frame = false; ///< the object wraps a list of books, and is not a book
 };
 
-/// The parser's handler. It collects the objects at the top, in lists, and in a member such as "books".
+/// The parser's handler. It collects top-level objects, and those in lists or in a member such as "books".
 class JsonObjects {
 public:
     using Text = boost::json::string_view;
     using Error = boost::system::error_code;
     static constexpr std::size_t max_object_size = SIZE_MAX, max_array_size = SIZE_MAX;
-    static constexpr std::size_t max_key_size = SIZE_MAX, max_string_size = SIZE_MAX; // see next()
+    // The parser needs no size limits, because next() limits the bytes of an object.
+    static constexpr std::size_t max_key_size = SIZE_MAX, max_string_size = SIZE_MAX;
 
     std::deque<JsonObject> complete;
-    std::uint64_t line = 0; ///< of the text that is being parsed
+    std::uint64_t line = 0; ///< the line that is being parsed
     std::size_t depth = 0;
 
     static bool on_document_begin(Error&) { return true; }
@@ -112,11 +113,11 @@ private:
     }
 
     JsonObject open_, frame_;
-    std::size_t members_depth_ = 0; ///< of open_; 0 outside an object
+    std::size_t members_depth_ = 0; ///< the depth of the members of `open_`; 0 outside an object
     std::string key_, text_;
 };
 
-/// Without comments: Boost 1.81 reports a wrong length when a piece of input ends within one.
+/// Comments stay forbidden: Boost 1.81 reports a wrong length when a piece of input ends within one.
 boost::json::parse_options as_people_write_it() {
     boost::json::parse_options options;
     options.allow_trailing_commas = true;
@@ -157,8 +158,8 @@ private:
         throw CatalogFileError("line " + std::to_string(text_.line()) + ": " + problem);
     }
 
-    /// Parses up to the end of the line, of a value at the top, or of the buffer. Returns the number of
-    /// bytes.
+    /// Parses to the end of the line, of a top-level value, or of the buffer. Returns the bytes to count
+    /// against the size limit.
     std::size_t parse_line() {
         const std::string_view ahead = text_.ahead(), rest = ahead.substr(0, ahead.find_first_of("\r\n"));
         parser_.handler().line = text_.line();
@@ -176,7 +177,8 @@ private:
             text_.get();
         else
             text_.skip(used);
-        return rest.empty() ? EmptyRows::row_bytes_min / 4 : used; // a line end costs a call
+        // A line end counts as several bytes, because it takes a whole call to the parser.
+        return rest.empty() ? EmptyRows::row_bytes_min / 4 : used;
     }
 
     void check_frame(const JsonObject& frame) {
@@ -213,7 +215,8 @@ private:
         for (const Column& column : columns.taken)
             take_member(column, row.cells[column.index], book);
         if (book.currency.empty()) book.currency = book.text("currency");
-        // The shop's own JSON has this member in the smallest unit. Only `cost` or `price` shows the unit.
+        // The shop's own JSON has `purchase_price` in the smallest unit. Without `cost` or `price`, the unit
+        // of a whole number is unknown, so leave the number out.
         if (const Column* paid = columns.find("purchase_price");
             paid != nullptr && paid->name == "purchase_price" && options_.decimals > 0 && !book.has("cost") &&
             !book.has("price") && all_digits(book.text("purchase_price"))) {
@@ -228,7 +231,7 @@ private:
         const Field field = column.field;
         const bool is_nested = cell.kind == Cell::Kind::list || cell.kind == Cell::Kind::nested;
         if (cell.kind == Cell::Kind::truth &&
-            cell.text == "false" && // some programs mean an empty text by it
+            cell.text == "false" && // some programs write false for an empty text
             !is_among(field, "listed status available archived stock price cost"))
             return;
         if (field == "authors" && cell.kind == Cell::Kind::list) {
@@ -241,7 +244,7 @@ private:
                          column.name);
         } else if (field == "authors") {
             add_authors(book, cell.text, column.is_plural(), notes_);
-        } else { // a cost of 15.00 is written like a price, and one of 15.0 is not
+        } else { // keep an amount as it was written: 15.00 looks like a price, and 15.0 does not
             if (is_among(field, "cost purchase_price") && !cell.display.empty() &&
                 !has_any_part(cell.display, "e E"))
                 cell.text = cell.display;

@@ -355,7 +355,8 @@ private:
         return book;
     }
 
-    std::size_t skipped_bytes_ = 0; ///< since the last record; xml_ reads while it is constructed
+    /// Bytes read since the last record. Declared before `xml_`, whose constructor already reads.
+    std::size_t skipped_bytes_ = 0;
     XmlReader xml_;
     const CatalogFileOptions& options_;
     Notes& notes_;

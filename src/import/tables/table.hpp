@@ -26,7 +26,8 @@ protected:
     bool repeats_top(const TextRecord& row) const;
     bool has_any_of(std::string_view fields, const TextRecord& row) const;
     bool is_in_top(const TextRecord& row) const;
-    /// Formulas that were filled down below the last book give zeros, errors and FALSE.
+    /// Whether the row has only zeros, errors and FALSE, as formulas give when filled down past the last
+    /// book.
     bool has_only_formulas(const TextRecord& row) const;
     /// Whether the row has a code, or a cell that is a whole row with another separator.
     bool has_code(const TextRecord& row) const;
@@ -45,8 +46,9 @@ protected:
     const CatalogFileOptions& options_;
     bool counts_copies_ = lists_quantities(options_.purpose);
     bool is_catalogue_ = options_.purpose == Purpose::catalogue;
-    std::vector<TextRecord> top_;                   ///< the header and the rows above it
-    std::size_t header_first_ = 0, header_end_ = 1; ///< places among the rows that find_header() was given
+    std::vector<TextRecord> top_; ///< the header and the rows above it
+    /// The header's rows, as a range of indexes into the rows that find_header() was given.
+    std::size_t header_first_ = 0, header_end_ = 1;
     std::vector<Cell> names_;
     Columns columns_;
     bool after_totals_ = false, has_isbns_ = false, is_skipped_ = false;

@@ -45,7 +45,7 @@ bool looks_garbled(std::string_view text) {
     return has_any_part(text, "\xc3\x83\xc2 \xef\xbf\xbd");
 }
 
-/// In thousandths of a percent. 0 if it is unknown: suppliers write REG, NET, 0 or nothing for that.
+/// Returns the discount in thousandths of a percent, or 0 if the cell has none: REG, NET, 0 or empty.
 std::int64_t discount_of(const RawBook& raw, BookRow& row) {
     constexpr std::int64_t percent = 1'000;
     const std::string_view text = unwrapped(raw.text("purchase_discount"));
@@ -56,7 +56,8 @@ std::int64_t discount_of(const RawBook& raw, BookRow& row) {
                            split(digits, ".,").size() <= 2;
     const std::int64_t rate =
         is_number ? base::parse_amount(rounded_to(replaced(digits, ",", "."), 3), 3).value_or(0) : 0;
-    if (rate > (mark.empty() ? percent : 0) && rate <= 100 * percent) return rate; // 0.4 may be 40%
+    // A bare number up to 1 is refused: 0.4 may mean 40%.
+    if (rate > (mark.empty() ? percent : 0) && rate <= 100 * percent) return rate;
     refuse_text(row, "purchase_discount", text, ": allowed is a percentage such as 42.5");
     return 0;
 }
@@ -288,8 +289,8 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, Field field
     return value;
 }
 
-/// The price of one copy comes first, then the line's cost, the discount, and a net price: some suppliers
-/// take the discount off that.
+/// Uses the first that the row has: the purchase price, the line's total, the discount, or the net price. The
+/// net price comes last because some suppliers still take the discount off it.
 std::optional<std::int64_t> BookValues::purchase_price_of(const RawBook& raw, BookRow& row) {
     const bool is_delivery = options_.purpose == Purpose::delivery;
     if (is_delivery && row.book.stock == 0) return std::nullopt;
@@ -308,7 +309,7 @@ std::optional<std::int64_t> BookValues::purchase_price_of(const RawBook& raw, Bo
         if (copies <= 0) return std::nullopt;
         paid = *paid / copies + (*paid % copies >= copies - *paid % copies ? 1 : 0);
     }
-    // The catalogues of other systems have 0 where nobody has entered a cost.
+    // Treat 0 as unknown in another system's catalogue, which has 0 where nobody has entered a cost.
     return paid == 0 && !is_delivery && !raw.is_own && !is_like_cost ? std::nullopt : paid;
 }
 

@@ -81,7 +81,8 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
     // A time or a percentage is no price or stock.
     const bool is_number = is_among(
         field, "id price cost stock location isbn barcode sku published listed orderable arrives surcharge");
-    if (field == "purchase_discount" && cell.display.ends_with('%')) // a sheet may show 42.5% as 43%
+    // Use the stored value: a sheet may show 42.5% as 43%.
+    if (field == "purchase_discount" && cell.display.ends_with('%'))
         cell = {csv_price(parse_grouped(rounded_to(cell.text, 5), 5, '.').value_or(0), 3) + '%'};
     if (!cell.display.empty() && (!(is_number || is_purchase_field(field)) || !cell.decimals))
         cell = {cell.display};

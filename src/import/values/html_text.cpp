@@ -40,7 +40,7 @@ struct PlainText {
         if (is_among(tag, "p div ul ol dl table blockquote pre hr h1 h2 h3 h4 h5 h6")) line_ends = 2;
     }
 
-    /// The parser limits the depth to 256.
+    /// The recursion is bounded, because the parser limits the depth to 256.
     void add_all(const xmlNode* first) {
         for (const xmlNode* node = first; node != nullptr; node = node->next) {
             const std::string_view tag = text_of(node->name);
@@ -75,7 +75,8 @@ std::string html_to_text(std::string_view marked_up) {
     [[maybe_unused]] static const bool is_ready = (xmlInitParser(), true);
     const std::string lower = lower_ascii(marked_up);
     const bool has_tags =
-        has_any_part(lower, "</ /> <p> <b> <i> <br <li <div <img <!--"); // else "<Dune>" is a text
+        // Only these count as tags, so that "<Dune>" stays plain text.
+        has_any_part(lower, "</ /> <p> <b> <i> <br <li <div <img <!--");
     const std::string html =
         "<body>" + (has_tags ? std::string(marked_up) : replaced(marked_up, "<", "&lt;"));
     const std::unique_ptr<xmlDoc, void (*)(xmlDoc*)> document(
