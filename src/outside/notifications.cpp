@@ -99,7 +99,7 @@ bool may_concern_customer(const shop::Entry& entry) {
     if (entry.queue && entry.subject() == shop::Subject::order)
         return entry.type != order_allocated || entry.queue->complete;
     if (entry.type == order_paid && entry.gift_cards && entry.gift_cards->unattended)
-        return false;                                               // the confirmation has it
+        return false; // the order confirmation shows this payment
     if (entry.type == order_paid) return entry.booking.has_value(); // others pay the whole total
     if (entry.type == order_refunded) return entry.refund > 0;
     if (entry.type == order_returned)
@@ -180,7 +180,7 @@ std::string describe_mail_failure(const Reply& reply) {
 
 namespace {
 
-/// A receiver is often another company's service, which may show the books to customers.
+/// Hides purchase prices from a webhook, whose receiver may show the books to customers.
 shop::Entry without_purchase_prices(shop::Entry entry) {
     if (entry.book) entry.book->purchase_price.reset();
     if (entry.purchase) entry.purchase->lines.clear();

@@ -345,7 +345,7 @@ std::optional<Request> create_session(const shop::Reservation& checkout, std::st
         add_field(form, item + "[price_data][product_data][name]", shortened(line.title));
     }
     // The url tells shops apart, and the time a shop that began again with the same numbers.
-    // Stripe refuses a known key with other fields, and another frontend may lack the id or a new language.
+    // Stripe refuses a reused key with other fields, so the key covers those in which frontends may differ.
     request.idempotency_key =
         "session-" + base::hex(base::hash64(terms.url + labels.delivery + labels.tax) ^ shop_id) + "-" + id +
         "-" + std::to_string(static_cast<std::int64_t>(checkout.at)) + "-" + std::to_string(attempt);

@@ -18,7 +18,7 @@ inline constexpr const char* too_complex_advice =
 /// Links to scripts lose their address. Headings begin at h2 and skip no level.
 std::string markdown_html(std::string_view markdown);
 
-/// For a plain mail. It keeps the address of each link, which may be relative to `shop_url`; without that, a
+/// Converts Markdown for a plain mail. Link addresses are resolved against `shop_url`; without `shop_url`, a
 /// link keeps only its text. An empty line separates paragraphs.
 std::string plain_text_of(std::string_view markdown, const std::optional<std::string>& shop_url);
 

@@ -211,14 +211,14 @@ void Printer::add_slip(const Shop& settings, const roles::ShownOrder& order) {
     Values values = order_values(settings, order);
     values["hold"] = shop::is_on_hold(order) && !order.is_withdrawn(); // a withdrawal has a line of its own
     boost::json::array& lines = values["lines"].emplace_array();
-    for (const shop::OrderLine& line : shop::lines_by_item(order.lines)) // their prices do not matter here
+    for (const shop::OrderLine& line : shop::lines_by_item(order.lines)) // a slip shows no prices
         lines.emplace_back(json_of(line)).as_object()["left"] = line.left();
     add(settings, "slip", std::move(values));
 }
 
 void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) {
     Values values = order_values(settings, order);
-    // The tenders of a sale have paid its gift cards, too.
+    // The receipt shows one sum for each method, including the money for gift cards that were sold.
     std::vector<shop::Payment> payments = order.payments;
     std::int64_t cards = 0;
     for (const shop::Payment& payment : order.gift_card_payments.value_or({})) {
@@ -313,7 +313,7 @@ void Printer::add_supplier_return(const Shop& settings, const roles::SupplierRet
     for (std::size_t i = 0; i < returned.lines.size(); ++i) {
         const roles::SupplierReturnLine& line = returned.lines[i];
         Values& shown = values["lines"].as_array()[i].as_object();
-        shown["reason"] = line.reason; // also if it is empty, or else that of the return would show
+        shown["reason"] = line.reason; // set even if empty, or the template would show the return's reason
         shown["has_price"] = line.purchase_price.has_value();
         shown["amount"] = line.quantity * line.purchase_price.value_or(0);
         copies += line.quantity;

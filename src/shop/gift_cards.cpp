@@ -9,7 +9,7 @@ bool is_code_letter(char c) {
     return c >= 'A' && c <= 'Z';
 }
 
-/// In capitals, and without blanks and hyphens. Empty unless `text` is a code.
+/// Returns the code in capitals, without blanks and hyphens. Empty if `text` is not a valid code.
 std::string plain_code(std::string_view text) {
     std::string code;
     for (char c : text) {

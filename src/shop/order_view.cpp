@@ -143,7 +143,7 @@ void set_dispute(OrderView& order, Dispute dispute, const std::string& status) {
     order.dispute = order.disputes.empty() ? "" : order.disputes.back().status;
 }
 
-/// Keeps the length of the time to pay, before an entry moves `pay_by` or removes it.
+/// Saves the length of the time to pay in `pay_seconds`, before an entry moves `pay_by` or removes it.
 void note_time_to_pay(OrderView& order, std::optional<base::WallTime> pay_by) {
     if (pay_by && order.pay_seconds == 0)
         order.pay_seconds = std::max<std::int64_t>(
@@ -200,7 +200,7 @@ void undo_step(OrderView& order, const Undone& undone, bool forwards) {
     order.lapsed = false;
 }
 
-/// Adds the parts that an entry has left out of `own`. `known` has them.
+/// Restores the refund parts that an entry has omitted from `own`, by copying them from `known`.
 void add_shared(std::optional<Purposes>& own, SharedParts shared, std::optional<Purposes> known) {
     if (!own || !known || shared.first > known->refunds.size()) return;
     std::vector<RefundPart>& all = known->refunds;

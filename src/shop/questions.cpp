@@ -12,7 +12,7 @@ struct QuestionText {
     std::string_view name, reason;
 };
 
-/// By Question.
+/// Indexed by Question.
 constexpr auto question_texts = std::to_array<QuestionText>({
     {"embargo", "A book must not leave the shop before its day of publication"},
     {"test-order", "The order was paid in Stripe's test mode, so no money has come"},

@@ -154,7 +154,7 @@ struct Selection {
     std::int64_t value = 0;
     /// Unless empty: only rows with these keys, which are sorted.
     std::vector<std::int64_t> keys = {};
-    /// Unless empty: any of these, which are sorted, instead of `value`.
+    /// Unless empty: the column must have one of these sorted values, and `value` is ignored.
     std::vector<std::int64_t> values = {};
 
     /// `row` is a Row or a RowChanges::Change.

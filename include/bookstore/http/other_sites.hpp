@@ -14,7 +14,7 @@ struct OwnSites {
     bool refuses_others = true;
     /// In lower case. IP addresses and names without a dot need no entry: no stranger can register those.
     std::vector<std::string> names = {};
-    std::vector<std::string> origins = {}; ///< pages of these may ask for changes; "*": all
+    std::vector<std::string> origins = {}; ///< origins whose pages may change data; "*": all
 
     /// False if the Host is a foreign name. A site that points its own name at this host sends that name.
     bool admits_host(const Request& request) const;

@@ -95,7 +95,7 @@ public:
     /// with TLS show a certificate, too. Replaces what was set for the same protocol.
     void on_upgrade(std::string protocol, std::string credential, UpgradeHandler handler);
 
-    /// Before listen(). A request that `admits` refuses goes to the router instead.
+    /// Call it before listen(). If `admits` returns false for a request, the router answers that request.
     void set_cached_responder(CachedResponder responder, std::function<bool(const Request&)> admits = {});
 
     /// CORS: scripts of pages of these origins ("https://shop.example") may send any request and read the

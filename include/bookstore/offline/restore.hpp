@@ -32,7 +32,7 @@ struct Restored {
     std::uint64_t unrecorded = 0; ///< sales whose orders are still to be written
     // Of the catalog
     bool has_owner_link = false;
-    bool keeps_sign_ins = false; ///< the target's feature level cannot end them
+    bool keeps_sign_ins = false; ///< the feature level is too low to sign the staff out
     // Of a following backup
     std::filesystem::path set;
     base::WallTime last_change{};

@@ -49,7 +49,7 @@ struct Session {
     std::int64_t amount = 0;
     base::WallTime deadline{}; ///< of its checkout, in whole seconds
     std::uint64_t shop_id = 0; ///< 0: the shop had none
-    bool has_failed = false;   ///< it is closed, because a slow payment has failed
+    bool has_failed = false;   ///< the session closed because a delayed payment failed
 
     /// Whether the shop has to account for it: it has made the session, or an earlier shop at its url has.
     bool concerns(std::string_view own_url, std::uint64_t own_id) const {
@@ -127,7 +127,7 @@ struct Filter {
     std::string after = {};                   ///< the id of the last object of the page before
 };
 
-/// The names of the lines that are no books, in the shop's language.
+/// The names that Stripe's page shows for lines other than books, in the shop's language.
 struct Labels {
     std::string delivery = {}; ///< for a delivery without a label; empty: use its name
     std::string tax = "Tax";

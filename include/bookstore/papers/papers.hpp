@@ -47,10 +47,10 @@ public:
     /// The open invoices of one customer. Each of `orders` has an invoice.
     void add_statement(const Shop& settings, const shop::Billing& recipient,
                        const std::vector<roles::ShownOrder>& orders, base::WallTime now);
-    /// For the supplier. It has purchase prices.
+    /// Adds the note that goes to the supplier with a return. It shows purchase prices.
     void add_supplier_return(const Shop& settings, const roles::SupplierReturn& returned);
     void add_closing(const Shop& settings, const roles::TillClosing& closing);
-    /// The shop does not know the code. The page has an empty element `code`, which the back office fills.
+    /// The shop stores no card's code, so the page has an empty element `code` for the back office to fill.
     void add_gift_card(const Shop& settings, const shop::GiftCard& card, base::WallTime now);
 
     /// An HTML page, or plain text with a form feed between two sheets.

@@ -239,7 +239,7 @@ struct EditCustomer {
     std::optional<std::string> patch = {}; ///< a JSON merge patch (RFC 7396); nothing: erases the data
     /// The patch applies only to this data, so a late copy of the call cannot undo a later correction.
     std::optional<shop::Customer> seen = {};
-    std::string mark = {}; ///< the customer keeps it: see correction_mark()
+    std::string mark = {}; ///< stored with the customer to detect a retry: see correction_mark()
     static constexpr auto fields() {
         return list(&EditCustomer::id, field(&EditCustomer::patch, {.binary = true}),
                     field(&EditCustomer::seen, {.since = 8}), field(&EditCustomer::mark, {.since = 14}));

@@ -48,7 +48,7 @@ struct Confirmation {
 
 /// Sets the topic from the parameter `name`, if that is there.
 void read_topic(http::Parameters& given, const std::string& name, Query& query, bool required = false);
-/// An optional parameter, normalised as the texts of a book are.
+/// Reads the optional parameter `name`, and normalises it like the texts of a book.
 std::optional<std::string> read_name(http::Parameters& given, const std::string& name,
                                      std::int64_t bytes_max);
 

@@ -15,7 +15,7 @@ struct JointPayment {
     std::vector<shop::OrderNumber> orders;
     std::string method{shop::money_method::bank};
     std::string date = {};
-    std::vector<std::int64_t> balances = {}; ///< of the orders; one that owes another sum takes no payment
+    std::vector<std::int64_t> balances = {}; ///< expected for each order; a mismatch skips that order
     static constexpr auto fields() {
         return list(field("orders", &JointPayment::orders, {.min = 1, .max = orders_max}),
                     field("method", &JointPayment::method, {.optional = true}),

@@ -159,13 +159,13 @@ inline constexpr Method<ReadJournal, ReadJournalAnswer> read_journal{0x2002, Cal
 inline constexpr Method<ReadOrder, ReadOrderAnswer> read_order{0x2003, Callee::orders};
 /// Takes shop::StoreCustomer.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> store_customer{0x2004, Callee::order_leader};
-/// The same for several.
+/// Like store_customer, for several customers in one call.
 inline constexpr Method<Encoded, Encoded> store_customers{0x2005, Callee::order_leader};
 inline constexpr Method<RecallReservation, FoundReservations> recall_reservation{0x2006, Callee::orders};
 inline constexpr Method<ListOrders, OrderList> list_orders{0x2010, Callee::orders};
 inline constexpr Method<ReadSales, SalesPage> read_sales{0x2011, Callee::orders};
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_customer{0x2020, Callee::orders};
-/// The same with EditCustomer::seen.
+/// Like edit_customer, but applies the patch only if the customer still equals EditCustomer::seen.
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_seen_customer{0x2021, Callee::orders};
 inline constexpr Method<MailsRequest, UnsentMails> unsent_mails{0x2040, Callee::orders};
 inline constexpr Method<shop::NoteStripeAccount, shop::OrderOutcome> note_stripe_account{0x2041,
@@ -196,7 +196,7 @@ inline constexpr Method<shop::ShopId, shop::ShopId> offer_shop_id{0x3021, Callee
 /// Answers the highest feature level that the process supports.
 inline constexpr Method<NoRequest, std::uint64_t> supported_level{0x3030, Callee::process};
 inline constexpr Method<NoRequest, ProcessReport> report{0x3050, Callee::process};
-/// Errc::unreachable: the callee, a frontend, cannot connect either.
+/// Asks another frontend to call Stripe. Fails with Errc::unreachable if that one cannot connect either.
 inline constexpr Method<StripeCall, StripeAnswer> call_stripe{0x3060, Callee::process};
 } // namespace method
 

@@ -18,7 +18,7 @@ struct NoMembers {
     void fill(shop::ChangeOrder& /*command*/) const {}
 };
 
-/// The problem with a payment method and a gift card's code, if they do not fit. Both may be empty.
+/// Checks that a valid `code` comes with the method gift_card, and with no other. Both may be empty.
 inline record::Problem problem_with_way(const std::string& method, const std::string& code) {
     if (method.empty() && code.empty()) return std::nullopt;
     const record::Problem found = shop::problem_with_tender(method, !code.empty());
@@ -84,7 +84,7 @@ struct NewInvoice {
 };
 
 struct RefundOfAdjustment {
-    std::string method = {}; ///< by which the staff has paid it; empty: it goes back as it came
+    std::string method = {}; ///< how the staff paid the refund; empty: use the order's payment methods
     std::string code = {};
     static constexpr auto fields() {
         return list(field("method", &RefundOfAdjustment::method, {.optional = true}),
@@ -137,7 +137,7 @@ struct NewTaxClass {
     }
 };
 
-/// A scanner types a book's barcode into any field. It has 13 digits, and may have 2 or 5 more. Some
+/// Refuses a book's barcode (13 digits, perhaps 2 or 5 more) that was scanned as a tracking number. Some
 /// carriers' numbers have 10 digits, so an ISBN of that length counts only with hyphens.
 inline record::Problem problem_with_tracking(std::string_view tracking) {
     const bool has_digits_only = tracking.find_first_not_of("0123456789") == std::string_view::npos;

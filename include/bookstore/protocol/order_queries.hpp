@@ -26,7 +26,7 @@ struct ListOrders {
     bool with_mails = false;   ///< an unsent mail then flags its order, too
     std::string needs = {};    ///< payment, overdue, packing, books or embargo; frontends also know refund
     std::string sought = {};   ///< parts of a name or a reference, or the number of an invoice
-    bool with_tests = false;   ///< orders of Stripe's test mode need packing, too
+    bool with_tests = false;   ///< "packing" also lists orders of Stripe's test mode
     static constexpr auto fields() {
         using L = ListOrders;
         return list(&L::status, &L::payment, &L::email, &L::flagged, &L::newest, &L::after, &L::limit,

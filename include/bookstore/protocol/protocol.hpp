@@ -68,7 +68,7 @@ struct Query {
     std::string sku = {};                       ///< books
     bool waiting = false;                       ///< page: the books that orders wait for, listed or not
     bool untracked = false;    ///< page: with `unlisted`, only the untracked items that the counter sells
-    std::string supplier = {}; ///< page: only its books; for the staff
+    std::string supplier = {}; ///< page: only this supplier's books; for the staff
 
     static Query of(Shape shape, std::uint64_t item = 0, std::uint64_t limit = 0) {
         return {.shape = shape, .item = item, .topic = {}, .words = {}, .limit = limit};
@@ -169,7 +169,7 @@ struct NewLeader {
 struct Purchase {
     std::string key;
     std::vector<shop::Line> lines;
-    /// Buys only at this total.
+    /// If set, the purchase is refused when its total differs.
     std::optional<std::int64_t> expected_total = {};
     static constexpr auto fields() {
         return list(&Purchase::key, field("lines", &Purchase::lines),

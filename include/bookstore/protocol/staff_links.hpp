@@ -6,15 +6,15 @@
 
 namespace bookstore::roles {
 
-/// Of a link's code, and of a token.
+/// The length of a sign-in link's code, and of a token.
 inline constexpr std::size_t secret_digits = 40;
 
-/// Has no secret key, so that tokens outlive a change of the cluster's secret. They are too long to guess.
+/// Uses no secret key, so tokens survive a change of the cluster's secret. Tokens are too long to guess.
 inline std::string stored_hash_of(std::string_view secret) {
     return http::hmac_hex("bookstored staff", secret);
 }
 
-/// The link leads to `frontend` unless the shop's url has the back office.
+/// The link uses the shop's url if that serves the back office, and otherwise the address of `frontend`.
 inline std::string invitation_link(const cluster::Config& config, const net::Endpoint& frontend,
                                    const std::string& code) {
     const bool url_has_office =

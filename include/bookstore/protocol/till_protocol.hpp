@@ -35,7 +35,7 @@ struct TillMethod {
     }
 };
 
-/// Also the body of POST /v1/tills/{name}/movements.
+/// Cash that is put into a till or taken out. Also the body of POST /v1/tills/{name}/movements.
 struct TillMovement {
     std::int64_t amount = 0;
     std::string reason = {};
@@ -55,7 +55,7 @@ struct TillMovement {
 
 struct TillVoid {
     shop::OrderNumber order{};
-    std::int64_t total = 0; ///< with the gift cards of the sale
+    std::int64_t total = 0; ///< includes the gift cards that were sold
     base::WallTime at{};
     std::string by = {};
     static constexpr auto fields() {
@@ -64,10 +64,10 @@ struct TillVoid {
     }
 };
 
-/// The time since a till's last closing.
+/// A till's figures since its last closing.
 struct Till {
     static constexpr std::size_t listed_max =
-        200; ///< movements, and voids: the latest ones. The sums have all.
+        200; ///< only the latest movements and voids are listed; the sums cover all
 
     std::string name;
     bool is_open = false;   ///< false: its next closing only opens it
@@ -116,13 +116,13 @@ struct TillClosing : Till {
     }
 };
 
-/// One closing by its number or its entry, or else a page.
+/// Asks for one closing if `closing` or `entry` is set, and otherwise for a page of closings.
 struct ReadClosings {
     std::string name;
     std::int64_t closing = 0;
     shop::EntryNumber entry{};
     std::int64_t after = 0;
-    bool newest = false; ///< falling numbers; `after` 0 is the start
+    bool newest = false; ///< newest first; `after` 0 then starts at the newest
     static constexpr auto fields() {
         using R = ReadClosings;
         return list(&R::name, &R::closing, &R::entry, &R::after, &R::newest);
@@ -142,7 +142,7 @@ struct ClosingPage {
 
 // ---- Gift cards ----
 
-/// One card by its code, or else a page. Linearizable.
+/// Asks for one gift card if `code` is set, and otherwise for a page of cards. Linearizable.
 struct FindCards {
     static constexpr std::size_t count_max = 1'000;
 
@@ -159,7 +159,7 @@ struct FindCards {
 /// GET /v1/gift-cards.
 struct CardPage {
     std::vector<shop::GiftCard> gift_cards;
-    std::int64_t outstanding = 0; ///< of all cards
+    std::int64_t outstanding = 0; ///< the sum of the balances of all cards
     std::optional<shop::CardNumber> next = {};
     static constexpr auto fields() {
         return list(field("gift_cards", &CardPage::gift_cards), field("outstanding", &CardPage::outstanding),
@@ -170,7 +170,7 @@ struct CardPage {
 struct CardEvent {
     shop::EntryNumber entry{};
     base::WallTime at{};
-    std::string type; ///< of its entry
+    std::string type; ///< the type of the journal entry
     std::int64_t amount = 0, balance = 0;
     shop::OrderNumber order{};
     std::string reason = {}, by = {};
@@ -216,7 +216,7 @@ struct NewClosing {
     }
 };
 
-/// POST /v1/gift-card-lookups and /v1/gift-cards/{card}/replacement. No command may have the code itself.
+/// POST /v1/gift-card-lookups and /v1/gift-cards/{card}/replacement. Commands get only a CardCode.
 struct GivenCode {
     std::string code;
     static constexpr auto fields() { return list(field("code", &GivenCode::code)); }

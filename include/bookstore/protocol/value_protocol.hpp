@@ -13,7 +13,7 @@ using record::field, record::list;
 /// Values and their sums stop at this amount, which JSON readers still represent exactly.
 inline constexpr std::int64_t value_max = (std::int64_t{1} << 53) - 1;
 
-/// Of copies that are in the shop, or were sold. The first three cover only those that have a value.
+/// Sums over copies in stock, or sold. `copies`, `value` and `sales` omit copies without a known value.
 struct ValueFigures {
     std::int64_t copies = 0, value = 0, sales = 0, copies_without_value = 0;
     static constexpr auto fields() {
@@ -29,7 +29,7 @@ struct ValueFigures {
     }
 };
 
-/// The rows of a report have rising positions.
+/// The sort key of a report's row. A page continues after such a position.
 struct RowPosition {
     std::int64_t rank = 0; ///< the value or the margin, negated; 0 unless ReadValues::ranked
     std::int64_t key = 0;  ///< the item, the lowest item of a topic or supplier, or the index of a day
@@ -37,17 +37,17 @@ struct RowPosition {
     auto operator<=>(const RowPosition&) const = default;
 };
 
-/// A page of either report. Linearizable.
+/// Asks for a page of the stock report or the margin report. Linearizable.
 struct ReadValues {
     static constexpr std::size_t rows_max = 20'000, text_bytes_max = 4'000'000; ///< of a page
 
-    std::string by = {}; ///< of margins: book, topic, supplier or day; empty: the stock
-    std::vector<base::WallTime> day_starts = {}; ///< of margins, and then the end of the last day
-    bool with_tests = false;                     ///< of margins
-    base::WallTime until{INT64_MAX}, unsold_since{INT64_MAX}; ///< of the stock
-    std::optional<std::string> topic = {}, supplier = {};     ///< of the stock
+    std::string by = {}; ///< groups margins by book, topic, supplier or day; empty: the stock report
+    std::vector<base::WallTime> day_starts = {}; ///< margins: each day's start, then the last day's end
+    bool with_tests = false;                     ///< margins: include test orders
+    base::WallTime until{INT64_MAX}, unsold_since{INT64_MAX}; ///< stock report only
+    std::optional<std::string> topic = {}, supplier = {};     ///< stock report only
     bool ranked = false;                                      ///< the largest value or margin comes first
-    bool with_total = true;                                   ///< false saves time, unless it is `ranked`
+    bool with_total = true;                                   ///< false saves time unless `ranked` is set
     RowPosition after = {INT64_MIN, 0};
     std::uint64_t limit = rows_max;
     static constexpr auto fields() {
@@ -64,7 +64,7 @@ struct ReadValues {
 struct ValueRow {
     RowPosition position;
     ValueFigures figures;
-    base::WallTime last_sale{}, last_delivery{};                  ///< of the stock; 0: none
+    base::WallTime last_sale{}, last_delivery{};                  ///< stock report only; 0: none
     std::string title = {}, isbn = {}, topic = {}, supplier = {}; ///< of the item in `position`, as it is now
     static constexpr auto fields() {
         using R = ValueRow;
@@ -89,7 +89,7 @@ struct StockRow {
     std::string title, isbn, topic, supplier;
     std::int64_t copies = 0;
     std::optional<std::int64_t> value;
-    std::string last_sale, last_delivery; ///< days
+    std::string last_sale, last_delivery; ///< calendar days
     static constexpr auto fields() {
         using R = StockRow;
         return list(field("item", &R::item), field("title", &R::title),
@@ -170,7 +170,7 @@ struct SupplierReturnLine {
     shop::ItemId item{};
     std::int64_t quantity = 0;
     std::string title = {}, isbn = {};
-    // Of the book's last delivery. The frontend sets the day.
+    // These describe the book's last delivery. The frontend derives `last_delivery` from `delivered_at`.
     base::WallTime delivered_at{};
     std::string last_delivery = {}, reason = {};
     std::optional<std::int64_t> purchase_price = {};

@@ -67,7 +67,7 @@ struct Rules {
     bool indexed = false;   ///< archived rows can be selected by this column
     std::uint64_t (*level_of)(std::string_view) = nullptr; ///< level_in(), for a text that is a Word
     const char* or_word = nullptr; ///< a number in JSON may be this text instead, and then is `word_number`
-    bool or_number = false;        ///< a text in a request may be written as a number
+    bool or_number = false;        ///< a request may give this text field as a JSON number
 };
 
 inline constexpr std::int64_t word_number = std::numeric_limits<std::int64_t>::min();

@@ -30,7 +30,7 @@ inline record::Problem problem_with_method(std::string_view method) {
     return "method must be bank, cash, card or voucher";
 }
 
-/// Of a gift card: 1, 2, 3, ...
+/// The serial number of a gift card: 1, 2, 3, ... It is not the card's code.
 enum class CardNumber : std::uint64_t {};
 constexpr std::uint64_t number(CardNumber n) {
     return static_cast<std::uint64_t>(n);
@@ -48,7 +48,7 @@ struct Payment {
     std::optional<std::vector<std::int64_t>> removed = {};
     std::int64_t reduced = 0;             ///< the amount by which refunds had lowered the charges
     std::vector<std::int64_t> funds = {}; ///< the part of OrderView::unfunded that it has brought again
-    CardNumber card{};                    ///< of the method gift_card
+    CardNumber card{};                    ///< set if `method` is gift_card
     std::string last4 = {};
     static constexpr auto fields() {
         return list(field("amount", &Payment::amount, {.min = 0, .optional = true}),
@@ -247,7 +247,7 @@ struct Invoice {
     std::optional<base::WallTime> supplied_at = {}, paid_at = {}, due_at = {};
     std::int64_t due = 0;   ///< the part of an invoice that was not paid yet
     std::string place = {}; ///< OrderView::tax_place() of its figures
-    bool outdated = false;  ///< only in its order: it names the customer, who has been corrected since
+    bool outdated = false;  ///< the customer was corrected later; set only in the order's copy
     static constexpr auto fields() {
         using I = Invoice;
         return list(field("number", &I::number), field("at", &I::at),

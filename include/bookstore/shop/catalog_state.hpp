@@ -146,7 +146,7 @@ struct Catalog;
 ///   supply_histories(id, after, copies, changes)
 ///       the latest orders and deliveries of each book that was ever on order
 ///   gift_cards(card, hash, last4, balance, first_hash)
-///       all that the shop has ever issued. A hash is a part of the SHA-256 of the present or first code.
+///       every gift card ever issued. The hashes are truncated SHA-256 of its present and its first code.
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
@@ -220,7 +220,7 @@ public:
 
     /// Quoted, or the refusal that a purchase would get.
     CatalogOutcome quote(const std::vector<Line>& lines, const Tariff& tariff, const Waits& waits = {}) const;
-    /// The same with the tariff, the waits, the costs, the terms and the day of `checkout`.
+    /// Like quote(), with the tariff, the waits, the costs, the terms and the day of `checkout`.
     CatalogOutcome quote_checkout(const std::vector<Line>& lines, const NewCheckout& checkout) const;
     const Reservation* find_reservation(EntryNumber id) const;
     const Reservation* find_reservation(std::string_view key) const;
@@ -236,9 +236,9 @@ public:
     /// At most `limit` books above `after` that orders wait for, listed or not, by id.
     std::vector<const StoredBook*> awaited(ItemId after, std::size_t limit) const;
     bool needs_serving(const StoredBook& book) const; ///< see ServeQueues
-    /// At most `limit` books above `after` that open orders have, by id.
+    /// Returns up to `limit` ids of books in open orders, ascending and above `after`.
     std::vector<ItemId> ordered_items(ItemId after, std::size_t limit) const;
-    /// Whether an open order has another embargo for the book than the book has on `day`.
+    /// Whether an open order records an embargo that differs from the book's embargo as of `day`.
     bool has_outdated_embargo(ItemId item, ShopDay day) const;
 
     /// Quoted with its `facts`, or the refusal that the sale would get. Its payments count only if it has
@@ -247,7 +247,7 @@ public:
     const GiftCard* find_card(const CardCode& code) const;
     /// At most `limit` gift cards above `after`, by number; all, or those whose code ends in `last4`.
     std::vector<GiftCard> gift_cards(CardNumber after, std::string_view last4, std::size_t limit) const;
-    std::int64_t outstanding() const; ///< the sum of their balances; reads all cards
+    std::int64_t outstanding() const; ///< the sum of all gift cards' balances; reads every card
     NoteTime time_note() const;       ///< the last one that was applied, or the default value
 
     const Settings* settings() const; ///< null until the first save

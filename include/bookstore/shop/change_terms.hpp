@@ -31,9 +31,9 @@ struct ChangeTerms {
     /// If set, the change is made only when the version is in this list. Commands that use it encode it.
     std::optional<std::vector<std::uint64_t>> expected = {};
     Author author = {};
-    Questions confirmed{}; ///< the shop does not ask these
+    Questions confirmed{}; ///< the questions that the request has already confirmed
     ShopDay day{};
-    std::string till = {}; ///< that has the money; empty: TillFacts::main
+    std::string till = {}; ///< the till that takes or pays the money; empty: TillFacts::main
     static constexpr auto fields() {
         return list(&ChangeTerms::key, &ChangeTerms::at, field(&ChangeTerms::author, {.since = 6}),
                     field(&ChangeTerms::confirmed, {.since = 14}), field(&ChangeTerms::day, {.since = 14}),

@@ -166,7 +166,7 @@ struct OrderLine : SoldLine {
     std::optional<std::int64_t> list_cost = {}; ///< see LineFacts
     bool untracked = false;
     std::int64_t line = 0;  ///< its position, from 1; only frontends set it, for their answers
-    BoxedText embargo = {}; ///< Book::published, while that day is to come
+    BoxedText embargo = {}; ///< Book::published, while that day is in the future
     static constexpr auto fields() {
         return SoldLine::fields() +
                list(field("returned", &OrderLine::returned,
@@ -218,7 +218,7 @@ struct Refund {
     // For a refund that is taken back, from level 13.
     std::int64_t original = 0; ///< the part that repeats no failed refund
     std::int64_t spare = 0;    ///< the part of that which has paid neither its own copies nor a debt
-    CardNumber card{};         ///< of the method gift_card
+    CardNumber card{};         ///< set if `method` is gift_card
     std::string last4 = {};
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
@@ -275,7 +275,7 @@ struct StaffStep {
     std::string kind;    ///< a step_kind
     EntryNumber entry{}; ///< its first one
     std::vector<StepLine> lines = {};
-    std::vector<std::string> methods = {}; ///< of its refunds: see refunds_of()
+    std::vector<std::string> methods = {}; ///< the method of each refund of the step: see refunds_of()
     // The account before the step.
     std::vector<std::int64_t> charges = {};
     std::optional<Purposes> purposes = {};
@@ -283,9 +283,9 @@ struct StaffStep {
     bool prepays = false;
     std::vector<std::int64_t> basis = {}; ///< sums that a later change alters if it depends on the step
     std::vector<std::int64_t> owed = {};  ///< OrderView::owed before the step
-    /// Of a return that also lowers the shipping: the number of the order's adjustments after it.
+    /// If the step is a return that also lowers the shipping: how many adjustments the order has afterwards.
     std::size_t adjustments = 0;
-    SharedParts shared_parts = {}; ///< of `purposes`; only in an entry
+    SharedParts shared_parts = {}; ///< the parts that `purposes` omits; set only in a journal entry
     static constexpr auto fields() {
         using S = StaffStep;
         constexpr record::Rules optional{.optional = true};
@@ -375,7 +375,7 @@ struct OrderView {
         {}; ///< of each line, if the staff has corrected any; empty: its book's
 
     // From level 14 on.
-    /// The gift cards that were sold with it, and the money for them. They are no part of its account.
+    /// The gift cards sold with the order, and the payments for them. Both stay outside the order's account.
     Boxed<std::vector<CardMovement>> gift_cards = {};
     Boxed<std::vector<Payment>> gift_card_payments = {};
     Boxed<Discount> discount = {}; ///< see OrderTerms for these four

@@ -40,13 +40,13 @@ struct NewCheckout {
     Quota quota = {};
     std::optional<SaleFacts> sale = {}; ///< the order gets an account
     bool anonymous = false;             ///< it needs no `customer`
-    std::uint32_t rest_min = 0;         ///< see CardShare::of()
+    std::uint32_t rest_min = 0;         ///< the least that a gift card may leave to pay, unless it pays all
     ShopDay day{};
     PlacedUnder settings = {}; ///< the outcome is NotReady unless the catalog has this version
     std::vector<AgreedCost> costs = {};
     Waits waits = {};
     Boxed<CardCode> gift_card = {};
-    Boxed<AskedTerms> terms = {}; ///< if it is exempt, `tariff` has no rates
+    Boxed<AskedTerms> terms = {}; ///< if these are tax-exempt, `tariff` has no rates
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
@@ -174,8 +174,8 @@ struct ChangeStrayPayment {
     bool operator==(const ChangeStrayPayment&) const = default;
 };
 
-/// Makes one bounded step in the queues of these books, and with a `day` also in their embargoes. The state
-/// alone says what is due.
+/// Does a bounded part of the work on these books' queues, and with a `day` on their embargoes. The state
+/// alone determines which work is due.
 struct ServeQueues {
     static constexpr std::uint64_t feature_level = 11;
     static constexpr std::int64_t items_max = 500;
@@ -231,7 +231,7 @@ struct ChangeOrder {
         undo_refund,     ///< `text` is its id
         replace_invoice, ///< without `billing` the recipient stays
         undo,            ///< the last StaffStep
-        note_correction, ///< `text` has the changed members, between blanks; a `billing` outdates the invoice
+        note_correction, ///< `text` lists the customer's changed members; a `billing` outdates the invoice
         settle_withdrawal,
         correct_tax_class, ///< `text` is the class of `returned.lines`, which has one; `tariff` has the rates
     };
@@ -258,13 +258,13 @@ struct ChangeOrder {
     std::optional<Adjustment> adjustment = {};
     std::optional<base::WallTime> shipped_at = {}; ///< of `known`
     std::optional<Tariff> tariff = {};
-    bool refunds_later = false; ///< a cancellation leaves the money that the staff has to send as a debt
-    bool refunds = false;       ///< an adjustment also goes back, by the method of `payment` if there is one
-    bool unrated = false;       ///< see Taxation
+    bool refunds_later = false;   ///< a cancellation leaves the money that the staff has to send as a debt
+    bool refunds = false;         ///< also refunds the adjustment, by the method of `payment` if set
+    bool unrated = false;         ///< see Taxation
     bool customer_erased = false; ///< refuses an undo
     /// Whether a payment beyond the balance pays for copies whose refund was owed, and whose money has gone.
     std::optional<bool> for_returns = {};
-    CardCode gift_card = {}; ///< if `payment` has that method
+    CardCode gift_card = {}; ///< set if the method of `payment` is gift_card
     static constexpr auto fields() {
         using C = ChangeOrder;
         constexpr record::Rules read{.read_only = true}, own{.since = 10, .read_only = true};

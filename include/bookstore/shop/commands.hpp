@@ -150,7 +150,7 @@ struct StockChange {
     std::optional<std::int64_t> counted = {}; ///< copies on the shelf
     std::string sku = {};
     std::optional<std::uint64_t> version = {};       ///< of the book when it was counted
-    std::optional<std::int64_t> purchase_price = {}; ///< of one copy that comes
+    std::optional<std::int64_t> purchase_price = {}; ///< of one delivered copy
     std::string purchase_discount = {};
     static constexpr auto fields() {
         using C = StockChange;
@@ -178,7 +178,7 @@ struct ChangeStock {
     std::vector<StockChange> changes;
     ChangeTerms terms = {};
     bool take_from_orders = false; ///< the newest open orders give up the copies that the stock lacks
-    bool delivery = false; ///< the copies that come lower Book::on_order, and cost Book::purchase_price
+    bool delivery = false;         ///< added copies lower Book::on_order, and cost Book::purchase_price
     static constexpr auto fields() {
         return list(field("reason", &ChangeStock::reason, {.max = 200, .optional = true}),
                     field("changes", &ChangeStock::changes, {.min = 1, .max = changes_max}),
@@ -192,7 +192,7 @@ struct ChangeStock {
 struct SupplierLine {
     ItemId item{};
     std::int64_t quantity = 1;
-    std::optional<std::int64_t> on_order = {}; ///< as the buyer saw it; another number refuses the order
+    std::optional<std::int64_t> on_order = {}; ///< refuses the order if Book::on_order differs
     static constexpr auto fields() {
         using L = SupplierLine;
         return list(
@@ -227,7 +227,7 @@ struct ReturnToSupplier {
     std::string supplier;
     std::vector<Line> lines;
     std::string reason = {};
-    bool clear_minimum = false; ///< so that the books are not suggested for reordering
+    bool clear_minimum = false; ///< sets Book::minimum to 0, so that no reorder is suggested
     ChangeTerms terms = {};
 
     static constexpr auto fields() {
@@ -474,7 +474,7 @@ struct LimitMemory {
 struct RenumberChanges {
     std::uint64_t last_known = 0;
     std::uint64_t next = 1;
-    /// Only `restore` sets it, because the backup may have people who were removed since. It ends all
+    /// Only `restore` sets it, because the backup may list staff who were removed since. It ends all
     /// sign-ins, links and e-mail addresses of the staff. A non-empty text is the hash of a new owner link.
     std::optional<std::string> owner_code = {};
     static constexpr auto fields() {

@@ -72,8 +72,9 @@ struct SellAtCounter {
     ChangeTerms terms = {};             ///< has a key
     std::vector<CardSale> gift_cards = {};
     std::string code = {};
-    bool exempt = false;        ///< `tariff` has no rates
-    std::uint64_t customer = 0; ///< has the reason for the exemption, and the reference
+    bool exempt = false; ///< `tariff` has no rates
+    /// The id of the customer record with the exemption's reason and the reference.
+    std::uint64_t customer = 0;
 
     static constexpr auto fields() {
         using S = SellAtCounter;
@@ -111,7 +112,7 @@ struct ChangeTill {
     bool operator==(const ChangeTill&) const = default;
 };
 
-/// With only `code` it makes a card, with only `card` it changes a balance, and with both it gives the card
+/// Creates a gift card (only `code` is set), changes a balance (only `card`), or, with both, gives the card
 /// another code. Outcome: MoneyBooked.
 struct ChangeGiftCard {
     static constexpr std::uint64_t feature_level = 14;
@@ -119,7 +120,7 @@ struct ChangeGiftCard {
     CardNumber card{};
     CardCode code = {};
     std::int64_t amount = 0;
-    std::string method = {}; ///< by which the amount is paid out
+    std::string method = {}; ///< the money_method of a payout
     std::string reason = {};
     bool opening = false; ///< the new card comes from a former system
     ChangeTerms terms = {};

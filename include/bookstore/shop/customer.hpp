@@ -23,10 +23,10 @@ struct Address {
     record::Problem problem() const;
 };
 
-/// For the reason of an exemption from tax, and for the customer's own order number.
+/// The rules of `tax_exempt` (the exemption's reason) and `reference` (the customer's own order number).
 inline constexpr record::Rules remark_rules{.max = 200, .since = 14, .optional = true};
 
-/// An order without a customer may still have a reason or a reference, so the name may be missing.
+/// An empty name needs level 14, where an anonymous order may still store `tax_exempt` or `reference`.
 inline std::uint64_t level_of_name(std::string_view text) {
     return text.empty() ? 14 : 1;
 }
@@ -38,7 +38,7 @@ struct Billing {
     std::string name;
     std::optional<Address> address = {};
     std::string tax_number = {};
-    record::BoxedText tax_exempt = {}, reference = {}; ///< the customer's, when the invoice was made
+    record::BoxedText tax_exempt = {}, reference = {}; ///< copied from the customer for the invoice
     static constexpr auto fields() {
         return list(field("name", &Billing::name, person_rules),
                     field("address", &Billing::address, {.optional = true}),
@@ -62,7 +62,7 @@ struct Customer {
     std::optional<Address> address = {};
     std::string phone = {}, note = {};
     record::Boxed<Billing> billing = {}; ///< never corrected, because an invoice may name this customer's id
-    record::BoxedText corrections = {};  ///< the marks of the last ones: see correction_mark()
+    record::BoxedText corrections = {};  ///< the correction_mark() of each recent correction
     record::BoxedText tax_exempt = {}, reference = {}; ///< see remark_rules
 
     static std::uint64_t level_of_email(std::string_view text) { return text.empty() ? 10 : 1; }
@@ -87,7 +87,7 @@ struct Customer {
     }
     Billing own_billing() const { return {name, address, "", tax_exempt, reference}; }
     Billing as_billing() const { return billing.value_or(own_billing()); }
-    /// `recipient` with this customer's reason and reference.
+    /// `recipient` with this customer's `tax_exempt` and `reference`.
     Billing with_remarks(Billing recipient) const {
         recipient.tax_exempt = tax_exempt;
         recipient.reference = reference;

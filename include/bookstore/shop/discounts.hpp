@@ -8,7 +8,7 @@
 
 namespace bookstore::shop {
 
-/// Has one of its members. It includes the tax if the shop's prices do.
+/// Either a percentage or an amount. The amount includes tax if the shop's prices do.
 struct Discount {
     std::string percent = {};                ///< "10", "12.5"
     std::optional<std::int64_t> amount = {}; ///< for all copies together
@@ -39,7 +39,7 @@ struct DiscountCode : Discount {
 
     std::string code = {};
     std::string from = {}, until = {};    ///< the first and the last day, in the shop's time zone
-    std::int64_t minimum = 0;             ///< the price of the books that it applies to
+    std::int64_t minimum = 0;             ///< the eligible books must cost at least this in total
     std::vector<std::string> topics = {}; ///< empty: all
     std::vector<std::string> except_tax_classes = {};
     static constexpr auto fields() {
@@ -58,10 +58,10 @@ struct DiscountCode : Discount {
 struct OrderTerms {
     static constexpr record::Rules due_days_rules{.min = 1, .max = 365, .optional = true};
 
-    std::optional<Discount> discount = {}; ///< of a whole checkout; it follows those of the lines
-    std::string code = {};                 ///< follows all other discounts
-    bool exempt = false;                   ///< from tax
-    std::uint32_t due_days = 0;            ///< from the date of its invoice; 0: it is paid before it leaves
+    std::optional<Discount> discount = {}; ///< on the whole checkout, after the lines' discounts
+    std::string code = {};                 ///< a discount code, applied after all other discounts
+    bool exempt = false;                   ///< the order is exempt from tax
+    std::uint32_t due_days = 0;            ///< days to pay from the invoice date; 0: payment in advance
     static constexpr auto fields() {
         using T = OrderTerms;
         constexpr record::Rules optional{.optional = true};

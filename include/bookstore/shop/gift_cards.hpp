@@ -20,11 +20,11 @@ struct CardCode {
     static CardCode of(std::string_view text);
 };
 
-/// Nothing if `text` is a code. The problem does not repeat the text.
+/// Checks the form of a gift card's code. The message never quotes `text`, which is secret.
 record::Problem problem_with_code(std::string_view text);
 /// Accepts gift_card with a code, and the staff's other methods without a code.
 record::Problem problem_with_tender(std::string_view method, bool has_code);
-/// Whether strangers may use the code. A serial number could be guessed.
+/// Whether the code is safe to accept from the public. A serial number is not: it could be guessed.
 bool is_hard_to_guess(std::string_view code);
 
 struct GiftCard {
@@ -55,10 +55,10 @@ struct CardChange {
     static constexpr std::int64_t movements_max = 500;
 
     std::vector<CardMovement> movements = {}; ///< each card once
-    /// The money for cards that are sold. It goes back if their balances fall.
+    /// The payments for cards that are sold. If the balances fall, these are payouts instead.
     std::vector<Payment> payments = {};
-    bool opening = false;    ///< the balances come from outside the journal
-    bool unattended = false; ///< a customer or the shop itself has caused it, so it belongs to no till
+    bool opening = false;                            ///< the balances come from outside the journal
+    bool unattended = false;                         ///< no clerk made the change, so it belongs to no till
     std::string former_hash = {}, former_last4 = {}; ///< of gift_card.replaced
     static constexpr auto fields() {
         using C = CardChange;
@@ -71,7 +71,7 @@ struct CardChange {
     }
     bool operator==(const CardChange&) const = default;
 
-    std::int64_t amount() const; ///< of all movements
+    std::int64_t amount() const; ///< the sum of all movements
     std::vector<CardMovement> without_hashes() const;
 };
 
@@ -86,7 +86,7 @@ struct CardShare {
     }
     bool operator==(const CardShare&) const = default;
 
-    /// As much as the card can pay, if it leaves either nothing or at least `rest_min`.
+    /// Returns the largest share of `total` that the card can pay while leaving 0 or at least `rest_min`.
     static CardShare of(const GiftCard& card, std::int64_t total, std::int64_t rest_min);
 };
 

@@ -79,7 +79,7 @@ struct ImportRecord {
     EntryNumber replaces{};       ///< ImportMark::replaces
     std::int64_t from_orders = 0; ///< copies that the undoing has taken from open orders
     std::vector<GoneCopies> gone = {};
-    std::string key = {}; ///< of a delivery's first batch; it outlasts the retention of keys
+    std::string key = {}; ///< the idempotency key of a delivery's first batch, kept to detect late retries
     static constexpr auto fields() {
         using R = ImportRecord;
         return list(field("id", &R::id, {.min = 1}), field("at", &R::at),

@@ -293,7 +293,7 @@ struct TillFacts {
 
     std::string name = {};
     std::int64_t amount = 0;                             ///< of till.moved: the cash that comes in
-    bool bank = false;                                   ///< that cash is a transfer, and no expense
+    bool bank = false;                                   ///< `amount` is a bank transfer, not an expense
     std::optional<std::int64_t> counted = {}, left = {}; ///< of till.closed
     bool after_gap = false; ///< of shop.restored: the journal may lack cash of any till
     static constexpr auto fields() {

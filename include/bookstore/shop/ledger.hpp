@@ -59,7 +59,7 @@ std::optional<std::int64_t> forgiven_debt(const OrderView& order);
 /// The amount by which an adjustment can still lower each charge. It is with or without tax, like the order's
 /// prices.
 std::vector<std::int64_t> adjustable_amounts(const OrderView& order);
-/// The same for an adjustment that also goes back. Empty: the order takes none, because it is not paid in
+/// Like adjustable_amounts(), for an adjustment that is also refunded. Empty if the order is not paid in
 /// full or has a refund that has failed or is unexplained.
 std::vector<std::int64_t> repayable_amounts(const OrderView& order);
 /// The money that pages, papers and mails ask the customer for.

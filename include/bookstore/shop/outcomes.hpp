@@ -234,7 +234,7 @@ struct StockChanged {
 /// Nothing changed: the stock of these books would fall below zero.
 struct StockShort {
     std::vector<Shortage> items;
-    bool of_return = false; ///< to a supplier
+    bool of_return = false; ///< the refused command is a return to a supplier
     static constexpr auto fields() {
         return list(field("short", &StockShort::items), field(&StockShort::of_return, hidden_since(14)));
     }
@@ -325,7 +325,7 @@ struct UnknownImport {
 
 struct Quoted {
     Quote quote;
-    std::vector<Payment> payments = {}; ///< of a sale that a gift card helps to pay: all, with their amounts
+    std::vector<Payment> payments = {}; ///< all payments of the sale, if one is by gift card
     static constexpr auto fields() { return list(&Quoted::quote, field(&Quoted::payments, {.since = 14})); }
     bool operator==(const Quoted&) const = default;
 };
@@ -495,8 +495,8 @@ struct CountOutdated {
 
 /// Nothing changed: the request has not confirmed these questions.
 struct NeedsConfirmation {
-    std::vector<std::string> questions = {}; ///< their names
-    std::string embargo = {};                ///< the day on which it ends
+    std::vector<std::string> questions = {}; ///< such as "embargo"
+    std::string embargo = {};                ///< the day on which the embargo ends
 
     static constexpr auto fields() {
         return list(field("questions", &NeedsConfirmation::questions),
@@ -512,7 +512,7 @@ struct NeedsConfirmation {
 struct ReturnedToSupplier {
     static constexpr std::uint64_t feature_level = 14;
 
-    EntryNumber number{}; ///< of its entry
+    EntryNumber number{}; ///< the number of the return's journal entry
     static constexpr auto fields() { return list(field("number", &ReturnedToSupplier::number)); }
     bool operator==(const ReturnedToSupplier&) const = default;
 };
@@ -549,7 +549,7 @@ struct CodeRefused {
                                       not_applicable = "not-applicable";
 
     std::string reason;
-    std::int64_t minimum = 0; ///< of the code, if the books cost less
+    std::int64_t minimum = 0; ///< DiscountCode::minimum, if the books cost less than that
 
     static CodeRefused as(std::string_view why, std::int64_t least = 0) { return {std::string(why), least}; }
     static constexpr auto fields() {

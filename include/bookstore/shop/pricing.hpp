@@ -49,7 +49,7 @@ struct Tariff {
     bool operator==(const Tariff&) const = default;
 
     std::int64_t shipping_for(const std::vector<SoldLine>& lines) const;
-    /// For an order that is exempt. Its prices stay, also where they include a tax.
+    /// Removes the tax rates for a tax-exempt order. Prices do not change, even if they include tax.
     void drop_tax() {
         rates.clear();
         on_top = false;
@@ -92,7 +92,7 @@ struct LineFacts {
     bool special = false;                       ///< they are not taken from Book::orderable
     std::optional<std::int64_t> list_cost = {}; ///< the book's price, if the line has another one
     bool untracked = false;                     ///< it took no copies
-    record::BoxedText embargo = {};             ///< Book::published, if that day is to come
+    record::BoxedText embargo = {};             ///< Book::published, if that day is in the future
     static constexpr auto fields() {
         constexpr record::Rules optional{.optional = true};
         return list(field("variant", &LineFacts::variant, optional),

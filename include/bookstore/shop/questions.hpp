@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The questions that the shop asks before a step that is seldom meant and hard to take back. A request
+/// The questions that the shop asks before a step that is often a mistake and hard to undo. A request
 /// answers them in ?confirm=.
 
 #include <cstdint>

@@ -101,7 +101,7 @@ struct Settings : Seller {
     std::vector<std::string> cover_origins = {};         ///< in addition to those of the configuration file
     std::vector<Redirect> redirects = {};
     std::optional<bool> withdrawal = {};  ///< false: pages and mails offer none
-    std::vector<DiscountCode> codes = {}; ///< never public
+    std::vector<DiscountCode> codes = {}; ///< discount codes; never shown to the public
 
     static constexpr std::array staff_methods{money_method::bank, money_method::cash, money_method::card};
 
@@ -158,7 +158,7 @@ struct Settings : Seller {
     bool offers(std::string_view payment) const { return std::ranges::count(payments, payment) > 0; }
     /// The line of the delivery that serves `country`, or null. Pickups ignore the country.
     const Delivery* find_delivery(std::string_view delivery, std::string_view country) const;
-    /// Ignores case. Null also for a code whose first day follows `day`, which counts from 1970.
+    /// Finds a discount code, ignoring case. Null if it is unknown, or starts after `day` (days since 1970).
     const DiscountCode* find_code(std::string_view code, std::int64_t day = INT64_MAX) const;
 };
 

@@ -296,10 +296,10 @@ CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
 
 // ---- discount_rules.cpp ----
 
-/// The lines after their own discounts, that of `terms` and its code; or the refusal. Their books exist.
+/// Applies the lines' discounts, then the discount and the code of `terms`, or refuses. The books must exist.
 PricedLines lowered_lines(const Catalog& catalog, const std::vector<SaleLine>& lines, const OrderTerms& terms,
                           ShopDay day);
-/// The same for the lines of a checkout, at their list prices.
+/// Like lowered_lines(), for the lines of a checkout, at their list prices.
 PricedLines agreed_lines(const Catalog& catalog, std::vector<SoldLine> lines, const NewCheckout& checkout);
 /// `terms` with the code as the settings spell it. Nothing if they are empty.
 Boxed<OrderTerms> recorded_terms(const Catalog& catalog, OrderTerms terms);
@@ -317,9 +317,9 @@ CatalogOutcome change(Catalog& catalog, const ChangeTill& command, Entry entry);
 // ---- gift_card_rules.cpp ----
 
 const GiftCard* find_card(const Catalog& catalog, const CardCode& code);
-/// The refusal of a step that takes `amount` off a card which lacks it.
+/// Returns a refusal if the card's balance is below `amount`.
 std::optional<CatalogOutcome> refuse_debit(const Catalog& catalog, CardNumber card, std::int64_t amount);
-/// The same for the money that `credits` add to their cards, which may be new.
+/// Returns a refusal if `credits` cannot be added to their cards, which may be new.
 std::optional<CatalogOutcome> refuse_credits(const Catalog& catalog, const std::vector<CardSale>& credits);
 CardMovement movement_of(const Catalog& catalog, CardNumber card, std::int64_t amount);
 CardChange change_for(const Catalog& catalog, const std::vector<CardSale>& credits);
@@ -330,7 +330,7 @@ void pay_new_order(Catalog& catalog, const Entry& placed, bool is_debited);
 
 void enact_cards(Catalog& catalog, const CardChange& change);
 void undo_cards(Catalog& catalog, const Entry& entry);
-/// Appends entries with all cards, for an order group that has missed some of theirs.
+/// Appends entries with all cards, for an order group that has missed some entries about gift cards.
 void restate_cards(Catalog& catalog, base::WallTime at);
 
 // ---- supply_rules.cpp ----
@@ -424,7 +424,7 @@ std::string note_embargoes(const Catalog& catalog, const std::vector<SoldLine>& 
                            std::vector<LineFacts>& facts, ShopDay day);
 /// An open order whose lines of the book have another embargo than the book.
 std::optional<OrderNumber> outdated_embargo(const Catalog& catalog, ItemId item, ShopDay day);
-/// Gives that order the book's embargo.
+/// Copies the book's present embargo into `order`, which outdated_embargo() has found.
 void follow_embargo(Catalog& catalog, OrderNumber order, ItemId item, const ServeQueues& step);
 
 // ---- invoices.cpp ----
@@ -433,7 +433,7 @@ inline constexpr std::string_view test_series = "TEST-";
 std::string next_invoice_number(Catalog& catalog, base::WallTime local_time, bool is_test);
 /// The figures that the order's papers lack to show its charges.
 Invoice missing_figures(const OrderView& order);
-/// Adds the day of supply and the state of the payment. `day` is its date, or 0.
+/// Adds the day of supply and the state of the payment. `day` is the invoice's date, or 0.
 void complete_invoice(Invoice& paper, const OrderView& order, std::optional<base::WallTime> shipped_at,
                       ShopDay day);
 

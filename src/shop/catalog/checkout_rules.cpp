@@ -155,7 +155,7 @@ bool is_valid(const Reserve& command) {
              (checkout->terms->due_days == 0 || checkout->method == payment_method::later)));
 }
 
-/// The lines whose books exist.
+/// Prices `lines` at their list prices, and skips unknown books.
 std::vector<SoldLine> at_list_prices(const Catalog& catalog, const std::vector<Line>& lines) {
     std::vector<SoldLine> priced;
     for (const Line& line : lines)
@@ -170,7 +170,7 @@ std::int64_t total_for(const Catalog& catalog, const std::vector<SoldLine>& line
     return quote_for(catalog, lines, tariff, &facts).total;
 }
 
-/// The total of lines at their list prices, after all that the checkout agrees. Nothing if its discounts or
+/// The total of `lines` after the checkout's agreed costs and discounts. Nothing if its discounts or
 /// its code are refused; the caller then reports that refusal instead of total-changed.
 std::optional<std::int64_t> agreed_total(const Catalog& catalog, std::vector<SoldLine> lines,
                                          const NewCheckout& checkout) {

@@ -10,7 +10,7 @@ PricedLines counter_lines(const Catalog& catalog, const SellAtCounter& sale) {
     for (const SaleLine& line : sale.lines) {
         const StoredBook* book = catalog.inventory.find(line.item);
         if (book == nullptr || (book->unlisted && !book->at_counter)) return UnknownItem{line.item};
-        // A line's own refusal precedes those of later lines, because released logs have it so.
+        // Check this discount before the later lines, so that released logs replay with the same refusal.
         if (!discounted({{0, line.quantity, line.cost.value_or(book->cost)}},
                         line.discount.value_or(Discount())))
             return Refused{Reason::discount_above_price};
@@ -83,7 +83,7 @@ Tendered payments_for(const Catalog& catalog, const SellAtCounter& sale, std::in
     return tendered;
 }
 
-/// The same, if the settings and the tendered cash allow them.
+/// Like payments_for(), but also checks the methods against the settings, and the tendered cash.
 Tendered checked_payments(const Catalog& catalog, const SellAtCounter& sale, std::int64_t goods) {
     for (const Tender& one : sale.payments)
         if (!takes_method(catalog, one.method)) return Refused{Reason::method_off};
@@ -95,7 +95,7 @@ Tendered checked_payments(const Catalog& catalog, const SellAtCounter& sale, std
     return tendered;
 }
 
-/// Takes the `price` of the cards that are sold out of the first `payments` that no gift card makes.
+/// Splits the `price` of the sold gift cards off the first `payments`, skipping payments by gift card.
 Payments take_price_of_cards(Payments& payments, std::int64_t price) {
     Payments taken;
     for (Payment& one : payments) {
@@ -171,7 +171,7 @@ CatalogOutcome change(Catalog& catalog, const SellAtCounter& sale, Entry entry) 
     auto& payments = std::get<Payments>(tendered);
     CounterFacts counter{entry.by, sale.tendered};
     if (sale.tendered) counter.change = *sale.tendered - cash_in(payments);
-    // The cards are in the entry that has the key, so a recovery keeps both or neither.
+    // The sold cards share an entry with the idempotency key, so a recovery keeps both or neither.
     if (!sale.gift_cards.empty())
         entry.gift_cards.emplace(change_for(catalog, sale.gift_cards)).payments =
             take_price_of_cards(payments, sale.price_of_cards());
@@ -222,7 +222,7 @@ void finish_sale(Catalog& catalog, const SellAtCounter& sale, OrderNumber number
     if (auto* all = std::get_if<Payments>(&tendered)) payments = std::move(*all);
     take_price_of_cards(payments, sale.price_of_cards());
     if (uses_gift_card(sale) && order.received() == order.total)
-        payments = order.payments; // the balance has fallen
+        payments = order.payments; // these have already lowered the gift card's balance
     const auto is_same = [](const Payment& a, const Payment& b) {
         return a.amount == b.amount && a.method == b.method;
     };

@@ -26,7 +26,7 @@ auto cards_with(const Catalog& catalog, const CardCode& code) {
                                  catalog.cards_by_hash.upper_bound({code.hash, CardNumber{UINT64_MAX}}));
 }
 
-/// An entry from another history may name a card that this catalog lacks.
+/// Ignores an unknown card: after a recovery, an entry may name a card that this catalog lacks.
 void set_balance(Catalog& catalog, CardNumber card, std::int64_t balance) {
     if (catalog.gift_cards.find(card) != nullptr)
         catalog.gift_cards.change(card,
@@ -152,7 +152,7 @@ std::optional<CatalogOutcome> OrderDecision::take_card(const ChangeOrder& comman
 
 void OrderDecision::move_card(Entry& made, CardNumber card, std::int64_t amount) const {
     if (card == CardNumber{}) return;
-    // A checkout's card has paid at no till, so its money goes back at none.
+    // A gift card payment made online belongs to no till, and neither does its refund.
     const auto is_share = [&](const Payment& one) { return one.card == card && one.at == order_.at; };
     const bool was_online = !order_.at_counter && std::ranges::any_of(order_.payments, is_share);
     made.gift_cards = CardChange{.movements = {movement_of(catalog_, card, amount)},
@@ -160,7 +160,7 @@ void OrderDecision::move_card(Entry& made, CardNumber card, std::int64_t amount)
 }
 
 std::optional<CatalogOutcome> OrderDecision::refuse_removal(const std::vector<Refund>& refunds) const {
-    // A step has at most one refund for each card.
+    // A step has at most one refund for each card, so each refund can be checked alone.
     for (const Refund& refund : refunds)
         if (refund.card != CardNumber{})
             if (auto refusal = refuse_debit(catalog_, refund.card, refund.amount)) return refusal;

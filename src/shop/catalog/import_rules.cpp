@@ -23,7 +23,7 @@ struct RowDecision {
     ImportResult result;
     Edited edit = {};                ///< of a book that is added or updated
     bool counts = false;             ///< it sets the stock of a known book, perhaps to the same number
-    bool has_purchase_price = false; ///< the row gives one
+    bool has_purchase_price = false; ///< the row gives a purchase price or discount
 
     bool writes() const {
         return counts || result.result == import_result::added || result.result == import_result::updated;
@@ -294,7 +294,7 @@ private:
                    : taken.refusal().detail;
     }
 
-    /// Such a book would sell at the rate of the first class.
+    /// Whether the import gives `book` a tax class that the shop lacks. It would sell at the first rate.
     bool gets_unknown_tax_class(const Book& book) const {
         const StoredBook* known = catalog_.inventory.find(book.id);
         return !import_.tax_classes.empty() && !book.tax_class.empty() &&
@@ -554,7 +554,7 @@ void publish_row(Catalog& catalog, RowDecision& decision, Entry entry) {
             if (std::erase(members, "description") > 0) mark.description_version = old->description_key;
             mark.former = patch_of(old->book(), std::move(members));
         }
-        // A correction without a price keeps that of its delivery.
+        // Record a delivery's purchase price. A correction that gives no price keeps the original one.
         if (const Book& book = decision.edit.book;
             old != nullptr && book.purchase_price && parse_purpose(mark.purpose) == Purpose::delivery &&
             (decision.has_purchase_price || mark.replaces == EntryNumber{}))

@@ -18,7 +18,7 @@ using OrderAction = ChangeOrder::Action;
 /// The last refund is kept for a cancellation.
 bool has_room_for_refund(const OrderView& order);
 std::optional<Reason> refuse_if(bool condition, Reason reason);
-bool has_card_payment(const OrderView& order); ///< by a gift card
+bool has_card_payment(const OrderView& order); ///< whether a gift card has paid any part
 /// Whether the settings let the staff take money in this way.
 bool takes_method(const Catalog& catalog, std::string_view method);
 
@@ -73,16 +73,16 @@ private:
 
     // ---- embargo_rules.cpp ----
 
-    /// For a shipment or a "ready". It has no questions if the order may leave.
+    /// The questions to confirm before the order is shipped or marked ready; none if it may leave.
     NeedsConfirmation questions_of_handover(const ChangeTerms& terms) const;
 
     // ---- gift_card_rules.cpp ----
 
     /// Checks the gift card that the command pays or credits, and enters it into `payment`.
     std::optional<CatalogOutcome> take_card(const ChangeOrder& command, Payment& payment);
-    /// Does nothing without a card.
+    /// Records in `made` that the card's balance changes by `amount`. Does nothing if `card` is 0.
     void move_card(Entry& made, CardNumber card, std::int64_t amount) const;
-    /// The refusal to take back refunds whose gift card has spent them.
+    /// Refuses to undo `refunds` if one went to a gift card that no longer has that amount.
     std::optional<CatalogOutcome> refuse_removal(const std::vector<Refund>& refunds) const;
 
     // ---- order_rules.cpp ----
@@ -167,7 +167,7 @@ private:
     CatalogOutcome commit_refund(Entry made, Booking booking, bool only_automatic = false);
     void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing);
     void credit(Invoice note);
-    /// After a credit note for the whole invoice.
+    /// Issues a new invoice after a credit note has cancelled the whole previous one.
     void invoice_again();
 
     /// A refund by several methods. After each of its entries, the charges are those that a single entry
@@ -182,7 +182,7 @@ private:
     const Entry terms_;
     std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
     std::optional<Issuer> issuer_;             ///< of a new invoice
-    std::uint64_t billing_ = 0; ///< of an invoice that replaces another; 0: the recipient stays
+    std::uint64_t billing_ = 0;                ///< the recipient's id for a replacement invoice; 0: unchanged
     std::optional<base::WallTime> shipped_at_;
     ShopDay day_{};
     bool has_rules_11_ = false;     ///< the rules of level 11 apply
@@ -190,7 +190,7 @@ private:
     std::optional<StaffStep> step_; ///< that the next entry begins
     Charges returned_;              ///< see purposes_after()
     std::optional<SplitRefund> split_;
-    CardCode credited_;     ///< gets a refund with the method gift_card
+    CardCode credited_;     ///< the card that receives a refund by gift_card
     bool by_staff_ = false; ///< see CardChange::unattended
     OrderChanged outcome_;
 };

@@ -29,7 +29,7 @@ SharedParts share_with(const std::vector<RefundPart>& known, std::vector<RefundP
     return shared;
 }
 
-/// Without this, the journal of an order would grow with the square of its refunds.
+/// Omits from the entry the refund parts that `before` has, or the journal would grow quadratically.
 void share_parts(const Purposes& before, Entry& entry, Booking& booking) {
     if (entry.step) {
         StaffStep& step = *entry.step;

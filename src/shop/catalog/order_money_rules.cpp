@@ -35,7 +35,7 @@ CatalogOutcome OrderDecision::pay(Payment payment, std::optional<bool> for_retur
     if (payment.method == money_method::stripe) return InvalidCommand{};
     if (payment.amount > order_.total + amount_max - order_.received())
         return Refused{Reason::too_many_records};
-    // The shop sets the rest.
+    // Keep only these members of the command's payment; the shop computes the others.
     payment = {.amount = payment.amount,
                .method = payment.method,
                .date = payment.date,
@@ -231,7 +231,7 @@ CatalogOutcome OrderDecision::correct_tax_class(const ChangeOrder& command) {
     if (named.size() != 1 || tariff.rates.empty() || command.text.empty()) return InvalidCommand{};
     const std::size_t first = order_.index_of(named.front().item, named.front().line);
     if (first == order_.lines.size()) return Refused{Reason::not_in_order};
-    if (order_.exempt) return done(); // no class gives it a tax
+    if (order_.exempt) return done(); // an exempt order has no tax in any class
     if (order_.lines.front().tax_rate.empty()) return Refused{Reason::old_account};
 
     std::vector<std::string> classes = order_.tax_classes;

@@ -136,7 +136,7 @@ CatalogOutcome OrderDecision::act(const ChangeOrder& command, const Payment& pay
     case OrderAction::cancel:
         return cancel(command.text, command.returned.restock || !order_.has_account(), order_.refundable(),
                       command.refunds_later);
-    case OrderAction::expire: // nobody is there to pay a part payment back, but a gift card gets its own
+    case OrderAction::expire: // no clerk is present, so only a gift card's payment is refunded
         if (!order_.is_unpaid() || !order_.pay_by || terms_.at < *order_.pay_by)
             return cancel_without_money(done());
         if (loses_copies(catalog_, order_)) return done();
@@ -300,7 +300,7 @@ CatalogOutcome OrderDecision::take_back(const Return& wanted, const std::string&
 }
 
 std::int64_t OrderDecision::shipping_of_withdrawal(const std::vector<ReturnedLine>& returned) const {
-    // The shipping of an unpaid order leaves its bill with the last copy.
+    // An unpaid order needs no adjustment: returning its last copy already removes the shipping charge.
     if (catalog_.rules_level() < 14 || !order_.is_withdrawn() || order_.is_unpaid() ||
         order_.adjustments.size() >= Adjustment::count_max ||
         sum_of(copies_by_line(order_, returned)) < copies_left(order_))

@@ -131,7 +131,7 @@ void note_copies(const Catalog& catalog, StaffStep& step, const Entry& entry, co
         if (const auto change = std::ranges::find(unassigned, line.item, &StockDelta::item);
             change != unassigned.end()) {
             const bool is_last = before.next_of_item(i) == before.lines.size();
-            // Copies of an open checkout that have not arrived put nothing back.
+            // Copies of an open checkout that have not arrived add nothing to the shelf.
             const std::int64_t most =
                 (before.is_open() && !before.at_counter ? 0 : moved.returned) - moved.shelf;
             const std::int64_t part = is_last ? change->delta : std::min(change->delta, most);

@@ -108,7 +108,7 @@ bool may_wait(const StoredBook& book, std::int64_t copies, bool special) {
 }
 
 bool note_waiting(const Catalog& catalog, const std::vector<SoldLine>& lines, std::vector<LineFacts>& facts) {
-    std::int64_t lacking = 0; // of the item, in this line and the next ones
+    std::int64_t lacking = 0; // the item's missing copies, for this line and its later lines
     bool special = false;
     for (std::size_t i = 0; i < facts.size(); ++i) {
         const StoredBook& book = *catalog.inventory.find(lines[i].item);

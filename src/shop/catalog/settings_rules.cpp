@@ -100,7 +100,7 @@ void exchange_code(Employee& employee, const ChangeStaff& command, base::WallTim
     add_staff_secret(employee.tokens, std::move(token), Employee::tokens_max);
 }
 
-/// The version of the staff between suspend_staff() and resume_staff(). It hides all others.
+/// The version of the staff between suspend_staff() and resume_staff(). It outranks every real version.
 constexpr EntryNumber suspended_staff{entry_number_max};
 
 } // namespace

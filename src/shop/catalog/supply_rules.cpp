@@ -110,7 +110,7 @@ void note_supply(Catalog& catalog, EntryNumber entry, StockDelta copies) {
         changes.erase(changes.begin());
     }
     std::int64_t on_order = history.copies;
-    // An undone or corrected note counts as if it had been right at once. If 5 are ordered and notes bring 3
+    // An undone or corrected note counts as if it had never been wrong. If 5 are ordered and notes bring 3
     // and 4, undoing the first note leaves 1 on order.
     for (const SupplyHistory::Change& next : changes)
         on_order = on_order_after(on_order, next);

@@ -1,4 +1,4 @@
-// The charges and credit notes at level 10. Each change has its own, so their sequence matters.
+// The charges and credit notes at level 10. Each change is computed alone, so their sequence matters.
 
 #include "shop/former/former.hpp"
 

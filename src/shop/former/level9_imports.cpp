@@ -9,7 +9,8 @@ RowMatch match_at_level_9(const Inventory& inventory, const Book& row) {
     if (const StoredBook* book = inventory.find(row.id)) return {{book}};
     if (!row.isbn.empty()) {
         if (const StoredBook* book = inventory.find(row.isbn, row.variant)) return {{book}};
-        if (row.title.empty() && row.variant.empty()) return {inventory.with_isbn(row.isbn)}; // a price list
+        // A price list has no titles.
+        if (row.title.empty() && row.variant.empty()) return {inventory.with_isbn(row.isbn)};
     }
     if (row.id != ItemId{} || row.title.empty()) return {};
     // Two different ISBNs are two editions.

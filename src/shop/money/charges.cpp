@@ -83,7 +83,7 @@ Charges with_tax(const OrderView& order, Charges amounts) {
     return amounts;
 }
 
-/// The opposite of with_tax().
+/// Removes the tax on top from `amounts`: the inverse of with_tax().
 Charges without_added_tax(const OrderView& order, Charges amounts) {
     const Charges prices = ordered_prices(order);
     for (std::size_t i = 0; i < amounts.size(); ++i)

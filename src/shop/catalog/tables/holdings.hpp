@@ -125,7 +125,7 @@ public:
     bool was_awaited(ItemId item) const { return awaiting_lines_.contains(item); }
     const std::map<ItemId, Queue>& queues() const { return queues_; } ///< none is empty
     const Queue& queue(ItemId item) const;
-    /// An open order whose lines of the book have another OrderLine::embargo than `day`.
+    /// Finds an open order in which OrderLine::embargo of this book differs from `day`.
     std::optional<OrderNumber> with_other_embargo(ItemId item, std::string_view day) const;
 
     // See CatalogState for these.
