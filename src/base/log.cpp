@@ -131,8 +131,8 @@ private:
 
     const std::string name_;
     std::string backlog_;
-    std::uint64_t dropped_ = 0; ///< lines after the backlog
-    bool is_draining_ = false;  ///< the thread runs
+    std::uint64_t dropped_ = 0; ///< lines lost because the backlog was full
+    bool is_draining_ = false;  ///< a thread is writing the backlog
     std::condition_variable_any drained_;
 };
 

@@ -7,7 +7,7 @@
 #include <bookstore/lab/commands.hpp>
 
 int main(int argc, char** argv) {
-    sigset_t none; // a program inherits the signals that its parent has blocked
+    sigset_t none; // unblock the signals that the parent process may have blocked
     ::sigemptyset(&none);
     ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
     bookstore::base::StandardOutput out;

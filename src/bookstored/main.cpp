@@ -83,7 +83,7 @@ int start(int argc, const char* const* argv, const char* const* variables, std::
 } // namespace
 
 int main(int argc, char** argv) {
-    sigset_t none; // a program inherits the signals that its parent has blocked
+    sigset_t none; // unblock the signals that the parent process may have blocked
     ::sigemptyset(&none);
     ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
     bookstore::base::StandardOutput out;

@@ -150,7 +150,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
         const ReplicaView before = replica.health.view();
         if (answer) {
             Heartbeat heartbeat = *answer;
-            // Only a program of an earlier release is ready below the floor.
+            // Earlier releases report ready below the lowest level that this one serves; ignore that.
             if (const auto level = heartbeat.group_feature_level; level != 0 && level < base::feature_floor)
                 heartbeat.ready = false;
             heartbeat.round_trip = scheduler.now() - started;

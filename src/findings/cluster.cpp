@@ -29,7 +29,7 @@ std::optional<std::string> own_start_command(const Facts& facts) {
     return std::nullopt;
 }
 
-/// `verb`: start or restart.
+/// Returns the shell command that starts or restarts `process`, as `verb` says.
 std::string command_to(const std::string& verb, const Facts& facts, const Process& process) {
     const auto command = own_start_command(facts);
     if (!command) return "systemctl " + verb + " " + unit_of(process);

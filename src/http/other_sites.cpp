@@ -9,7 +9,7 @@
 namespace bookstore::http {
 namespace {
 
-/// A page can remove neither of these headers. PowerShell sends only the first, and Node.js only the second.
+/// Browsers always send both headers. PowerShell sends only the first, and Node.js only the second.
 bool is_from_browser(const Request& request) {
     return request.header("User-Agent").value_or("").starts_with("Mozilla/") &&
            request.header("Accept-Language");
@@ -31,7 +31,7 @@ bool is_sent_by_another_site(const Request& request, const std::vector<std::stri
 bool OwnSites::admits_host(const Request& request) const {
     if (!refuses_others) return true;
     const std::string_view host = request.header("Host").value_or(""); // every browser sends one
-    const std::string_view name = host.substr(0, host.find(':'));      // of an IPv6 address, the bracket
+    const std::string_view name = host.substr(0, host.find(':'));      // just "[" for an IPv6 address
     return name.find('.') == std::string_view::npos ||
            name.find_first_not_of("0123456789.") == std::string_view::npos ||
            std::ranges::count(names, base::lower_ascii(name)) > 0;

@@ -176,7 +176,8 @@ Identity read_authority(const std::filesystem::path& certificate, const std::fil
     return authority;
 }
 
-/// An authority with the same name and key vouches for the same certificates, so hosts can get it one by one.
+/// Reads the authority and removes its expiry. Its name and key stay, so existing certificates stay valid and
+/// hosts can get it one by one.
 Identity read_and_prolong_authority(const std::filesystem::path& certificate,
                                     const std::filesystem::path& key) {
     Identity authority = read_authority(certificate, key);

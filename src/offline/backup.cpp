@@ -110,7 +110,7 @@ std::string database_name(const std::filesystem::path& file) {
     return file.native().starts_with(':') ? "./" + file.string() : file.string();
 }
 
-/// From the catalog's table `shop`, which has no row for 0.
+/// Reads the number `name` from the catalog's table `shop`. A missing row means 0.
 std::uint64_t shop_number(Database& database, const std::string& name) {
     return static_cast<std::uint64_t>(database.integer(
         "read " + name, "SELECT coalesce(max(value), 0) FROM shop WHERE name = '" + name + "'"));

@@ -35,7 +35,7 @@ public:
     void read_orders(shop::OrderState& into, const std::function<void()>& full);
     /// The same, without a result.
     void verify_orders();
-    /// The same, but it only compares the journal with its checksums, and decodes no entry.
+    /// Like verify_orders(), but only compares the journal with its checksums, and decodes no entry.
     void count_orders();
 
     struct Replayed {

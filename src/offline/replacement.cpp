@@ -23,7 +23,7 @@ void create_like(const fs::path& model, const fs::path& folder) {
     give_to_owner_of(model, folder);
 }
 
-/// Leaves out what belongs to the mount point itself, or to a restore.
+/// Plans to move each entry of `from` to `to`, except the lock, lost+found and a restore's own folders.
 void add_moves_of_contents(const fs::path& from, const fs::path& to, Moves& moves) {
     for (const auto& entry : fs::directory_iterator(from))
         if (const std::string name = entry.path().filename();
@@ -60,7 +60,7 @@ fs::path Replacement::add(const fs::path& directory) {
     const std::string stem = real.string() + (is_mount_point ? "/" : ".");
     const Part& part =
         parts_.emplace_back(Part{real, stem + "restoring", stem + "before-" + time_, is_mount_point});
-    fs::remove_all(part.staged); // of a command that was killed
+    fs::remove_all(part.staged); // a killed command may have left this folder
     if (fs::exists(real)) create_like(real, part.staged);
     return part.staged;
 }

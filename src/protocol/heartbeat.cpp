@@ -37,8 +37,8 @@ cluster::Condition condition_in(const bj::value& heartbeat) {
             .stuck = member_or_default<std::vector<std::string>>(heartbeat, "stuck")};
 }
 
-/// A proxy on the shop's own host, as the entrance is, lets strangers in. They must not take copies for
-/// nothing.
+/// Whether the shop has deliveries, or a proxy on its own host that lets the public in. Such a shop needs a
+/// checkout, or strangers could take copies without paying.
 bool expects_checkout(const cluster::Config& config) {
     return !config.settings.deliveries.empty() ||
            (!config.client_header.empty() && std::ranges::any_of(config.public_addresses, net::is_loopback));

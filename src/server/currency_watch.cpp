@@ -9,7 +9,7 @@
 namespace bookstore::server {
 namespace {
 
-/// Empty before the first sale.
+/// Returns the currency stored in the data directory; empty before the first sale.
 std::string stored_currency(const cluster::Config& config) {
     std::string code;
     std::ifstream(config.data_dir / storage::currency_file) >> code;
@@ -56,7 +56,7 @@ boost::asio::awaitable<void> CurrencyWatch::look() {
     }
 }
 
-/// After a failure, the next start tries again.
+/// Writes the currency to the data directory. If that fails, the next start of the process tries again.
 void CurrencyWatch::store() {
     if (std::exchange(is_stored_, true)) return;
     writer_ = base::make_thread_worker(context_.scheduler, "currency");

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// Plain purchases record no currency, so another one would change their meaning. From the shop's first sale
-/// on, each process therefore keeps the currency in its data directory.
+/// Plain purchases record no currency, so changing the shop's currency would change their amounts' meaning.
+/// From the first sale on, each process therefore keeps the currency in its data directory.
 #include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::server {

@@ -151,7 +151,7 @@ bool belongs_to_terminal() {
     return terminal >= 0;
 }
 
-/// Findings name systemd's commands, unless a process has this metric.
+/// Without systemd, publishes the start command as a metric, so that findings suggest the right command.
 void describe_start(base::Metrics& metrics) {
     const char* command = std::getenv("SHOP_START_COMMAND");
     if (command == nullptr && std::getenv("NOTIFY_SOCKET") != nullptr) return;
@@ -604,7 +604,8 @@ boost::asio::awaitable<void> Process::stop() {
     const base::TimePoint deadline = scheduler_->now() + config_.drain_time;
     server_.drain();
     public_server_.drain();
-    if (reported_.ready) co_await currency_.look(); // the first sale may be only a moment ago
+    // Store the currency if the first sale came after the last check.
+    if (reported_.ready) co_await currency_.look();
     // The role's own node first: its pending requests may need the others.
     for (auto node = nodes_.rbegin(); node != nodes_.rend(); ++node)
         co_await (*node)->stop(deadline);
@@ -651,7 +652,7 @@ void Process::watch_readiness() {
 
 /// While this frontend cannot show pages, the kernel gives new connections to the others that share the
 /// address. When all of them wait for a new leader, connections must not be refused: hence the delay.
-/// After a start, a proxy should hold its checkouts until the order servers have had time to start, too.
+/// A frontend that is not ready yet opens late, so that a proxy holds checkouts while order servers start.
 void Process::update_public_listener() {
     const bool is_starting = !was_ready_ && scheduler_->now() < started_ + config_.http.request_time;
     if (reported_.ready || (reported_.shows_pages && !is_starting)) {

@@ -58,7 +58,7 @@ struct BookCounts {
     }
 };
 
-/// The last entry and the last order that count.
+/// The last journal entry and the last order that the audit includes.
 struct Moment {
     shop::EntryNumber entry{shop::entry_number_max};
     shop::OrderNumber order{shop::order_number_max};
@@ -132,7 +132,7 @@ public:
     }
 
 private:
-    /// Gives a replica a failure if it has still not reached the version at which its group was read.
+    /// Marks a replica as failed if it is still behind the version at which its group was read.
     awaitable<void> check_progress(const ReplicaAddress& replica, std::vector<ReplicaFacts>& group,
                                    std::size_t index) {
         const auto read = std::ranges::find(group, true, &ReplicaFacts::at_entry);
@@ -209,7 +209,7 @@ private:
         }
     }
 
-    /// Nothing while the journal does not explain the catalog.
+    /// Reads each book's counts. Returns their moment, or nothing if the journal is not complete yet.
     awaitable<std::optional<Moment>> read_counts(const ReplicaAddress& replica, ReplicaFacts& into) {
         const http::Response answer = co_await get(replica, "/resync?counts=true");
         add_books<BookCounts>(answer, into);
@@ -363,7 +363,7 @@ bool is_quiet(const ShopFacts& before, const ShopFacts& after) {
            same(before.orders, after.orders);
 }
 
-/// True when the catalog has taken a command from one reading to the next.
+/// Whether the catalog's version has risen between the two readings.
 bool sells(const ShopFacts& before, const ShopFacts& after) {
     const auto newest = [](const ShopFacts& facts) {
         return std::ranges::max_element(facts.catalogs, {}, &ReplicaFacts::version)->version;

@@ -51,7 +51,7 @@ std::int64_t stock_in(const std::string& book) {
 
 class Comparison {
 public:
-    /// `at_entry`: see ReplicaFacts. No purchase under way can explain different copies then.
+    /// With `at_entry` (see ReplicaFacts), purchases under way do not excuse a difference in copies.
     explicit Comparison(bool at_entry) : at_entry_(at_entry) {}
 
     /// `entry`: "item" or "order".

@@ -46,7 +46,7 @@ private:
     std::string url_;
     std::uint64_t shop_id_;
     bool is_live_;
-    std::set<std::string> tests_; ///< the ids of the payments that are left out
+    std::set<std::string> tests_; ///< ids of test-mode payments, which are not compared
     shop::EntryNumber restored_{};
     std::map<shop::OrderNumber, std::int64_t> unexplained_; ///< see shop::OrderView
     std::map<std::string, Payment> payments_;

@@ -286,7 +286,7 @@ std::optional<base::WallTime> parse_time_with_zone(const std::string& text) {
             ms += unit * (*rest - '0');
     if (rest != nullptr) rest = ::strptime(rest, "%z", &parts);
     if (rest == nullptr || *rest != '\0') return std::nullopt;
-    const std::int64_t offset = parts.tm_gmtoff; // timegm() resets it
+    const std::int64_t offset = parts.tm_gmtoff; // saved first, because timegm() resets tm_gmtoff
     return base::WallTime{(::timegm(&parts) - offset) * 1'000 + ms};
 }
 
@@ -318,7 +318,7 @@ awaitable<std::string> ask_description(Context& context, const ReplicaAddress& r
                                        const std::string& secret) {
     auto answer =
         co_await send_to(context, replica.endpoint, secret, http::Verb::get, "/v1/backup-description");
-    if (answer && answer->status == 404) co_return ""; // `host upgrade` also backs up 0.2.0 and earlier
+    if (answer && answer->status == 404) co_return ""; // 0.2.0 and earlier lack this route
     if (answer && answer->status == 200) co_return std::move(answer->body);
     throw ReplicaUnavailable(replica.name() + ": " +
                              (answer ? problem_text(*answer) : answer.error().message()));

@@ -131,7 +131,7 @@ bool needs_own_file(const DailyRun& run) {
                                [](const fs::path& file) { return file.extension() == ".shop"; });
 }
 
-/// Writes the day's next file.
+/// Takes a backup into the day's next numbered file.
 awaitable<void> take_numbered_backup(Context& context, const DailyRun& run) {
     // The folder may be on the disk of a replica, which refuses writes below its reserve.
     return take_backup(context, run.numbered(run.count_of_day() + 1), 2 * run.config.storage.reserve_bytes);

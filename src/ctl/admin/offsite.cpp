@@ -24,7 +24,7 @@ using boost::asio::awaitable;
 namespace fs = std::filesystem;
 using OffsiteSnapshots = std::vector<OffsiteSnapshot>;
 
-/// In each snapshot, beside the backup.
+/// The name of the folder in each snapshot that holds the configuration and its files.
 const std::string stored_files = "bookstored-files";
 
 /// The process's environment, completed by the backup_env in `folder` if that is for this repository.
@@ -42,7 +42,7 @@ awaitable<OffsiteSnapshots> list_snapshots(Restic& restic) {
     co_return parse_snapshots(restic.output());
 }
 
-/// A complaint for each snapshot that would never expire, and so keeps erased customers.
+/// Returns a warning for each snapshot dated in the future: it would keep erased customers too long.
 std::vector<std::string> future_snapshots(Context& context, const OffsiteSnapshots& snapshots) {
     constexpr double day_seconds = 86400; // hosts may be in other time zones
     const std::string tomorrow = local_day(base::unix_seconds(context.scheduler.wall_now()) + day_seconds);
@@ -57,7 +57,7 @@ std::vector<std::string> future_snapshots(Context& context, const OffsiteSnapsho
 
 // Locks
 
-enum class ResticLocks : std::uint8_t { none, abandoned, shared, exclusive }; ///< the strongest counts
+enum class ResticLocks : std::uint8_t { none, abandoned, shared, exclusive }; ///< weakest first
 
 awaitable<std::vector<std::string>> list_locks(Restic& restic) {
     const bool has_listed = co_await restic.attempt_words("list locks --no-lock");
@@ -68,7 +68,7 @@ awaitable<std::vector<std::string>> list_locks(Restic& restic) {
     co_return ids;
 }
 
-/// `restic unlock` mistakes another user's process on this host for dead, so this function judges instead.
+/// Classifies one lock. `restic unlock` is not used: it mistakes another user's process for dead.
 ResticLocks judge_lock(const boost::json::value& lock, base::WallTime now) {
     constexpr double age_seconds_max = 30 * 60; // restic renews its lock every five minutes
     const auto at = parse_time_with_zone(std::string(lock.at("time").as_string().subview())).value_or(now);
@@ -83,7 +83,7 @@ awaitable<ResticLocks> read_locks(Context& context, Restic& restic) {
     const auto ids = co_await list_locks(restic);
     ResticLocks strongest = ResticLocks::none;
     for (const std::string& id : ids) {
-        const bool is_read = co_await restic.attempt_words("cat lock --no-lock", id); // not if it was renewed
+        const bool is_read = co_await restic.attempt_words("cat lock --no-lock", id); // fails if renewed
         strongest = std::max(
             strongest, is_read ? judge_lock(boost::json::parse(restic.output()), context.scheduler.wall_now())
                                : ResticLocks::shared);
@@ -121,8 +121,8 @@ awaitable<void> store_when_free(Context& context, Restic& restic, std::vector<st
 
 // Storing
 
-/// A shop that has opened empty, a former host and a host that has gone back in time must not displace the
-/// backups of the real shop.
+/// Throws if the repository has another shop's backups or newer ones. This keeps an empty shop or an outdated
+/// host from displacing the real backups.
 void require_own_repository(const OffsiteSnapshots& snapshots, const offline::BackupOrigin& own) {
     for (const OffsiteSnapshot& snapshot : snapshots)
         if (snapshot.origin.shop_id != own.shop_id)
@@ -179,8 +179,8 @@ bool shows_credentials_to_all(const fs::path& folder) {
            (fs::status(folder / backup_env).permissions() & fs::perms::others_read) != fs::perms::none;
 }
 
-/// Stores the files and the backup, and reads them back. restic skips the pieces that its index names, also
-/// if the repository has lost them. After a new index, the second attempt stores those again.
+/// Stores the files and the backup, and reads them back. restic skips data that its index lists, even if the
+/// repository has lost it. So if the read fails, this rebuilds the index and stores them again.
 awaitable<void> store_and_read_back(Context& context, Restic& restic, std::vector<std::string> backup,
                                     fs::path files, base::Duration wait) {
     const base::TimePoint deadline = context.scheduler.now() + wait;
@@ -222,7 +222,7 @@ awaitable<std::string> forget_old_snapshots(Context& context, Restic& restic, st
 
 // Fetching
 
-/// The newest of those that --snapshot names.
+/// Returns the newest snapshot, or the newest that matches --snapshot.
 OffsiteSnapshot choose_snapshot(Context& context, const OffsiteSnapshots& snapshots) {
     constexpr std::size_t named_max = 30;
     if (snapshots.empty()) throw CommandFailed("the off-site repository has no backup of a shop");

@@ -24,7 +24,7 @@ std::string env_value(const std::string& text, const std::string& name);
 std::string with_env_value(const std::string& text, const std::string& name, const std::string& value);
 /// The text of backup_env in `folder`; empty if this user cannot read one.
 std::string backup_env_in(const std::filesystem::path& folder);
-/// The files that such a text names, by their variables.
+/// Maps each variable of a backup_env `text` that names a file to that file.
 std::map<std::string, std::string> offsite_files(const std::string& text);
 
 /// The repository has a backup of a newer generation of the shop, or with later changes.
@@ -45,7 +45,7 @@ std::filesystem::path stored_name(const std::filesystem::path& file);
 struct OffsiteCopy {
     offline::ScratchFolder folder;
     std::filesystem::path backup;
-    std::string snapshot; ///< its name, for people
+    std::string snapshot; ///< the snapshot's name, for messages
 
     /// Has backup_env, bookstored.conf, and the files that these two name. Missing if the snapshot has lost
     /// them.

@@ -23,7 +23,7 @@ namespace {
 using boost::asio::awaitable;
 namespace fs = std::filesystem;
 
-/// Takes restic's output in memory, because it may be about a full disk.
+/// A file in memory for restic's output, so that errors are captured even when the disk is full.
 struct MemoryFile {
     MemoryFile() {
         if (descriptor < 0) throw CommandFailed("cannot run restic: no memory for its output");
@@ -59,7 +59,7 @@ struct RetryWatch {
     base::TimePoint first{}, last{};
 };
 
-/// restic's words only choose the advice, because most failures have one exit status.
+/// Returns advice for restic's error text `said`. The exit status is the same for most failures.
 std::string remedy_for(const std::string& said) {
     constexpr const char* ssh_refusal =
         "ssh cannot log in. For the daily backup, bookstorectl setup --offsite=ADDRESS says which key to put "
@@ -103,7 +103,7 @@ bool reports_no_repository(const std::string& said) {
     return has("bucket does not exist") || (has("Is there a repository") && std::ranges::any_of(signs, has));
 }
 
-/// The default leaves time for a mail before the unit's limit.
+/// Returns restic's time limit. The default leaves time to send a mail before systemd stops the unit.
 base::Duration time_for_restic(Variables& variables) {
     const std::string& text = variables.try_emplace("OFFSITE_SECONDS", "36000").first->second;
     int seconds = 0;
@@ -186,14 +186,14 @@ Restic::Restic(Context& context, const std::string& repository, Variables variab
     variables["RESTIC_REPOSITORY"] = repository;
     for (const auto& [name, value] : variables)
         environment_.push_back(std::string(name).append("=").append(value));
-    // restic 0.14 knows these two only as options.
+    // restic 0.14 ignores these two variables, so pass them as options.
     for (const auto& [name, option] :
          {std::pair("RESTIC_CACERT", "--cacert="), std::pair("RESTIC_TLS_CLIENT_CERT", "--tls-client-cert=")})
         if (!variables[name].empty()) options_.push_back(option + variables[name]);
     if (const std::string server = ssh_destination(repository);
         !server.empty() && !variables["OFFSITE_SSH_KEY"].empty())
         options_.push_back("--option=sftp.command=" + ssh_command(server, variables, scratch_.path()));
-    // As in rest:https://user:password@host/
+    // Remember the login in "rest:https://user:password@host/", to remove it from error messages.
     const std::size_t user = repository.find("://"), at = repository.rfind('@');
     if (user < at && at != std::string::npos) login_ = repository.substr(user + 3, at - user - 2);
 }
@@ -220,7 +220,7 @@ awaitable<bool> Restic::attempt(std::vector<std::string> words) {
         const base::TimePoint now = context_.scheduler.now();
         if (!kill_at && (context_.interruption.happened() || now >= std::min(deadline_, answer_by) ||
                          retries.gives_up(errors.size(), now))) {
-            errors_ = errors.text(); // later lines are about the signal
+            errors_ = errors.text(); // read now, to omit restic's messages about the signal
             ::kill(child, SIGINT);   // restic then removes its lock
             kill_at = now + stop_time_max;
         }
@@ -260,7 +260,7 @@ std::string Restic::failure(const std::string& doing) const {
            (errors_.empty() ? "" : ". restic says:\n" + complaint());
 }
 
-/// An `output` of -1 discards it.
+/// Starts restic. An `output` of -1 discards its standard output.
 pid_t Restic::start(std::vector<std::string> words, int output, int errors) {
     words.insert(words.begin(), options_.begin(), options_.end());
     const auto pointers = [](std::vector<std::string>& texts) {

@@ -39,13 +39,13 @@ public:
     /// Returns whether restic has succeeded. Stops a restic that keeps retrying, which newer releases would
     /// do for 15 minutes. Throws when interrupted, and after OFFSITE_SECONDS.
     boost::asio::awaitable<bool> attempt(std::vector<std::string> words);
-    /// `words`: separated by blanks.
+    /// Like attempt(), but splits `words` at blanks. `last` is one more argument, which is not split.
     boost::asio::awaitable<bool> attempt_words(const std::string& words, const std::string& last = "");
 
-    /// Of the last attempt.
+    /// The standard output of the last attempt.
     const std::string& output() const { return output_; }
     bool was_stopped() const { return status_ < 0; }
-    /// The last lines that it has written to the standard error, each indented.
+    /// The last lines that restic has written to the standard error, each indented.
     std::string complaint() const;
     /// "cannot `doing` the off-site repository", with advice and the complaint.
     std::string failure(const std::string& doing) const;
@@ -59,7 +59,7 @@ private:
     offline::ScratchFolder scratch_;
     std::vector<std::string> environment_, options_{"restic", "--no-cache", "--quiet"};
     std::string login_, output_, errors_;
-    int status_ = 0; ///< -1: it was stopped
+    int status_ = 0; ///< restic's exit status; -1 if restic was stopped
 };
 
 } // namespace bookstore::ctl

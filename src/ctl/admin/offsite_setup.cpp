@@ -37,7 +37,7 @@ void write_secret(const fs::path& file, const std::string& text) {
     storage::rename_durably(staged, file);
 }
 
-/// Keeps a former password, because it may be the only key of another repository.
+/// Writes the password to `file`. Keeps a former one, which may be the only key of another repository.
 void save_password(Context& context, const fs::path& file, Variables& variables) {
     std::string password = variables["RESTIC_PASSWORD"];
     if (const std::string& given = variables["RESTIC_PASSWORD_FILE"]; !given.empty())
@@ -50,7 +50,8 @@ void save_password(Context& context, const fs::path& file, Variables& variables)
     write_secret(file, password);
 }
 
-/// Returns `text` with the password of `given`, which it saves in `file`. Without one, a former one stays.
+/// Saves the password of `given` in `file`, and returns `text` with that file's name. If `given` has no
+/// password, the former password stays.
 std::string with_password(Context& context, std::string text, const fs::path& file, Variables given) {
     Variables saved = variables_in(text);
     if (saved["RESTIC_PASSWORD_FILE"].empty() || saved["RESTIC_PASSWORD_FILE"] == file.string())

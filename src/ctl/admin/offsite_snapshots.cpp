@@ -12,7 +12,7 @@
 namespace bookstore::ctl {
 namespace {
 
-/// 0: there is no such tag.
+/// Returns the number in the tag that starts with `prefix`, or 0 if there is no such tag.
 std::uint64_t tagged_number(const boost::json::array& tags, std::string_view prefix) {
     for (const boost::json::value& tag : tags)
         if (const std::string_view text = tag.as_string().subview(); text.starts_with(prefix))

@@ -78,7 +78,7 @@ struct RestoredGroup : offline::Restored {
     std::string owner_link{}; ///< empty: there is none
 };
 
-/// The link of a rehearsal must not lead to the real shop.
+/// Returns the owner's invitation link. A rehearsal ignores checkout.url, which leads to the real shop.
 std::string owner_link_of(cluster::Config config, const std::string& code, bool rehearsal) {
     if (rehearsal) config.checkout.url.clear();
     for (const net::Endpoint& frontend : config.of(cluster::Role::frontend))

@@ -254,8 +254,8 @@ void compare_group(const json::value& group, const cluster::Config& config, cons
     if (!others.empty()) differs("finds other replica lines at " + boost::join(others, ", ") + hint);
 }
 
-/// After an interruption, the file may have this host's name and TLS, while its processes still listen on
-/// localhost without TLS.
+/// Fetches this host's status. Also tries localhost without TLS: after an interrupted change, the processes
+/// may still listen there although the file says otherwise.
 awaitable<http::Response> fetch_own_status(Context& context) {
     const Options& options = context.options;
     const bool was_local = boost::contains(contents_of_file(options.config), localhost_note);
@@ -477,7 +477,7 @@ void add_host_checks(const cluster::Config& config, const HostChange& change, co
     plan.may_be_down = change.leaving;
 }
 
-/// For a shop without TLS. `present`: the hosts that do not get their whole folder anyway.
+/// Plans the certificates for a shop without TLS. `present`: the hosts that are in the shop already.
 void add_first_certificates(const cluster::Config& config, const std::vector<std::string>& present,
                             const std::vector<std::string>& joining, HostPlan& plan) {
     const fs::path top(top_folder);
@@ -491,7 +491,7 @@ void add_first_certificates(const cluster::Config& config, const std::vector<std
     plan.steps.push_back({this_machine, "lets a following backup fetch the authority", "sleep 5"});
 }
 
-/// Running processes load new certificates without a restart.
+/// Plans a new certificate for each of `hosts`. Running processes load it without a restart.
 void add_new_certificates(const cluster::Config& config, const std::vector<std::string>& hosts,
                           HostPlan& plan) {
     for (const std::string& host : hosts)
@@ -546,7 +546,7 @@ void add_configure(const cluster::Config& config, HostPlan& plan) {
     append_steps(plan, steps_to_reconfigure(config.replicas, true));
 }
 
-/// Returns advice.
+/// Adds the steps of `host upgrade` to `plan`. Returns advice for the operator.
 std::string add_upgrade(const Options& options, const cluster::Config& config, bool is_below_floor,
                         std::string& text, HostPlan& plan) {
     std::vector<std::string> packages;

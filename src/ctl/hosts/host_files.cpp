@@ -127,7 +127,7 @@ std::string provide_certificate(const cluster::Config& config, const std::string
         }
         fs::rename(folder / "cert.pem", certificate);
         fs::rename(folder / "key.pem", key);
-        // Copy the authority too: it may now have no expiry. A file with several is the operator's.
+        // Copy ca.pem too, which may have been prolonged, unless the operator has added authorities to it.
         const std::string trusted = contents_of_file(tls.authority);
         if (tls.authority.filename() == "ca.pem" && trusted.find("-----BEGIN") == trusted.rfind("-----BEGIN"))
             files.append(" ").append(folder / "ca.pem");

@@ -26,7 +26,7 @@ void take_own_authority(const cluster::Config& config);
 std::string provide_certificate(const cluster::Config& config, const std::string& host);
 /// When this host's certificate or its authority expires; net::no_expiry without TLS.
 base::WallTime end_of_certificates(const cluster::Config& config);
-/// Whether this machine has the key of the authority that has signed them.
+/// Whether this machine has the key of the authority that has signed the shop's certificates.
 bool can_replace_certificates(const cluster::Config& config);
 /// `text`: the configuration.
 void write_new_host(Context& context, const cluster::Config& config, const std::string& host,

@@ -57,7 +57,7 @@ HostStep wait_step(bool ready);
 struct HostChange {
     cluster::Replicas before, after; ///< equal if a host is reinstalled, or a command is repeated
     std::vector<std::string> joining = {}, leaving = {};
-    bool needs_restart = false; ///< of the former hosts, as for a new name or for TLS
+    bool needs_restart = false; ///< the existing hosts must restart, as for a new name or TLS
     bool is_run = false;        ///< nobody watches the steps, and an earlier attempt may have taken some
 };
 
@@ -68,9 +68,9 @@ std::vector<HostStep> steps_to_reconfigure(const cluster::Replicas& replicas, bo
 enum class UpgradeWay : std::uint8_t {
     host_by_host,
     all_at_once, ///< the shop is below the floor, so its programs cannot run beside the new ones
-    resumed,     ///< the same after an interruption: the backup is taken, and the shop may be stopped
+    resumed,     ///< all_at_once, interrupted: the backup exists, and the shop may be stopped
 };
-/// Exists from the stop of all hosts until they serve again.
+/// A marker file that exists while an upgrade has all hosts stopped.
 inline const std::string stopped_upgrade_note = std::string(top_folder) + "/+stopped-for-upgrade";
 /// `packages`: files of this machine. `backup`: the command that takes one.
 std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const std::string& packages,

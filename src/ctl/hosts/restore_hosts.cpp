@@ -127,7 +127,7 @@ void RestoredFiles::add_files() {
                                             {"tls.key-file", "key.pem"},
                                             {"tls.trusted-ca-file", "ca.pem"}})
         if (had_tls || key.starts_with("cluster.")) values[key] = {place_ / name};
-    values.erase("consensus.feature-level-max");   // it has served an upgrade of the former hosts
+    values.erase("consensus.feature-level-max");   // only the former hosts' upgrade needed this cap
     values.erase("cluster.new-shop-needs-permit"); // with_safe_keys() sets it
     texts = {{"secret", token("secret") + "\n"}, {"admin-secret", "admin: " + token("admin") + "\n"}};
     for (auto& [key, lines] : values)
@@ -305,7 +305,7 @@ HostPlan plan_of_restore(const RestoredFiles& files, const std::vector<std::stri
         {first, "waits until all processes serve", "bookstorectl host wait --ready && rm -rf " + spool});
     for (const std::string& host : files.entrance ? hosts : std::vector<std::string>())
         plan.steps.push_back({host, "opens the entrance", std::string(entrance_script) + " on"});
-    // From then on, the repository refuses the backups of the former hosts.
+    // Back up at once, so that the repository refuses later backups from the former hosts.
     if (files.texts.contains(backup_env) && !env_value(files.texts.at(backup_env), "OFFSITE").empty())
         plan.steps.push_back({first, "takes its first off-site backup",
                               "systemctl start bookstored-backup || echo 'The shop runs, but its backup has "
@@ -353,7 +353,7 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
                              "The folder " + folder.string() +
                                  " has the configuration and new secrets of each host.");
     co_await run_plan(context, plan);
-    fs::remove_all(folder); // it has the secrets
+    fs::remove_all(folder); // the folder contains the hosts' secrets
     if (context.json())
         co_return context.print_json({{"hosts", boost::json::array(hosts.begin(), hosts.end())}});
     context.out

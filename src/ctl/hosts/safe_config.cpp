@@ -19,7 +19,7 @@ std::string with_safe_keys(std::string text, const std::filesystem::path& folder
     if (!has("cluster.new-shop-needs-permit"))
         text = with_configured_value(text, "cluster.new-shop-needs-permit", "yes");
     if (!tls || has("tls.cert-file")) return text;
-    // Customers and proxies do not know the new authority.
+    // Keep the public port without TLS: customers and proxies do not trust the new authority.
     if (has("frontend.public") && !has("frontend.public-cert-file"))
         text = with_configured_value(text, "frontend.public-tls", "no");
     text = with_configured_value(text, "tls.cert-file", (folder / "cert.pem").string());

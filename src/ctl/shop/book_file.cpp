@@ -28,7 +28,7 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
     if (!given) return pairs;
     std::vector<std::string> parts;
     boost::split(parts, *given, [](char c) { return c == ','; });
-    for (std::size_t i = parts.size(); name == "columns" && i-- > 1;) // "stock=Qty, shop"
+    for (std::size_t i = parts.size(); name == "columns" && i-- > 1;) // a name may contain a comma
         if (parts[i].find('=') == std::string::npos) {
             parts[i - 1] += ',' + parts[i];
             parts.erase(parts.begin() + static_cast<std::ptrdiff_t>(i));

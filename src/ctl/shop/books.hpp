@@ -88,7 +88,7 @@ private:
     base::TimePoint shown_;
 };
 
-/// "12.50" as a book's price. Throws UsageError, which begins with `name`.
+/// Parses a book's price, such as "12.50". Throws UsageError, whose message begins with `name`.
 std::int64_t parse_book_price(const std::string& name, const std::string& text, int decimals);
 
 } // namespace bookstore::ctl

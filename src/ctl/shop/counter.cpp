@@ -15,7 +15,7 @@ using boost::asio::awaitable;
 
 using roles::json::SoldCards;
 
-/// "voucher:10.00,gift_card=CODE,cash"
+/// Parses a list of payments such as "voucher:10.00,gift_card=CODE,cash".
 boost::json::array parse_tenders(const std::string& text, int decimals) {
     std::vector<std::string> parts;
     boost::split(parts, text, [](char c) { return c == ','; });
@@ -33,7 +33,7 @@ boost::json::array parse_tenders(const std::string& text, int decimals) {
     return tenders;
 }
 
-/// "new:50.00,CODE:10.00"
+/// Parses a list of gift cards to sell or top up, such as "new:50.00,CODE:10.00".
 boost::json::array parse_sold_cards(Context& context, const std::string& text, int decimals) {
     std::vector<std::string> parts;
     boost::json::array cards;

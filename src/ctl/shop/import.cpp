@@ -1,4 +1,4 @@
-// The way of a file of any purpose into the shop: it is read to its end, previewed, and then saved.
+// Imports a file of any purpose: reads it to its end, previews it, and then saves it.
 
 #include <boost/json/serialize.hpp>
 

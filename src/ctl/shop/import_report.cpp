@@ -90,7 +90,7 @@ std::vector<shop::RowProblem> by_line(std::vector<shop::RowProblem> problems) {
     return problems;
 }
 
-/// Quoted for a shell, if it needs that.
+/// Returns `text`, quoted for a shell if necessary.
 std::string as_argument(const std::string& text) {
     const auto is_plain = [](unsigned char c) {
         return std::isalnum(c) != 0 || c > 0x7f || c == '_' || c == '=' || c == ',';
@@ -170,7 +170,7 @@ std::string show_choices(const shop::CatalogFileError& error, shop::Purpose purp
     } else if (error.code != "ambiguous-columns" && error.code != "cost-unit") {
         return "";
     }
-    if (error.code != "cost-unit") // these stop no file
+    if (error.code != "cost-unit") // doubts about purchase columns did not cause this error
         std::erase_if(doubts, [](const auto& doubt) { return doubt.field.starts_with("purchase_"); });
     std::string text;
     for (const auto& [field, names] : doubts)

@@ -20,7 +20,7 @@ using shop::CatalogFile;
 using shop::ImportBooks;
 using ImportKind = ImportReport::Kind;
 
-/// --fields, as members of a book.
+/// Returns the names in --fields, translated to the names of a book's JSON members.
 std::vector<std::string> chosen_fields(const Options& options) {
     std::vector<std::string> names;
     if (const auto given = options.setting("fields"))
@@ -275,7 +275,7 @@ std::optional<Importer::Waiting> Importer::select_planned(BookRow row) {
     if (plan_.empty() || plan_.front().number != row.number) return std::nullopt;
     Waiting one = waiting_for(std::move(row));
     if (std::hash<std::string>()(one.json) != plan_.front().hash) throw CommandFailed(changed_file);
-    // A repetition with the same key has to send the same batch, also when its new titles are known.
+    // Deliveries and counts omit the match: a retry must send the same batch, even once its new books exist.
     if (!quantities_) one.match = plan_.front().item;
     plan_.pop_front();
     return one;
@@ -299,7 +299,7 @@ awaitable<void> Importer::take(Waiting one) {
         co_await flush();
     batch_bytes_ += bytes;
     batch_.push_back(std::move(one));
-    // Checkouts wait behind a batch, which takes its time on a narrow link between the hosts.
+    // Keep batches small: on a slow link between the hosts, a large one delays checkouts.
     constexpr std::size_t full_batch_bytes = 64u << 10;
     if (batch_.size() == batch_books_ || (batch_bytes_ >= full_batch_bytes && !quantities_)) co_await flush();
 }
@@ -334,7 +334,7 @@ http::ClientRequest Importer::request_for(std::span<const Waiting> batch) {
                     R"(,"matches":)" + record::to_json(matches);
     if (saving_ && !corrects() && report_.purpose == shop::Purpose::delivery &&
         batch.front().row.number == first_saved_) {
-        // A new key says that this is another delivery.
+        // An explicit --key marks this as a new delivery, so confirm that it repeats an earlier one.
         if (context_.options.has("key") && !context_.options.has("confirm") &&
             shop::same_delivery(earlier_, checksums_))
             request.target += "?confirm=repeated-delivery";
@@ -360,7 +360,7 @@ awaitable<std::optional<http::Response>> Importer::post(std::span<const Waiting>
 awaitable<void> Importer::send(std::span<const Waiting> batch) {
     const auto response = co_await post(batch);
     if (!response) co_return;
-    // One book can make the whole batch invalid, and a proxy can have a lower limit than the shop.
+    // Retry in halves: one book can make the batch invalid, or a proxy may limit its size.
     if (response->status == 400 || response->status == 413) {
         if (batch.size() == 1) {
             report_.refuse(batch.front().row,
@@ -425,7 +425,7 @@ awaitable<void> Importer::count(const Waiting& one, shop::ImportResult result) {
     namespace is = shop::import_result;
     const BookRow& row = one.row;
     if (result.reason == "other_row") co_return;
-    // A book with two prices may have a third row in another batch.
+    // Record this row's book too, so that a third row for it in another batch is refused.
     if (result.result == is::refused && result.reason == "repeated") repeats_other_batch(row, result);
     if (result.result != is::refused &&
         (repeats_other_batch(row, result) || (result.reason == "repeated" && !quantities_)))

@@ -14,10 +14,10 @@
 
 namespace bookstore::ctl {
 
-/// Reading so many rows takes some milliseconds.
+/// Rows to read between two checks for a signal. They take a few milliseconds.
 inline constexpr std::uint64_t rows_between_signals = 250;
 
-/// Whether known books take values from a catalogue.
+/// Whether the options let a catalogue file change the books that the shop already has.
 bool takes_values(const Options& options);
 Progress progress_of(Context& context);
 
@@ -48,19 +48,19 @@ public:
     /// report.
     boost::asio::awaitable<void> preview_differences();
 
-    /// After the preview: reads the imports that may have had the same key, or the same copies.
+    /// Fetches the earlier imports, to detect a reused key or a repeated delivery. Call it after the preview.
     boost::asio::awaitable<void> read_earlier();
 
     /// Warns if an earlier delivery has booked the same copies of the same books.
     void warn_of_same_delivery() const;
 
-    /// The copies that an undoing could not take back are still booked.
+    /// Warns if the last delivery was undone but has sold or shipped copies, which this one may book again.
     void warn_of_undone_delivery() const;
 
-    /// `rows`: the same file again.
+    /// Saves the rows that the preview has planned. `rows` must be the previewed file, opened again.
     boost::asio::awaitable<void> save(shop::CatalogFile rows, std::uint64_t total);
 
-    /// How to go on after a failure of save(). `is_open`: the outcome of its last batch is unknown.
+    /// Returns advice for after a failed save(). `is_open`: the outcome of the last batch is unknown.
     std::string remedy(bool is_open) const;
 
     /// Completes ImportReport::booked.
@@ -82,13 +82,13 @@ private:
     /// A row that changes something.
     struct Planned {
         std::uint64_t number = 0;
-        std::size_t hash = 0; ///< of its JSON
+        std::size_t hash = 0; ///< of the row's JSON, to detect a changed file
         ItemId item{};
     };
 
     bool is_dry() const { return report_.kind != ImportReport::Kind::import; }
 
-    /// The preview of a price list adds no book, and judges each row alone.
+    /// Finds out which books of `batch` the shop has, by previewing the rows as a price list.
     boost::asio::awaitable<void> look_up(std::vector<shop::BookRow> batch);
     boost::asio::awaitable<void> send_differences();
     boost::asio::awaitable<void> run(shop::CatalogFile& rows, std::uint64_t total);
@@ -122,7 +122,7 @@ private:
     std::size_t batch_bytes_ = 0;
     /// For each known book, the numbers of its first row and of the answer about that row.
     boost::unordered_flat_map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>> first_rows_;
-    std::map<std::uint64_t, ItemId> sharing_rows_; ///< by their number
+    std::map<std::uint64_t, ItemId> sharing_rows_; ///< the book of each row that shares one, by row number
     std::uint64_t answers_ = 0;
     std::uint64_t first_saved_ = 0;        ///< the number of the row whose batch has key_ itself
     std::vector<std::uint32_t> checksums_; ///< ImportBooks::checksums

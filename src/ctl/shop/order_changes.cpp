@@ -147,7 +147,7 @@ awaitable<int> send_with_money(Context& context, http::ClientRequest request, bo
     co_return co_await change_and_print(context, std::move(request), std::move(remedy));
 }
 
-/// The exit code is 1 if an order has taken no payment.
+/// Books one payment for several orders. Returns 1 if it could not be booked for one of them.
 awaitable<int> book_joint_payment(Context& context) {
     for (const char* option : {"amount", "code", "for-returns", "undo"})
         if (context.options.has(option))

@@ -40,15 +40,15 @@ inline constexpr CommandOption discount_option{"discount", "AMOUNT|N%", "On all 
     discount_code_option{"code", "CODE", "A discount code."},
     tax_exempt_option{"tax-exempt", "REASON", "The order has no tax; its papers print the reason."},
     reference_option{"reference", "TEXT", "The customer's own order number."};
-/// "10%" or "1.50". The shop checks the percentage. Throws UsageError.
+/// Parses a discount such as "10%" or "1.50". The shop checks the percentage. Throws UsageError.
 boost::json::object parse_discount(const std::string& text, int decimals);
-/// Adds the members for those four options. Throws UsageError.
+/// Adds the discount, the code, the tax exemption and the reference to `body`. Throws UsageError.
 void add_order_terms(const Options& options, int decimals, boost::json::object& body);
 
 inline constexpr CommandOption till_option{"till", "NAME", "The till that has the money: main."};
 /// Adds the header for --till, if that is given. Throws UsageError.
 void add_till(const Context& context, http::ClientRequest& request);
-/// `code`, or for "new" a random one, which it tells the user.
+/// Returns `code`. If `code` is "new", makes a random code and prints it for the user.
 std::string card_code(Context& context, const std::string& code);
 
 inline constexpr CommandOption test_option{"test", "", "Also counts the orders of Stripe's test mode."};

@@ -15,7 +15,7 @@ namespace {
 
 using boost::asio::awaitable;
 
-/// "-12.00" or "12.00"
+/// Parses an amount that may be negative, such as "-12.00".
 std::int64_t parse_signed_money(const std::string& option, const std::string& text, int decimals) {
     return text.starts_with('-') ? -parse_money(option, text.substr(1), decimals)
                                  : parse_money(option, text, decimals);
@@ -88,7 +88,7 @@ awaitable<int> work_on_till(Context& context) {
 
 // ---- Gift cards ----
 
-/// The cards with a balance. Throws CommandFailed unless all lines are valid; it names no code.
+/// Reads the cards that have a balance. An invalid line throws CommandFailed, which reveals no code.
 std::vector<roles::json::NewCard> read_card_file(const std::string& file, const std::string& encoding,
                                                  int decimals) {
     const auto column = [](const std::vector<shop::files::Cell>& cells, std::string_view name) {
@@ -171,7 +171,7 @@ awaitable<int> list_gift_cards(Context& context, int decimals) {
     co_return 0;
 }
 
-/// The request of an action that answers with one card. Throws UsageError.
+/// Sends the request for an action whose answer is one gift card. Throws UsageError.
 awaitable<http::Response> send_card_action(Context& context, int decimals) {
     const Options& options = context.options;
     const std::vector<std::string>& words = options.arguments;
@@ -256,7 +256,7 @@ std::string card_code(Context& context, const std::string& code) {
     if (context.options.has("key"))
         throw UsageError(
             "--key: allowed only if you name the card's code, because a repetition would make another");
-    constexpr std::string_view signs = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789"; // without those that look alike
+    constexpr std::string_view signs = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789"; // omits I, O, 0 and 1
     constexpr std::size_t length = 16;
     std::random_device kernel("/dev/urandom");
     std::string made;

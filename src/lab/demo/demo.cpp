@@ -49,7 +49,7 @@ net::Endpoint page_address(const Options& options) {
     return address;
 }
 
-/// The words before a process's name, for the remedies that the shop's console shows.
+/// Returns the command that restarts a process, without its name. The shop's console shows it in remedies.
 std::string restart_command(const net::Endpoint& page) {
     const std::string program = program_invocation_name;
     return (program.find(' ') == std::string::npos ? program : "'" + program + "'") + " demo" +
@@ -376,7 +376,7 @@ private:
         } catch (const std::runtime_error& e) { // also a port that is in use, or a full disk
             throw UsageError(e.what());
         }
-        // By this number, a lesson tells its own commands from those of other people.
+        // Number the command's events, so that a lesson can tell its own commands from other people's.
         ++commands_done_;
         for (std::size_t event = earlier_events; event < events_.size(); ++event)
             events_[event].as_object()["command"] = commands_done_;

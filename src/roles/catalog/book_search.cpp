@@ -51,7 +51,7 @@ bool has_author(const StoredBook& book, const std::string& name) {
                                [&](const auto& entry) { return names_author(entry, key); });
 }
 
-/// The details are JSON, whose bytes for a name never vary.
+/// Searches the details' JSON as text, which is safe because a name is always encoded the same way.
 bool has_supplier(const StoredBook& book, const std::string& name) {
     return book.details.find(R"("supplier":)" + record::to_json(name)) != std::string::npos;
 }

@@ -55,7 +55,7 @@ awaitable<base::result<FoundDescriptions>> find_descriptions(CatalogReplica& rep
 
 awaitable<base::result<std::string>> export_books(CatalogReplica& replica, shop::ItemId after,
                                                   base::TimePoint deadline) {
-    constexpr std::size_t books_max = 200, description_bytes_max = 1u << 20; // either ends the page
+    constexpr std::size_t books_max = 200, description_bytes_max = 1u << 20; // limits of one page
     CO_CHECK(co_await replica.read_barrier(deadline));
     const shop::CatalogState& state = replica.state();
     if (!state.open() || state.may_be_outdated() || !replica.status().contents_whole)
@@ -71,7 +71,7 @@ awaitable<base::result<std::string>> export_books(CatalogReplica& replica, shop:
     base::Selection selection{.table = shop::descriptions_table, .limit = described.size()};
     std::ranges::copy(described | std::views::keys, std::back_inserter(selection.keys));
     CO_TRY(rows, co_await read_archive(replica, state, std::move(selection), deadline));
-    if (rows.size() != described.size()) co_return Errc::not_ready; // changed meanwhile, or lost
+    if (rows.size() != described.size()) co_return Errc::not_ready; // a description changed or is lost
     for (base::Row& row : rows)
         page.books[described.at(std::get<std::int64_t>(row.front()))].description =
             std::get<std::string>(std::move(row.back()));

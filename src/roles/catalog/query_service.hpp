@@ -63,7 +63,7 @@ private:
 struct ResyncPage {
     shop::ItemId after{};
     std::optional<std::size_t> limit;
-    bool counts = false; ///< only the copies, so that one answer has all books of one moment
+    bool counts = false; ///< return only numbers of copies, so that all books fit in one answer
     void read(http::Parameters& given);
 };
 
@@ -74,7 +74,7 @@ struct ResyncPage {
 http::Response resync_response(const ResyncPage& page, const shop::CatalogState& state);
 inline constexpr std::size_t resync_page_max = 2'000;
 inline constexpr std::size_t resync_books_max = 25'000;       ///< about 4 MB; 15 MB with the longest titles
-inline constexpr std::size_t resync_counts_max = 150'000;     ///< the same with `counts`
+inline constexpr std::size_t resync_counts_max = 150'000;     ///< replaces resync_books_max with `counts`
 inline constexpr std::size_t resync_digest_rows_max = 50'000; ///< books and sales
 
 } // namespace bookstore::roles::catalog

@@ -54,7 +54,7 @@ bool is_filler(const TextQuery::Term& term) {
     return term.spellings.empty() || has_phrase(fillers, term.word);
 }
 
-/// These words belong to titles, so they count in a match. But they alone point to no book.
+/// Whether `term` is a word such as "in" or "for". It counts in a match, but is too common to find a book.
 bool is_function_word(const TextQuery::Term& term) {
     constexpr std::string_view words =
         "in on at to for with into or as is are was it i you my your his her our not no "

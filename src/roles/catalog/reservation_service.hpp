@@ -46,7 +46,7 @@ private:
     Due find_due();
     /// Looks at the next awaited books, in a circle.
     std::vector<shop::ItemId> books_to_serve();
-    /// The same for the books of open orders, whose embargoes may have moved or ended.
+    /// Like books_to_serve(), but finds books of open orders whose embargo has moved or ended.
     std::vector<shop::ItemId> outdated_embargoes(shop::ShopDay day);
     /// Also sets the gauges.
     bool has_due_work();

@@ -8,8 +8,8 @@
 
 namespace bookstore::roles::frontend {
 
-/// Goes by the last heartbeats. A known level is at least base::feature_floor. Thread: the loop. References
-/// outlive this.
+/// Reads the groups' feature levels from the last heartbeats. A known level is at least base::feature_floor.
+/// Thread: the loop. The constructor's arguments must outlive this object.
 class ShopLevels {
 public:
     ShopLevels(const NodeContext& context, const cluster::HealthMonitor& monitor)
@@ -17,8 +17,8 @@ public:
 
     /// The level that the group of `role` uses; 0: unknown.
     std::uint64_t of(cluster::Role role) const;
-    /// The lower one of both groups, because the order group stores the entries of changes. That of the
-    /// catalog while the other is unknown.
+    /// The lower of the two groups' levels, because the order group must be able to store the catalog's
+    /// entries. Returns the catalog's level while the order group's is unknown.
     std::uint64_t of_shop() const;
     /// Both groups are known to use `level`.
     bool has(std::uint64_t level) const {

@@ -297,7 +297,7 @@ awaitable<void> Watcher::ping(bool sells) {
     outside::HttpCall call{http::Verb::get, context_.config.ping_url};
     const outside::Reply reply =
         co_await context_.outside->call(std::move(call), context_.scheduler.now() + ping_time);
-    const bool is_unknown = reply.body.starts_with("OK (not found)"); // healthchecks.io says so with 200
+    const bool is_unknown = reply.body.starts_with("OK (not found)"); // healthchecks.io: unknown check
     const bool has_failed = reply.status < 200 || reply.status > 299 || is_unknown;
     if (has_failed && failing.Value() == 0)
         base::log::warning(

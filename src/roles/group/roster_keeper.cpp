@@ -88,7 +88,7 @@ boost::asio::awaitable<void> RosterKeeper::check_frontend(std::uint32_t id, std:
     const auto level = co_await level_of(context_.directory->of(Role::frontend).at(id));
     CheckedFrontend& known = frontends_[id];
     if (known.session != session) co_return;
-    if (!level) known = {}; // its next request asks again
+    if (!level) known = {}; // no answer: check again at the frontend's next request
     if (!level || *level >= base::feature_floor) co_return;
     known.is_below_floor = true;
     base::log::error(

@@ -78,7 +78,7 @@ public:
     Call<shop::Reservation> change(shop::ChangeReservation command, base::TimePoint deadline);
 
     static ReadOrder with_account(ReadOrder wanted);
-    /// Always with the account.
+    /// Reads an order, always including its account.
     Call<ReadOrderAnswer> read(ReadOrder wanted, base::TimePoint deadline);
     /// `current` with the seller of the time when the order was placed, and with its delivery of that time.
     /// Bank details and all else stay current.

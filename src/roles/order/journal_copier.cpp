@@ -18,7 +18,7 @@ namespace {
 using boost::asio::awaitable;
 
 constexpr base::Duration copy_pause = base::milliseconds(25);
-/// Of confirmations in a quiet shop, and of attempts after a failure.
+/// The time between confirmations in a quiet shop, and between attempts after a failure.
 constexpr base::Duration copy_interval = base::milliseconds(500);
 /// More in one confirmation would delay the catalog's loop.
 constexpr std::uint64_t confirmed_at_once = 1'000;

@@ -18,8 +18,8 @@ namespace {
 
 constexpr std::size_t ledger_rows_at_once = 500;
 constexpr std::uint64_t ledger_jobs_max = 64;
-/// In the background, ledger.db applies at most this many entries in each quiet_check_interval. A request
-/// applies as many in a tenth of a second.
+/// The most entries that ledger.db applies in the background in each quiet_check_interval. When a request is
+/// waiting, this many take a tenth of a second.
 constexpr std::uint64_t quiet_entries_max = 2'500;
 constexpr base::Duration quiet_check_interval = base::seconds(5);
 constexpr base::Duration ledger_failure_pause = std::chrono::minutes(10);

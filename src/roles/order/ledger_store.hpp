@@ -41,8 +41,8 @@ public:
     /// As OrderReader::numbers(). Only OrderIndex::overdue uses `now`.
     std::vector<shop::OrderNumber> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
                                           bool falling, base::WallTime now);
-    /// too_large beyond SalesSum::parts_max, except by book. not_ready: it has stored some missing sums; call
-    /// it again.
+    /// Fails with too_large beyond SalesSum::parts_max parts, except in a report by book. Fails with
+    /// not_ready after computing only some of the missing sums; call it again then.
     base::result<SalesPage> sales(const ReadSales& wanted);
     LedgerPage ledger(const ReadLedger& wanted);
     /// Without their recipients.

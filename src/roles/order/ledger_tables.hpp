@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The access to `ledger.db` that its folds share.
+/// Access to `ledger.db`, shared by the code that builds its tables from the journal.
 
 #include <map>
 

@@ -55,7 +55,7 @@ public:
         return time.is_agreed() && shop::later_by(mail.since, seconds) < time.wall_now();
     }
 
-    /// A mail that nobody needs any more counts as sent. With a `hold`, a mail that is needed fails for that
+    /// Sends `mail`; an obsolete mail counts as sent. If `hold` is set, any other mail fails with that
     /// reason.
     awaitable<Attempt> send(UnsentMail mail, std::string hold) {
         EditCustomer former;
@@ -172,7 +172,7 @@ private:
             : outside::Mail();
     }
 
-    /// For the release of a checkout whose slow payment has failed.
+    /// Writes the mail that tells a customer that the delayed payment of a checkout has failed.
     Call<outside::Mail> write_about_payment(shop::Entry entry, base::TimePoint deadline) {
         const std::uint64_t id = entry.checkout ? entry.checkout->customer : 0;
         CO_TRY(customer, co_await read_customer(context_.replica, id, deadline));

@@ -43,7 +43,7 @@ struct ReplicaOrderPage : json::OrderPage {
 struct OrdersAfter {
     shop::OrderNumber after{};
     std::size_t limit = base::limits::page_orders_max;
-    shop::EntryNumber until{shop::entry_number_max}; ///< later entries do not count
+    shop::EntryNumber until{shop::entry_number_max}; ///< show the orders as of this entry
     void read(http::Parameters& given) {
         read_after(given, after, "an order number");
         given.number("until", until);

@@ -30,7 +30,7 @@ public:
     Call<std::vector<shop::Order>> rows(std::vector<shop::OrderNumber> numbers, base::TimePoint deadline);
     /// The entries of an order, without the order.placed of a plain purchase, which only repeats the row.
     Call<std::vector<shop::Entry>> history(shop::Order row, base::TimePoint deadline);
-    /// The same for each of `rows`, which are at most `histories_max`, with as many reads as for one.
+    /// Like history(), for up to `histories_max` orders, with no more reads than for one.
     Call<std::vector<std::vector<shop::Entry>>> histories(std::vector<shop::Order> rows,
                                                           base::TimePoint deadline);
     static constexpr std::size_t histories_max = 25;

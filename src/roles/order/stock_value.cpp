@@ -36,7 +36,7 @@ Lot lot_of(const BookValue& book) {
     return {book.copies(), book.value};
 }
 
-/// The average of the book's copies, or else its price.
+/// The value per copy: the average of the book's copies, or its purchase price if it has none.
 Lot usual_rate(const BookValue& book) {
     return book.copies() > 0 ? lot_of(book) : Lot{1, book.price.value_or(0)};
 }
@@ -48,7 +48,7 @@ void shift_value(BookValue& book, std::int64_t copies, std::int64_t value) {
     book.value = has_value ? std::clamp<std::int64_t>(book.value + value, 0, value_max) : 0;
 }
 
-/// Returns the value of the copies, without a sign.
+/// Adds or removes `copies` at the book's average value. Returns their absolute value.
 std::int64_t move_at_average(BookValue& book, std::int64_t copies) {
     const std::int64_t value = usual_rate(book).worth(copies);
     shift_value(book, copies, value);
@@ -63,7 +63,7 @@ void change_value(LedgerTables& tables, ItemId item, base::WallTime at, const au
     BookValue book = before;
     change(book);
     if (book == before) return;
-    book.quarter = std::max(book.quarter, quarter_of(at)); // the clocks of frontends differ
+    book.quarter = std::max(book.quarter, quarter_of(at)); // never go back: frontends' clocks differ
     tables.sql("REPLACE INTO stock VALUES(?, ?, ?)", item, book.quarter, sealed(book)).run();
 }
 
@@ -82,10 +82,10 @@ struct DeliveredLot {
     base::WallTime at{};
     std::string reason;
     std::int64_t copies = 0;
-    std::optional<std::int64_t> price; ///< nothing: it came without one
-    Lot rate;                          ///< at which its copies have entered
+    std::optional<std::int64_t> price; ///< the purchase price, if the delivery stated one
+    Lot rate;                          ///< the value per copy at which this delivery was booked
     Lot before;                        ///< the book's other copies at that time
-    bool is_addition = false;          ///< the book has a price, these copies none: no supplier sent them
+    bool is_addition = false;          ///< not from a supplier: no price, though the book has one
     std::vector<Former> former = {};
     static constexpr auto fields() {
         using D = DeliveredLot;
@@ -141,7 +141,7 @@ private:
         if (!std::exchange(book_.price, price)) revalue();
     }
 
-    /// After a gap in the journal, nothing explains the value of a book that has changed meanwhile.
+    /// Applies stock.opened. If the book has changed during a gap in the journal, values it at its price.
     void open(const shop::Book& opened, std::int64_t copies) {
         copies += opened.reserved - std::exchange(book_.reserved, opened.reserved);
         move_at_average(book_, copies);
@@ -197,7 +197,7 @@ private:
         note_last_delivery();
         if (lot.entry < book_.valued_by) return void(move_at_average(book_, copies));
         const std::int64_t staying = std::max<std::int64_t>(book_.balance + copies, 0);
-        if (lot.entry == book_.valued_by && lots.size() == 1 && rate != former) // it has valued all copies
+        if (lot.entry == book_.valued_by && lots.size() == 1 && rate != former) // this lot priced all copies
             return shift_value(book_, copies, rate.worth(staying) - book_.value);
         const std::int64_t own = std::min(lot.copies, staying);
         std::vector<std::int64_t> floors;
@@ -227,7 +227,7 @@ private:
             lot->price = correction_of(*lot)->price;
             correct({lot, all.end()}, copies, correction_of(*lot)->rate);
         }
-        // The import has given the book its first price, which no later delivery has confirmed.
+        // Remove the book's price if the undone import set it and no remaining delivery has a price.
         const auto has_price = [](const DeliveredLot& one) { return one.price && one.copies > 0; };
         if (entry_.book && !entry_.book->purchase_price && book_.valued_by == mark_.undoes &&
             std::ranges::none_of(all, has_price)) {
@@ -243,7 +243,7 @@ private:
     BookValue& book_;
 };
 
-/// A delivery without a price counts at the book's.
+/// Adds a line to a supplier return. Credits the delivery's purchase price, or else the book's `price`.
 void add_returned_line(LedgerTables& tables, SupplierReturn& returned, const shop::StockDelta& leaving,
                        const std::optional<DeliveredLot>& delivery, std::optional<std::int64_t> price) {
     SupplierReturnLine& line = returned.lines.emplace_back(SupplierReturnLine{leaving.item, -leaving.delta});
@@ -253,7 +253,7 @@ void add_returned_line(LedgerTables& tables, SupplierReturn& returned, const sho
     });
     if (delivery) line.delivered_at = delivery->at;
     if (delivery && delivery->reason != "delivery")
-        line.reason = delivery->reason; // the default says nothing
+        line.reason = delivery->reason; // only an unusual reason is shown
     line.purchase_price = delivery && delivery->price ? delivery->price : price;
     const std::int64_t credit = Lot{1, line.purchase_price.value_or(0)}.worth(line.quantity);
     returned.credit = std::min(returned.credit + credit, value_max);
@@ -348,14 +348,14 @@ void exchange_sold(BookValue& book, Handover& handover, std::int64_t copies) {
 ValueFigures follow_sale(BookValue& book, Handover& handover, const OrderedChange& change, bool begins,
                          bool ends, base::WallTime at) {
     const std::int64_t cost_before = handover.sold.value;
-    if (begins) handover.has_value = book.price.has_value(); // also without copies: the shop may keep a fee
+    if (begins) handover.has_value = book.price.has_value(); // even with no copies: a fee may remain
     if (begins && change.sold > 0) {
         handover.former_sale = std::exchange(book.last_sale, std::max(book.last_sale, at));
         handover.at = book.last_sale;
     }
     exchange_sold(book, handover, change.in_shop);
     if (change.untracked && change.sold < 0) handover.sold.take(-change.sold);
-    // Copies without a stock, and those that a count has taken out already.
+    // Value the sold copies that did not leave the stock: untracked ones, and those a count has removed.
     if (const std::int64_t further = change.sold_after - handover.sold.copies; further > 0)
         handover.sold.add({further, usual_rate(book).worth(further)});
     if (ends) {

@@ -30,13 +30,13 @@ constexpr std::int64_t quarter_of(base::WallTime time) {
 
 /// The copies of a book that are in the shop, also reserved ones and those of open orders.
 struct BookValue {
-    std::int64_t balance = 0; ///< of the copies; below 0 only while the journal has a gap
+    std::int64_t balance = 0; ///< the number of copies; below 0 only while the journal has a gap
     std::int64_t value = 0;
     std::optional<std::int64_t> price = {}; ///< the last purchase price; nothing: the copies have no value
     std::int64_t reserved = 0;
     shop::EntryNumber valued_by{}; ///< the last entry that has given all copies one price
     base::WallTime last_sale{}, last_delivery{};
-    std::int64_t quarter = 0; ///< of its row
+    std::int64_t quarter = 0; ///< the quarter of an hour under which this value is stored
     static constexpr auto fields() {
         using B = BookValue;
         return list(&B::balance, &B::value, &B::price, &B::reserved, &B::valued_by, &B::last_sale,

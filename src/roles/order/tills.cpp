@@ -10,7 +10,7 @@ void add_money(std::int64_t& sum, std::int64_t amount) {
     sum = std::clamp(sum + amount, -value_max, value_max);
 }
 
-/// The element with this key, which is added in its place if it is missing.
+/// Returns the element of the sorted `rows` with this key, and inserts it if it is missing.
 template <typename Row>
 Row& row_for(std::vector<Row>& rows, std::string Row::* member, const std::string& key) {
     const auto found = std::ranges::lower_bound(rows, key, {}, member);
@@ -123,7 +123,7 @@ Postings count_in_till(LedgerTables& tables, const shop::Entry& entry) {
     return postings;
 }
 
-/// The cash that the tills should have is unknown from here on.
+/// Notes a gap in the journal in every till, because its expected cash is no longer known.
 void note_gap(LedgerTables& tables) {
     std::vector<Till> all;
     tables.sql("SELECT value FROM tills").each([&](const auto& row) {
@@ -211,7 +211,7 @@ Tills read_tills(const ReadTills& wanted, LedgerTables& tables) {
     Tills found{{find_till(tables, wanted.name.empty() ? std::string(shop::TillFacts::main) : wanted.name)}};
     if (!wanted.name.empty()) return found;
     const std::string main = found.tills.front().name;
-    // A till gets a new rowid with each change.
+    // Each change gives a till a new rowid, so this selects the most recently used tills.
     tables
         .sql("SELECT value FROM tills WHERE name != ? ORDER BY rowid DESC LIMIT ?", main,
              Tills::count_max - 1)

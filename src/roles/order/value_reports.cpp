@@ -41,7 +41,7 @@ RankedRows stock_rows(const ReadValues& wanted, LedgerTables& tables) {
 
 using FiguresByKey = std::unordered_map<std::int64_t, ValueFigures>;
 
-/// Moves the figures of each book to the first one with its topic, or with its supplier.
+/// Sums the figures by topic or by supplier. Each sum is kept under the id of its first book.
 void group_books(FiguresByKey& sums, bool by_topic, LedgerTables& tables) {
     std::unordered_map<std::string, std::int64_t> first;
     tables.sql("SELECT item, iif(?, topic, supplier) FROM titles ORDER BY item", by_topic)
@@ -77,7 +77,7 @@ RankedRows margin_rows(const ReadValues& wanted, LedgerTables& tables) {
 } // namespace
 
 ValuePage read_values(const ReadValues& wanted, LedgerTables& tables) {
-    storage::sqlite::Transaction reading(tables.database, "read values"); // saves one for each row
+    storage::sqlite::Transaction reading(tables.database, "read values"); // one transaction for all rows
     RankedRows rows = wanted.by.empty() ? stock_rows(wanted, tables) : margin_rows(wanted, tables);
     ValuePage page;
     for (const RankedRow& row : rows)

@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-/// Bytes beyond the end of `bytes` are left out.
+/// Reads an unsigned integer of `count` bytes at `at`. Ignores bytes beyond the end of `bytes`.
 std::size_t number_at(std::string_view bytes, std::size_t at, std::size_t count, bool is_big_endian) {
     std::string digits(bytes.substr(std::min(at, bytes.size()), count));
     if (!is_big_endian) std::ranges::reverse(digits);
@@ -19,7 +19,7 @@ std::size_t number_at(std::string_view bytes, std::size_t at, std::size_t count,
     return number;
 }
 
-/// A segment with only the orientation of `tiff`, the contents of an Exif segment. Empty: it is upright.
+/// Returns an Exif segment with only the orientation from `tiff`, or "" if the image is upright.
 std::string orientation_segment(std::string_view tiff) {
     constexpr std::size_t orientation_tag = 0x112, entry_bytes = 12, orientation_max = 8;
     const auto number = [&](std::size_t at, std::size_t count) {
@@ -36,7 +36,7 @@ std::string orientation_segment(std::string_view tiff) {
     return {};
 }
 
-// Each of the next three functions moves the parts that it can read from `rest` to its result.
+// The next three functions consume the readable parts of `rest`, and return those that are not metadata.
 
 std::string kept_jpeg_parts(std::string_view& rest) {
     constexpr std::size_t app0 = 0xffe0, app2 = 0xffe2, adobe = 0xffee, end_of_image = 0xffd9, scan = 0xffda;

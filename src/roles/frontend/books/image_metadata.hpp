@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Images are public, and a camera writes the place, the time and its owner into a photo. Pure.
+/// Removes metadata from public images, because it can reveal a photo's place, time and owner. Pure.
 #include <optional>
 #include <string>
 #include <string_view>

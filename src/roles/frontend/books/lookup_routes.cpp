@@ -38,7 +38,7 @@ private:
                                                     base::TimePoint deadline);
     /// Waits for its turn.
     Checking<SourceRecord> request_record(std::string key, base::TimePoint deadline);
-    /// Follows a record that was merged into another one.
+    /// Reads the record `key`, or the record into which it was merged.
     Checking<SourceRecord> read_record(std::string key, base::TimePoint deadline);
     boost::asio::awaitable<void> add_cover(LookedUpBook& book, std::string path, base::TimePoint deadline);
     boost::asio::awaitable<void> add_work_and_authors(SourceRecord& edition, base::TimePoint deadline);

@@ -23,7 +23,7 @@ struct RecentSales {
     std::optional<shop::ItemId> end = {}; ///< the first book that is not covered
 };
 
-/// The copies of the next books after `after` in the sales report of the last 30 days, with today.
+/// Returns the copies sold in the last 30 days, including today, for one page of books after `after`.
 Checking<RecentSales> recent_sales(const RouteContext& context, shop::ItemId after,
                                    base::TimePoint deadline) {
     constexpr std::chrono::days earlier_days{29};
@@ -43,7 +43,7 @@ Checking<RecentSales> recent_sales(const RouteContext& context, shop::ItemId aft
         for (const SalesPart& part : page.parts)
             if (!part.test) sold.copies[part.item] += part.figures.copies;
         sold.end = page.next == SalesPart::no_order ? std::nullopt : page.next;
-    } while (sold.end == wanted.first); // the replica is building its sums
+    } while (sold.end == wanted.first); // ask again while the replica builds its sums
     std::erase_if(sold.copies, [](const auto& book) { return book.second <= 0; });
     co_return sold;
 }

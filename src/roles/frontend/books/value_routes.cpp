@@ -13,7 +13,7 @@
 namespace bookstore::roles::frontend {
 namespace {
 
-/// Names days in the shop's time zone. Looking each of many rows up would take longer than all the rest.
+/// Formats times as days in the shop's time zone. Caches them, because time zone look-ups are slow.
 class DayNames {
 public:
     explicit DayNames(std::string time_zone) : time_zone_(std::move(time_zone)) {}
@@ -50,7 +50,7 @@ struct ValueRequest : ReadValues {
         if (as_csv && (given.peek("limit") || given.peek("after") || given.peek("sort")))
             given.refuse("format", R"(csv has all rows, so it excludes "limit", "after" and "sort")");
         if (!as_csv) return;
-        // A sale between two pages must not move a row from one to the other.
+        // Do not rank the rows: a sale between two reads could move a row to another page.
         ranked = with_total = false;
         limit = rows_max;
     }
@@ -248,7 +248,7 @@ Handling print_return(const RouteContext& context, http::Request& request, Retur
 Handling return_to_supplier(const RouteContext& context, http::Request& request,
                             shop::ReturnToSupplier back) {
     const base::TimePoint deadline = request.deadline;
-    // No copy leaves while the order servers could not write the slip.
+    // Check first that the order servers answer, because they have to write the return's slip.
     CO_CHECK(co_await ask_ledger(context, method::read_supplier_return, shop::EntryNumber{}, deadline));
     request.deadline = step_deadline(context, deadline);
     shop::CatalogCommand command = std::move(back);

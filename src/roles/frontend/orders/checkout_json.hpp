@@ -49,8 +49,8 @@ struct CartLine : shop::Line {
     }
 };
 
-/// Only from the staff. They are personal data, so they are stored with the customer, never in the catalog's
-/// log.
+/// An order's reason for tax exemption and its reference, which only the staff may set. They are personal
+/// data, so they are stored with the customer, never in the catalog's log.
 struct Remarks {
     std::string tax_exempt = {}, reference = {};
     static constexpr auto fields() {
@@ -73,7 +73,7 @@ struct Remarks {
 struct Cart : Remarks {
     std::vector<CartLine> lines;
     bool special_order = false; ///< shop::Waits::special
-    std::string gift_card = {}; ///< its code
+    std::string gift_card = {}; ///< the gift card's code
     std::optional<shop::Discount> discount = {};
     std::string code = {};
 
@@ -114,7 +114,7 @@ struct Cart : Remarks {
 /// POST /v1/quotes.
 struct NewQuote : Cart {
     std::string delivery = {}, country = {}, state = {}, postal_code = {};
-    std::string payment = {}; ///< of the rest that a gift card leaves; empty: Stripe, if the shop offers it
+    std::string payment = {}; ///< method for what a gift card leaves; empty: Stripe, if the shop offers it
     static constexpr auto fields() {
         return list(field("lines", &NewQuote::lines, shop::lines_rules),
                     field("delivery", &NewQuote::delivery, {.max = 100, .optional = true}),
@@ -142,8 +142,8 @@ struct QuotedLine : shop::SoldLine {
 struct ShownQuote : shop::Quote {
     std::vector<QuotedLine> shown_lines = {};
     std::optional<shop::CardShare> gift_card = {};
-    std::optional<std::int64_t> due = {}; ///< after the gift card
-    std::string code = {};                ///< as the settings spell it
+    std::optional<std::int64_t> due = {}; ///< the amount left to pay after the gift card
+    std::string code = {};                ///< the discount code, as the settings spell it
     static constexpr auto fields() {
         return list(field("lines", &ShownQuote::shown_lines, shop::lines_rules)) +
                record::slice<1>(Quote::fields()) +
@@ -175,7 +175,7 @@ struct NewCheckout : Cart {
     /// `customer` with the remarks. An order without a customer gets one who has only those.
     std::optional<shop::Customer> person() const { return with_remarks(customer); }
     record::Boxed<shop::AskedTerms> terms() const { return terms_with(static_cast<std::uint32_t>(due_days)); }
-    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the parser calls it on the exact type
     record::Problem problem() const {
         if (customer && (customer->has_remarks() || (customer->billing && customer->billing->has_remarks())))
             return "tax_exempt and reference must be top-level members, not members of customer";
@@ -212,7 +212,7 @@ struct NewSale : shop::SellAtCounter, Remarks {
                    field("code", &NewSale::code, shop::DiscountCode::text_rules)) +
                Remarks::fields();
     }
-    /// The command gets only the hashes of the codes.
+    /// Fills in the command. It gets only the hashes of the gift cards' codes.
     void tidy() {
         code = base::lower_ascii(code);
         exempt = !tax_exempt.empty();
@@ -246,7 +246,7 @@ struct ShownCheckout : shop::CheckoutTerms {
     std::vector<shop::OrderLine> lines;
     std::int64_t total = 0;
     std::vector<std::int64_t> added_tax = {};
-    std::optional<std::int64_t> due = {}; ///< after a gift card
+    std::optional<std::int64_t> due = {}; ///< the amount left to pay after a gift card
     std::string code = {};
     static constexpr auto fields() {
         using C = ShownCheckout;

@@ -96,7 +96,7 @@ Checked<void> check_code(const RouteContext& context, const http::Request& reque
     return {};
 }
 
-/// See shop::CardShare::of().
+/// The smallest amount that a gift card may leave to pay: Stripe's minimum charge, or 0.
 std::uint32_t rest_min_for(const cluster::Config& config, bool by_stripe) {
     return by_stripe ? static_cast<std::uint32_t>(outside::stripe::minimum_charge(config.currency)) : 0;
 }

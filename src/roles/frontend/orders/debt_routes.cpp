@@ -83,8 +83,8 @@ Handling pay_orders(const RouteContext& context, http::Request& request, json::J
             const ReadOrder wanted{order};
             CO_TRY(found, co_await context.link.read(wanted, request.deadline));
             const shop::OrderView now = found.order.value_or(shop::OrderView());
-            // No order has version 0. The catalog still answers a repetition, because it looks at the key
-            // first.
+            // If the balance has changed, expect version 0, so that the catalog refuses the payment. A retry
+            // still succeeds, because the catalog checks the key first.
             const std::uint64_t version = now.balance == body.balances.at(commands.size()) ? now.version : 0;
             terms.expected = std::vector{version};
         }
@@ -119,7 +119,7 @@ Handling pay_orders(const RouteContext& context, http::Request& request, json::J
 
 void debt_routes(Routes& routes, const RouteContext& context) {
     RouteRules rules{for_staff.access, 14};
-    rules.time = 4 * context.node.config.http.request_time; // they make many calls in turn
+    rules.time = 4 * context.node.config.http.request_time; // these routes make many calls in turn
     const auto route = routes.of(context);
     route(http::Verb::get, "/v1/orders/{number}/statement", rules, &print_statement);
     route(http::Verb::post, "/v1/order-payments", rules, &pay_orders);

@@ -14,7 +14,7 @@ struct CardPath : ReadCard {
 };
 
 struct CardQuery : CardPath {
-    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the route calls read() on the exact type
     void read(http::Parameters& given) {
         CardPath::read(given);
         read_after(given, after, "the entry of a movement");
@@ -56,7 +56,7 @@ Handling show_card(const RouteContext& context, http::Request& request, CardQuer
     co_return Reply(found).with("Cache-Control", "no-store");
 }
 
-/// It asks the catalog, so a card prints while the order servers are down.
+/// Reads the card from the catalog, so that printing works while the order servers are down.
 Handling print_card(const RouteContext& context, http::Request& request, CardPath path) {
     const FindCards wanted{.after = shop::CardNumber{number(path.card) - 1}, .limit = 1};
     CO_TRY(page, co_await context.link.ask(method::find_cards, wanted, request.deadline));

@@ -36,7 +36,7 @@ Checked<void> prepare_change(const RouteContext& context, const http::Request& r
     return level ? context.levels.refusal(*level) : Checked<void>();
 }
 
-/// Gives a payment with a date its time. A day before the order's could change a report that is filed.
+/// Sets a payment's time from its date. Refuses a day before the order's, which could change a filed report.
 Checked<void> set_time(shop::Payment& payment, const shop::OrderView& order, const std::string& time_zone,
                        base::WallTime now) {
     if (payment.date.empty()) return {};
@@ -88,7 +88,7 @@ Call<ReadOrderAnswer> read_with_customer(const RouteContext& context, shop::Orde
     return context.link.read({.number = order, .with_customer = true, .with_erasure = true}, deadline);
 }
 
-/// For a change that may give the order a new invoice.
+/// Adds the issuer, the day and the recipient that `command` needs if it gives the order a new invoice.
 Checking<void> add_invoice_terms(const RouteContext& context, const shop::Settings& settings,
                                  const ReadOrderAnswer& found, shop::ChangeOrder& command,
                                  base::TimePoint deadline) {
@@ -116,8 +116,8 @@ Checked<void> add_tax_rates(const shop::Settings& settings, const shop::OrderVie
     return {};
 }
 
-/// For a change that may give the order its first invoice. `given`: its recipient, if that is not the
-/// customer.
+/// Prepares a command that may give the order its first invoice. `given`: the invoice's recipient, if that is
+/// not the customer.
 Checking<void> prepare_invoice(const RouteContext& context, const shop::Settings& settings,
                                const ReadOrderAnswer& found, shop::ChangeOrder& command,
                                std::optional<shop::Billing>& given, base::TimePoint deadline) {

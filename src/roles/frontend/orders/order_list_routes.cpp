@@ -56,7 +56,7 @@ struct OrderFilter : ListOrders {
     }
 };
 
-/// Replicas know only some needs, and have indexes for the other filters. The caller applies the need again.
+/// Translates `needs` into filters that the replicas can serve. The caller must filter by `needs` again.
 ListOrders for_replicas(ListOrders wanted, std::uint64_t level) {
     wanted.with_mails = true;
     if (wanted.needs == "overdue" && level < 14) wanted.needs = "payment"; // 0.5.0 has no index of deadlines

@@ -36,7 +36,7 @@ http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, c
                            int status = 200, const shop::OrderChanged& change = {});
 /// Whether the day for the payment of an unpaid order has passed.
 bool is_overdue(const shop::OrderView& order, base::WallTime now);
-/// Adds all that the catalog needs besides the request's members, or refuses the change.
+/// Completes `command` with the data that the request does not carry, or refuses the change.
 Checking<void> complete_change(const RouteContext& context, const http::Request& request,
                                shop::ChangeOrder& command);
 /// Returns the order as the command has left it.

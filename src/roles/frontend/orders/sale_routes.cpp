@@ -47,7 +47,7 @@ Checking<shop::OrderView> make_sale(const RouteContext& context, shop::SellAtCou
     auto read = co_await context.link.read(wanted, deadline);
     if (!read || !read->order) co_return change_failure(base::Errc::outcome_unknown, true);
     shop::OrderView order = std::move(read->order).value_or(shop::OrderView());
-    // The request's hash leaves out the reason and the reference.
+    // The catalog cannot detect a key reused with another reason or reference, so check that here.
     if (sale.customer != 0 && order.customer != sale.customer)
         co_return refusal_response(shop::KeyReused().refusal());
     co_return order;

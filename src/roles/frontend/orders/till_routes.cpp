@@ -17,7 +17,7 @@ struct TillPath : ReadClosings {
 };
 
 struct ClosingPath : TillPath {
-    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the route calls read() on the exact type
     void read(http::Parameters& given) {
         TillPath::read(given);
         closing = static_cast<std::int64_t>(given.id("closing", "A closing's number"));

@@ -35,7 +35,7 @@ public:
         return {};
     }
 
-    /// The attempt that has begun `at` was not wrong.
+    /// Stops counting the client's attempt that began at time `at`.
     void forgive(const std::string& client, base::TimePoint at) {
         const auto [first, end] = wrong_.equal_range(client);
         const auto found = std::find_if(first, end, [at](const auto& one) { return one.second == at; });

@@ -284,7 +284,7 @@ struct PageViewBuilder {
             topics.push_back(address.topic);
         const PageAddress to{.sort = address.sort, .in_stock = address.in_stock};
         view["all_books"] = {
-            {"href", to.query().empty() ? "?sort=title" : to.href()}, // the home page shows few on a phone
+            {"href", to.query().empty() ? "?sort=title" : to.href()}, // a full list, not the home page
             {"current", address.topic.empty() && address.author.empty() && address.words.empty()}};
         PageAddress more = to;
         more.topics_after = contents.topics.next.value_or("");
