@@ -9,7 +9,7 @@ interface Edition { variant?: string; condition?: string }
 export const edition_label = ({variant, condition}: Edition) => [variant, condition].filter(Boolean).join(', ');
 export const full_title = (book: Edition & {title: string}) => edition_label(book) ? `${book.title} (${edition_label(book)})` : book.title;
 
-/** One line for each book. A discount may have split it into lines with different prices. */
+/** Merges the lines of each book into one. A discount may have split a book into lines with different prices. */
 export function by_item<Line extends {item: number; quantity: number; waiting?: number}>(lines: Line[]): Line[] {
     const items = new Map<number, Line>();
     for (const line of lines) {
@@ -19,7 +19,7 @@ export function by_item<Line extends {item: number; quantity: number; waiting?: 
     return [...items.values()];
 }
 
-/** How far the lines are below their list prices. */
+/** The amount that the customer saves on `lines`, compared with their list prices. */
 export const saving_of = (lines: {cost: number; list_cost?: number; quantity: number}[]): number =>
     lines.reduce((sum, {cost, list_cost = cost, quantity}) => sum + Math.max(list_cost - cost, 0) * quantity, 0);
 

@@ -16,7 +16,7 @@ export const locale = known(lang);
 export const retention_ms = Number(dataset['retentionHours']) * 3_600_000;
 
 export const currency = dataset['currency']!;
-/** By ISO 4217; browsers have other numbers for HUF, IQD and more. */
+/** The currency's decimal places by ISO 4217. Browsers disagree with it for HUF, IQD and others. */
 export const decimals = Number(dataset['decimals']);
 
 /** An order keeps the currency that it was placed in. The default is the shop's. */

@@ -67,10 +67,10 @@ async function learn_restart_command() {
     restart_command.value = metric ? command && `${command} ` : 'systemctl restart bookstored@';
 }
 
-/** For each place whose calls fail: its last heartbeat at the time when the failures began. */
+/** The last heartbeat of each unreachable replica, as it was when calls to the replica began to fail. */
 let first_heartbeats = new Map<string, string | null | undefined>();
 
-/** A process that has died still has its last heartbeat. That looks like a fault of the network, until the next one is due. */
+/** Blames the network only after a new heartbeat: the last heartbeat of a dead process stays in the status. */
 function without_early_blame(now: Status): Status {
     const known = first_heartbeats;
     first_heartbeats = new Map();
@@ -86,7 +86,7 @@ function without_early_blame(now: Status): Status {
 }
 
 async function update(before: Status | null, seconds: number) {
-    // A status has the findings from the last reports. This request fetches new ones, but a paused process would hold it up.
+    // Refresh the findings that the status returns. Limit the wait, because a paused process delays this request.
     await Promise.race([request('v1/findings').catch(() => undefined), pause(reports_ms_max)]);
     const now = without_early_blame(await request<Status>('v1/status', {timeout_ms: 3000}));
     if (!before) await learn_restart_command().catch(() => undefined);

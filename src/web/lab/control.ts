@@ -9,14 +9,14 @@ export const failureText = (failure: unknown) => failure instanceof Refusal ? fa
 
 export const command = (words: string) => request<{at_us: number; number: number}>('command', {method: 'POST', body: {command: words}});
 
-/** The cluster has left the course of a lesson. The message says how. */
+/** Thrown when something outside the lesson changes the cluster. The message names the change. */
 export class Interrupted extends Error {}
 
 const wait_ms_max = 60_000;
 
 /** All functions throw once `signal` is aborted. */
 export class Control {
-    private first_event?: number; ///< since `watch`
+    private first_event?: number; ///< the index of the first event after the call of `watch`
     private own = new Set<number>();
     private sending = 0;
 
@@ -27,7 +27,7 @@ export class Control {
     /** From now on, a wait throws `Interrupted` after an interruption, or if it lasts for a minute. */
     watch() { this.first_event = this.recording.events.length; }
 
-    /** The first command of somebody else since `watch`, or the first end of a process without a command. */
+    /** Describes the first event since `watch` that is somebody else's command or an unexpected process exit. */
     interruption(): string | undefined {
         if (this.first_event === undefined || this.sending > 0) return undefined;
         const event = this.recording.events.slice(this.first_event).find(({command: number, level, text}) =>

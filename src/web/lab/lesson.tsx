@@ -15,7 +15,7 @@ function show(player: Player, {flow, message, at_us}: Outcome) {
 
 const endOf = ({outcome: {flow, message, at_us}}: Taken) => flow?.at_us ?? message?.[0] ?? at_us!;
 
-/** The times of a step's events, in order. If the step only waits, they may precede its button press. */
+/** The times of a step's events, in order. A step that only waits may have events from before its button press. */
 function eventsOf(recording: Recording, step: Taken, before?: Taken): number[] {
     if (step.outcome.flow) return step.outcome.flow.rows.map(row => row.at_us).sort((one, other) => one - other);
     const to_us = endOf(step), from_us = Math.min(before ? endOf(before) : step.began_us, to_us);
@@ -103,7 +103,7 @@ function Steps({player, lesson, recorded, leave, again}: {player: Player; lesson
     });
 
     const finished = done === lesson.steps.length, step = taken[done - 1], outcome = step?.outcome;
-    player.recording.latest.use(); // an interruption may come between two steps
+    player.recording.latest.use(); // render on new events, to notice an interruption between two steps
     const failure = thrown || (prepared && taken.length < lesson.steps.length && lab.interruption());
     useEffect(() => { if (failure) player.live(); }, [failure]);
     return <section class="lesson" aria-busy={busy}>

@@ -60,7 +60,7 @@ export interface Happening {
     at_us: number;
     process?: number; ///< none: it is about the customers
     level: string;    ///< of a log, or: action (a fault), repair, members, note, result
-    command?: number; ///< the number of the command that it reports
+    command?: number; ///< the number of the command that this event reports
     text: string;
 }
 

@@ -97,7 +97,7 @@ function obstacle(processes: Process[], catalog: Standing, orders: Standing, bro
     if (!catalog.majority) return stop(`The catalog has no majority: ${catalog.together.length} of ${catalog.voters}.`);
     const near = (process: Process) => isActive(process) && reaches(processes, process, catalog.leader ?? catalog.together[0]!);
     const frontends = withRole(processes, 'frontend').filter(near), is_ready = frontends.some(process => process.ready);
-    // The catalog decides a sale. An order server without a majority passes purchases on while the frontends send it any.
+    // Sales need only the catalog's majority, so they continue until the frontends stop using the order servers.
     const fade = (why: string): Sentence => is_ready && withRole(processes, 'order').some(near)
         ? {tone: 'bad', text: `${why} Sales end when the frontends notice that.`} : stop(why);
     if (!orders.majority) return fade(`The order servers have no majority: ${orders.together.length} of ${orders.voters}.`);
@@ -159,7 +159,7 @@ function presentOf(moment: Moment, detours: Detour[], is_damaged: boolean): Sent
     return {tone: 'good', text: `${is_damaged ? 'Now' : 'All is well:'} ${leader} leads the catalog, and ${resting ? 'the customers are stopped' : 'the shop sells'}.`};
 }
 
-/** The damage since the counts began, and the present state. */
+/** Describes the damage counted so far, such as lost purchases, and the shop's present state. */
 export function sentenceOf(moment: Moment, detours: Detour[]): Sentence {
     if (!moment.purchases.checked) return {tone: 'warn', text: 'The shop opens.'};
     const {lost, stale = 0, double = 0, extra} = moment.purchases.checked;

@@ -109,7 +109,7 @@ function Office() {
     if (code !== undefined) return <JoinPage key={code} code={code} />;
     if (secret === null) return <SignInPage />;
     if (is_user_signed_in()) return <SignedIn key={secret} query={query} secret={secret} />;
-    location.reload(); // ends all that the former person has begun
+    location.reload(); // stop all of the previous user's work in this page
     return null;
 }
 
@@ -120,5 +120,5 @@ addEventListener('click', event => {
     event.stopPropagation();
 }, {capture: true});
 
-if (is_user_signed_in()) forget_own_unanswered(); // those that continue note themselves again
+if (is_user_signed_in()) forget_own_unanswered(); // resumed changes are added to the list again
 render(<Office />, document.getElementById('page')!);

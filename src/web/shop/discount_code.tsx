@@ -12,7 +12,7 @@ import {t} from './texts';
 
 const words = t.code;
 
-/** Undefined for a refusal that does not concern the code. */
+/** The message for a refused discount code, or undefined if the refusal has another cause. */
 export function code_problem({type, reason = '', minimum = 0}: Problem): string | undefined {
     if (type !== 'urn:bookstored:code-refused') return undefined;
     return {expired: words.expired, minimum: words.minimum(price(minimum)), 'not-applicable': words.not_applicable}[reason] ?? words.unknown;
@@ -20,13 +20,13 @@ export function code_problem({type, reason = '', minimum = 0}: Problem): string 
 
 export function set_code(code: string): void {
     form.value = {...form.value, code};
-    if (ordering.value.state === 'refused') ordering.value = {state: 'idle'}; // that was the outcome of another total
+    if (ordering.value.state === 'refused') ordering.value = {state: 'idle'}; // the refusal applied to the previous total
 }
 
 const ask = (lines: Line[], code: string, options?: Options): Promise<Quote> =>
     request<Quote>('v1/quotes', {...options, method: 'POST', body: {lines: lines.map(({item, quantity}) => ({item, quantity, wait: true})), code}});
 
-/** The cart's books with the code in use. It stays empty without one. */
+/** Requests a quote for the cart with its discount code. Without a code, the answer has no value. */
 export function useCodeQuote(): Answer<Quote> {
     const {key, lines} = cart.use(), {code} = form.use();
     const answer = useAnswer<Quote>(code && lines.length > 0 ? `${key} ${total(lines)} ${code}` : null, (_, options) => ask(lines, code!, options));
@@ -38,11 +38,11 @@ function sentence_for(problem: Problem): string {
     return code_problem(problem) ?? (problem.status === 400 ? words.unknown : words.change_cart);
 }
 
-/** A typed code is tried first, so that later quotes try no wrong code. `refused` concerns the code in use. */
+/** The code field. It checks a typed code before storing it for later quotes. `refused` is the refusal of the stored code. */
 export function CodeEntry({refused}: {refused?: Problem}): JSX.Element | null {
     const {code} = form.use(), is_offered = choices.use()?.discounts;
     const [typed, setTyped] = useState(''), [mistake, setMistake] = useState('');
-    useEffect(() => { // the owner has deleted the code, and each further quote would count as a wrong guess
+    useEffect(() => { // drop a code that the owner has deleted: each further quote would count as a wrong guess
         if (refused?.reason !== 'unknown') return;
         set_code('');
         setMistake(words.unknown);

@@ -8,12 +8,12 @@ import {t} from './texts';
 
 const words = t.gift_card;
 
-/** Undefined for a refusal that does not concern the gift card. */
+/** The message for a refused gift card, or undefined if the refusal has another cause. */
 export const card_problem = ({type}: Problem): string | undefined => ({
     'unknown-card': words.unknown, 'too-many-codes': words.too_many, 'card-balance': words.spent, 'test-order': words.no_test,
 })[type.replace('urn:bookstored:', '')];
 
-/** `code` is that of the card in use. A typed one is looked up first, so that later quotes try no wrong code. */
+/** `code` is the code of the card in use. A typed code is looked up first, so that quotes never send a wrong one. */
 export function GiftCardEntry({code, change}: {code?: string; change: (code: string) => void}): JSX.Element {
     const [is_open, setOpen] = useState(false), [typed, setTyped] = useState(''), [mistake, setMistake] = useState(''), [balance, setBalance] = useState<number>();
     const use = async (): Promise<void> => {

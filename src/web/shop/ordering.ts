@@ -24,7 +24,7 @@ export const ordering = signal<Ordering>({state: 'idle'});
 const repeat_ms = Math.min(retention_ms, 23 * 3_600_000);
 /** For requests that wait for Stripe. */
 const timeout_ms = 30_000;
-/** The page gives the checkout up after this many repetitions, or after this time. */
+/** If Stripe's payment page does not open, the checkout is cancelled after this many repetitions or this time. */
 const stripe_attempts = 3, stripe_ms = 10_000;
 const key_length_min = 20;
 

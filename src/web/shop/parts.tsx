@@ -92,7 +92,7 @@ interface Amounts extends Currency {
     code?: string;
     total: number;
     reduced_total?: number;
-    gift_card?: {last4: string; amount: number}; ///< of a quote or a checkout
+    gift_card?: {last4: string; amount: number}; ///< the card and the amount that it pays; only in a quote or a checkout
     payments?: {last4?: string; amount?: number}[];
     delivery?: string;
     delivery_label?: string;

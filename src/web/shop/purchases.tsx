@@ -76,7 +76,7 @@ function FreeShipping({offered, sum}: {offered: CheckoutChoices; sum: number}) {
     );
 }
 
-/** `sum` is the price of the books after the code. */
+/** `sum` is the price of the books after the discount code is applied. */
 function ToCheckout({lines, sum}: {lines: Line[]; sum: number}) {
     const offered = choices.use(), most = offered?.copies_max || Infinity;
     if (about.use().paused) return null;

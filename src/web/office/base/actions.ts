@@ -1,4 +1,4 @@
-/** Changes to orders and payments. A change without an answer stays in the tab, also over a reload or its person's next sign-in. */
+/** Changes to orders and payments. The tab keeps an unanswered change across a reload and its sender's next sign-in. */
 import type {Problem} from '../../common/api';
 import {signal} from '../../common/signal';
 import {confirmed, questions_of} from './questions';

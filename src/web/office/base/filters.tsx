@@ -1,4 +1,4 @@
-/** Lists to choose from, for the filters of a page. */
+/** Drop-down lists that filter a page. */
 import {JSX} from 'preact';
 import {useId} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
@@ -6,16 +6,16 @@ import {go, link, route} from '../../common/route';
 import {staff_request} from './session';
 import {t} from './texts';
 
-/** Changes parameters of the address. An empty value removes its parameter. `page` is put first. */
+/** Changes the URL's parameters; an empty value removes one. The parameters in `page` come first. */
 export function set_filter(changed: Record<string, string>, page: Record<string, string> = {}): void {
     go(link(Object.fromEntries(Object.entries({...page, ...Object.fromEntries(route.value), ...changed}).filter(([name]) => changed[name] !== ''))), {replace: true});
 }
 
-/** Those of the parameters `names` that have a value. */
+/** Returns the non-empty parameters of `query` that are listed in `names`. */
 export const filter_in = (query: URLSearchParams, ...names: string[]): Record<string, string> =>
     Object.fromEntries([...query].filter(([name, value]) => value && names.includes(name)));
 
-/** Sets the parameter `name` of the address. The value of the first option is empty. */
+/** A drop-down list that sets the URL parameter `name`. The first option must have an empty value. */
 export function Filter({name, label, options}: {name: string; label: string; options: string[][]}): JSX.Element {
     const id = useId(), value = route.use().get(name) ?? '';
     const all = options.some(([one]) => one === value) ? options : [...options, [value, value]];
@@ -29,7 +29,7 @@ export function Filter({name, label, options}: {name: string; label: string; opt
     );
 }
 
-/** Empty until the shop has answered. */
+/** The names of the suppliers. The list is empty until the shop has answered. */
 export const useSuppliers = (): string[] => useAnswer<{suppliers: string[]}>('v1/suppliers', staff_request).value?.suppliers ?? [];
 
 const all_or = (names: string[] = []): string[][] => [['', t.filters.all], ...names.map(name => [name, name])];

@@ -8,7 +8,7 @@ import {t} from './texts';
 
 type Named = Partial<Pick<GiftCard, 'card' | 'last4'>>;
 
-/** The characters of a code, without look-alikes. There are 32, so all are equally likely. */
+/** The characters of a code, without look-alikes. There are 32, so a random byte picks each equally often. */
 const signs = 'ABCDEFGHJKLMNPQRSTUVWXYZ23456789';
 const remembered_max = 50;
 const made_codes = personal<string[]>('office-codes', [], Array.isArray, 'sessionStorage');
@@ -16,7 +16,7 @@ const made_codes = personal<string[]>('office-codes', [], Array.isArray, 'sessio
 export const plain_code = (typed: string): string => typed.replace(/[ -]/g, '').toUpperCase();
 export const is_code = (typed: string): boolean => /^[A-Z0-9]{6,64}$/.test(plain_code(typed));
 
-/** The web shop takes only such codes. */
+/** The web shop accepts only gift card codes that pass this test. */
 const is_hard_to_guess = (code: string): boolean => code.length >= 12 && code.replace(/\d/g, '').length >= 6;
 
 export function new_code(): string {
@@ -34,7 +34,7 @@ export const look_up_card = (code: string, options: Options = {}): Promise<GiftC
 /** The texts for which is_secret_code() was true. */
 export const secret_codes = new Set<string>();
 
-/** True for the code of a card that pays online. It must not enter a URL, which proxies log. */
+/** True if `text` is the code of a card that can pay online. Keep such codes out of URLs, which proxies log. */
 export const is_secret_code = async (text: string): Promise<boolean> =>
     is_code(text) && is_hard_to_guess(plain_code(text)) && look_up_card(text).then(() => Boolean(secret_codes.add(text)), () => false);
 

@@ -20,7 +20,7 @@ export function parse_price(typed: string, decimals = shop_decimals) {
     return cost <= cost_max ? cost : undefined;
 }
 
-/** Up to 100, as the shop takes it: "42.5". */
+/** Converts a typed percentage to the API's form, such as "42.5". Undefined if it is unreadable or above 100. */
 export function parse_percent(typed: string) {
     const percent = /^(\d{1,3}(?:[.,]\d{1,3})?)\s*%?$/.exec(typed.trim())?.[1]?.replace(',', '.');
     return Number(percent) <= 100 ? percent : undefined;

@@ -20,7 +20,8 @@ export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'nam
     const text = (part: Part) => typed[part] ?? initial[part] ?? '';
     const value = (part: Part) => part === 'country' ? tidy(text(part)).toUpperCase() : tidy(text(part));
     const is_postal = (part: Part) => address_parts.some(other => other === part);
-    const given = parts.filter(part => value(part) !== '' && part !== 'reference' && part !== 'tax_exempt'); // these two need no name
+    // A reference or a tax exemption alone does not make the name required.
+    const given = parts.filter(part => value(part) !== '' && part !== 'reference' && part !== 'tax_exempt');
     const has_address = needs === 'address' || given.some(is_postal), is_empty = needs === 'nothing' && given.length === 0;
     const required = is_empty ? [] : has_address ? ['name', 'line1', 'city', 'country'] : ['name'];
     const states = needs === 'address' ? states_of(offered, value('country')) : [];

@@ -1,4 +1,4 @@
-/** The one dialog for questions. The pages have no copy of the rules behind the shop's questions. */
+/** The dialog that asks the staff to confirm a change. The shop decides when a change needs confirmation. */
 import {useLayoutEffect, useRef} from 'preact/hooks';
 import type {Problem} from '../../common/api';
 import {signal} from '../../common/signal';
@@ -9,16 +9,16 @@ import {t} from './texts';
 interface Question { sentences: string[]; answer: (is_yes: boolean) => void }
 const waiting = signal<Question[]>([]);
 
-/** True if the person wants to go on. */
+/** Shows `sentences` in the dialog. Resolves to true if the user confirms. */
 export const ask = (sentences: string[]) => new Promise<boolean>(answer => { waiting.value = [...waiting.value, {sentences, answer}]; });
 
 export const questions_of = (problem?: Problem) => problem?.type.endsWith(':needs-confirmation') ? problem.questions ?? [] : [];
 
-/** A newer shop may ask what this page has no words for. */
+/** The texts of the problem's questions. A question that this page does not know gets the shop's own text. */
 export const sentences_of = (problem: Problem) => [...new Set(questions_of(problem).map(name =>
     name === 'embargo' && problem.embargo ? t.confirming.embargo(day_text(problem.embargo)) : (t.confirming.questions as Record<string, string>)[name] ?? problem.detail))];
 
-/** Shows the questions with which the shop has refused `change`. After a yes, the result answers them; it needs a new key. */
+/** Asks the questions of `problem`. After a yes, returns `change` with the confirmation; send it with a new key. */
 export async function confirmed<T extends Change>(change: T, problem: Problem): Promise<T | undefined> {
     if (!await ask(sentences_of(problem))) return undefined;
     const [path, query] = change.path.split('?'), parameters = new URLSearchParams(query);
@@ -26,7 +26,7 @@ export async function confirmed<T extends Change>(change: T, problem: Problem): 
     return {...change, path: `${path}?${parameters}`};
 }
 
-/** A price of 0 is valid, but seldom meant. */
+/** Asks the user to confirm a price of 0, which is valid but seldom meant. */
 export const allows_free = (titles: string[]) => ask(titles.map(title => t.confirming.free(title)));
 
 /** "No" has the focus, so that a second Enter confirms nothing. */

@@ -23,7 +23,7 @@ export const token: Signal<string | null> = {
     },
 };
 
-/** FNV-1a. */
+/** The 32-bit FNV-1a hash of `text`. */
 export const checksum_of = (text: string) => [...text].reduce((hash, letter) => Math.imul(hash ^ letter.codePointAt(0)!, 16777619), 2166136261);
 
 /** The names of the people behind this browser's latest tokens. */
@@ -31,10 +31,10 @@ const names = stored<[checksum: number, name: string][]>('office-names', [], Arr
 const names_max = 20;
 const note_name = (secret: string, name: string) => { names.value = [...names.value.slice(1 - names_max), [checksum_of(secret), name]]; };
 
-/** The page does not learn the name behind a token of the hosts' files, so each such token is a person. No name has a slash. */
+/** The name of a token's owner. A token from the hosts' files has none, so it gets "/<checksum>", which is no valid name. */
 const person_of = (secret: string) => names.value.find(([checksum]) => checksum === checksum_of(secret))?.[1] ?? `/${checksum_of(secret)}`;
 
-/** A loaded page works for one person: the first who is signed in. It sends nothing for another one, and main.tsx then reloads it. */
+/** The first person to sign in since the page loaded. For anybody else the page sends nothing, and main.tsx reloads it. */
 let user: string | undefined;
 export const is_user_signed_in = () => token.value !== null && person_of(token.value) === (user ??= person_of(token.value));
 
@@ -44,7 +44,7 @@ export function personal<T>(...[name, initial, valid, area = 'localStorage']: Pa
     const opened = () => {
         if (own) return own;
         own = stored(`${name}:${user}`, initial, valid, area);
-        const unnamed = read_storage(storage_name(name), area); // of a release before 0.6.0
+        const unnamed = read_storage(storage_name(name), area); // adopt the value that releases before 0.6.0 stored for everybody
         if (valid(unnamed)) own.value = unnamed;
         if (unnamed !== undefined) window[area].removeItem(storage_name(name));
         return own;
@@ -54,7 +54,7 @@ export function personal<T>(...[name, initial, valid, area = 'localStorage']: Pa
 
 /** The changes of this browser that have no answer yet. */
 const unanswered = stored<[key: string, person: string][]>('office-unanswered', [], Array.isArray);
-/** The other people who have left such a change behind. A name is empty if it is not known. */
+/** The names of the other people who have unanswered changes in this browser. An unknown name is empty. */
 export const useAbsentSenders = () => [...new Set(unanswered.use().flatMap(([, person]) => person === user ? [] : person.replace(/^\/.*/, '')))];
 export const forget_own_unanswered = () => { unanswered.value = unanswered.value.filter(([, person]) => person !== user); };
 
@@ -109,8 +109,8 @@ export async function join(code: string) {
 
 /** The device forgets the token at once, also while the shop does not answer. */
 export function sign_out() {
-    personal('office-settings', null, value => value === null).value = null; // the owner's draft
-    personal('office-codes', null, value => value === null, 'sessionStorage').value = null; // of new gift cards
+    personal('office-settings', null, value => value === null).value = null; // delete the owner's draft of the settings
+    personal('office-codes', null, value => value === null, 'sessionStorage').value = null; // delete the codes of new gift cards
     revoke(token.value);
     token.value = null;
 }
@@ -133,10 +133,10 @@ export async function staff_request<T>(path: string, options: Options = {}): Pro
     }
 }
 
-/** An upgrade may stay unfinished for days, so the staff gets this refusal at once. */
+/** True if the change needs an upgrade to finish first. That may take days, so do not retry the change. */
 export const awaits_upgrade = ({detail}: Problem) => detail.includes('needs feature level');
 
-/** Waits while the page's person is not signed in, and counts in `repeating`. */
+/** Sends a change, pausing while the page's user is signed out. `repeating` counts the changes being retried. */
 function send_as_staff<T>(sending: Pick<Sending<T>, 'send' | 'until' | 'sent_before'>) {
     let failures = 0;
     return send_once({
@@ -154,7 +154,7 @@ export async function persist<T>(attempt: (failures: number) => Promise<T>): Pro
     return answer as T;
 }
 
-/** The till that has the money of this browser's changes. */
+/** The name of the till in which this browser books money. */
 export const till = stored('office-till', 'main', value => typeof value === 'string');
 
 export interface Change {

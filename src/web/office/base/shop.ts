@@ -40,7 +40,7 @@ export const date_text = (iso: string) => format_in_shop(locale, {dateStyle: 'lo
 /** `day` is written as 2026-12-31. */
 export const day_text = (day: string) => new Date(day).toLocaleDateString(locale, {dateStyle: 'medium', timeZone: 'UTC'});
 
-/** The shop's day at that time, as 2026-12-31. */
+/** The date of `time` in the shop's time zone, as 2026-12-31. */
 export function day_of(time: string | number) {
     const parts = format_in_shop('en', {year: 'numeric', month: '2-digit', day: '2-digit'}).formatToParts(new Date(time));
     return ['year', 'month', 'day'].map(type => parts.find(part => part.type === type)!.value).join('-');

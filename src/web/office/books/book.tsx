@@ -79,7 +79,7 @@ function BookForm({id, book, with_stock = false, scanned}: {id: DraftId; book?: 
     const is_edited = edited_fields(draft).length > 0;
     useEffect(() => { if (report.invalid) document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(); }, [report.invalid]);
     const is_new = id === 'new', locked = Boolean(draft.sent), is_untracked = Boolean(text('untracked'));
-    // A first purchase price values the copies anyway.
+    // Offer no choice for a book's first purchase price: it always revalues the copies in stock.
     const offers_revalue = !is_untracked && text('purchase_price').trim() !== '' && text_of(draft.base ?? book, 'purchase_price') !== '';
     const tick_revalue = (revalue: boolean) => { if (!locked) type_into(id, book, 'purchase_price', text('purchase_price'), revalue); };
     const {ask, news} = useCompletion(id, book, text, locked);

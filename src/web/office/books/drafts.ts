@@ -87,7 +87,7 @@ export async function save(id: DraftId) {
         else if (value !== null || id !== 'new') body[name] = value;
     }
     if (Object.keys(invalid).length > 0) return set_report(id, {action: 'save', invalid});
-    // A book without a price may still have the value of one that was removed.
+    // Always revalue a book that had no purchase price: its copies may still be valued at a removed price.
     const was_unpriced = id !== 'new' && text_of(draft.base, 'purchase_price') === '';
     if ((draft.revalue || was_unpriced) && typeof body['purchase_price'] === 'number') body['revalue'] = true;
     const text = (name: FieldName) => draft.typed[name] ?? text_of(draft.base, name);

@@ -1,4 +1,4 @@
-/** Gift cards at the counter: their balances, and those that a sale sells or tops up. */
+/** Gift cards at the counter: showing a balance, selling a card and topping one up. */
 import type {JSX} from 'preact';
 import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {link} from '../../common/route';

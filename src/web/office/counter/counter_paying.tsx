@@ -27,13 +27,13 @@ const method_keys: Record<string, string> = {cash: 'F8', card: 'F9', voucher: 'F
 
 /** The answer to a dry run. */
 export type PricedSale = Pick<Order, 'lines' | 'tax' | 'total' | 'payments'> & {sale_total?: number};
-/** The balance of a card that has paid. */
+/** Shows the balance that is left on a gift card after a payment. */
 function CardLeft({card}: {card: number}) {
     const found = useFresh(`card left ${card}`, options => staff_request<{gift_cards: GiftCard[]}>(`v1/gift-cards?after=${card - 1}&limit=1`, options)).value?.gift_cards[0];
     return found ? <p><a href={link({cards: card})}>{words.card_has(card_name(found), price(found.balance))}</a></p> : null;
 }
 
-/** A sale of gift cards alone is no order. */
+/** The answer to a sale. It lacks the order's members if only gift cards were sold. */
 type MadeSale = Partial<Order>;
 
 export const set_form = (name: string, text: string) => list.change({form: {...list.state.value.form, [name]: text}});
@@ -42,7 +42,7 @@ interface SoldCard { code: string; amount: number }
 /** The gift cards being sold. They are part of the form, so they are parked, sent and cleared with it. */
 export const sold_cards = (form: Record<string, string> = {}) => JSON.parse(form['cards'] ?? '[]') as SoldCard[];
 export const set_sold_cards = (cards: SoldCard[]) => set_form('cards', JSON.stringify(cards));
-/** Of the gift card that the clerk has scanned or typed. */
+/** The gift card code that the clerk has scanned or typed. */
 export const card_code = signal('');
 const has_items = ({lines, form}: {lines: Line[]; form?: Record<string, string>}) => lines.length + sold_cards(form).length > 0;
 
@@ -54,7 +54,7 @@ export function focus_field(selector: string) {
     return field !== null;
 }
 
-/** Enter calls `done`. */
+/** A field that calls `done` when the clerk presses Enter. */
 export function CounterField({done = focus_scanner, ...field}: ComponentProps<typeof Field> & {done?: () => void}) {
     const follow_enter = (event: KeyboardEvent) => {
         if (event.key !== 'Enter' || event.isComposing) return;
@@ -73,7 +73,7 @@ export function parse_discount(typed = '', most = Infinity): {discount?: {percen
 }
 
 const term_names = ['code', 'tax_exempt', 'reference'] as const;
-/** The members of a sale for a discount code, an exemption and a reference. */
+/** The discount code, tax exemption and reference in `form`, as members of a sale request. */
 export const sale_terms = (form: Record<string, string>) => Object.fromEntries(term_names.map(name => [name, form[name]?.trim() || undefined]));
 
 export function TermFields({form, takes_codes}: {form: Record<string, string>; takes_codes?: boolean}) {
@@ -104,7 +104,7 @@ async function finish(sale: Sale, sent_before: boolean): Promise<void> {
     const change: Change = {method: 'POST', path: sale.path ?? 'v1/sales', body: sale.body}, expected = 'gift_cards' in sale.body ? 'gift_cards' : 'order';
     const outcome = await make<MadeSale>(change, sale.key, expected, sent_before);
     const is_asked = questions_of(outcome.problem).length > 0, next = is_asked && await confirmed(change, outcome.problem!);
-    if (next && pending.value?.key.key === sale.key.key) { // else another tab has answered
+    if (next && pending.value?.key.key === sale.key.key) { // a different key means that another tab has dealt with the question
         const key = new_key();
         if (list.state.value.key?.key === sale.key.key) list.change({key});
         return finish({...sale, path: next.path, key}, false);
@@ -133,10 +133,10 @@ function send(body: object) {
     void finish({body, key}, open_key !== undefined);
 }
 
-/** Parks the sale in the list, and takes up the parked one with this index, if there is one. */
+/** Parks the current sale, and resumes the parked sale at `index`, if there is one. */
 function exchange(index: number) {
     const {lines, form, tenders, key, sent, parked = []} = list.state.value, next = parked[index], others = parked.filter(one => one !== next);
-    if (sent) return; // its answer needs the key
+    if (sent) return; // An unanswered sale must keep its key, so do not switch sales.
     list.change({lines: next?.lines ?? [], form: next?.form, tenders: next?.tenders, key: next?.key, parked: has_items({lines, form}) ? [...others, {lines, form, tenders, key}] : others});
     card_code.value = '';
     list.resume();
@@ -158,7 +158,7 @@ export function ParkedSale() {
     ));
 }
 
-/** The part payments of a sale that was given up. The shop has recorded none of them. */
+/** Tells the clerk to give back the part payments of an abandoned sale. The shop has recorded none of them. */
 export function GiveBack() {
     const {give_back = []} = list.state.use();
     return give_back.length > 0 && (
@@ -172,7 +172,8 @@ export function GiveBack() {
 /** The latest sale. `has_next`: the list has the next customer's books. `is_priced`: the stock has them. */
 export function Receipt({has_next, is_priced}: {has_next: boolean; is_priced: boolean}) {
     const outcome = latest.use(), is_sent = pending.use() !== null;
-    useEffect(() => () => { if (!latest.value?.problem && !latest.value?.answer.gift_cards) latest.value = null; }, []); // cards may still have to be printed
+    // On leaving the page, keep a result that has gift cards: they may still need printing.
+    useEffect(() => () => { if (!latest.value?.problem && !latest.value?.answer.gift_cards) latest.value = null; }, []);
     if (is_sent) return <Notice kind="info">{t.saving} {has_next && words.not_sold}</Notice>;
     if (!outcome || outcome.problem) return is_priced && outcome?.problem.short ? null : <OrderProblem problem={outcome?.problem} />;
     const {order, total = 0, change, payments = [], gift_cards = [], gift_card_payments = []} = outcome.answer;
@@ -210,7 +211,7 @@ function Total({priced, is_empty}: {priced?: PricedSale; is_empty: boolean}) {
 /** `is_ready`: `priced` is the price of `scanned`, and no line has a question. `offered` are the shop's methods. */
 interface PayingProps { sale: object; scanned: Line[]; priced?: PricedSale; is_ready: boolean; has_question: boolean; offered?: string[] }
 
-/** Asks the shop how much the card pays after the other `tenders`. `rest` is a method for whatever it leaves. */
+/** Asks the shop how much the card pays after the other `tenders`. The method `rest` pays the remainder in this dry run. */
 async function card_tender(sale: object, tenders: Tender[], card: {code: string; amount?: number}, rest: string): Promise<Tender> {
     const method = 'gift_card', body = {...sale, payments: [...tenders, {method, ...card}, {method: rest}]};
     const {payments = []} = await staff_request<PricedSale>('v1/sales?dry_run=true', {method: 'POST', body});
@@ -222,7 +223,8 @@ async function card_tender(sale: object, tenders: Tender[], card: {code: string;
 export function Paying({sale, scanned, priced, is_ready, has_question, offered = ['cash', 'card']}: PayingProps) {
     const {form = {}, tenders = []} = list.state.use(), [was_early, setEarly] = useState(false), [refusal, setRefusal] = useState<string>();
     const usual = Object.keys(method_keys).filter(method => offered.includes(method)), methods = [...usual.some(method => method !== 'voucher') ? [] : ['bank'], ...usual, 'gift_card'];
-    const code = card_code.use(), [card_problem, setCardProblem] = useState<string | null>(null); // null: no code is asked for
+    // `card_problem` is null unless the clerk is being asked for a card's code.
+    const code = card_code.use(), [card_problem, setCardProblem] = useState<string | null>(null);
     const typed = form['received']?.trim(), received = typed ? parse_price(typed) : undefined, is_unreadable = Boolean(typed) && received === undefined;
     const total = priced && (priced.sale_total ?? priced.total), due = total === undefined ? undefined : total - sum(tenders.map(({amount}) => amount)), is_overpaid = due !== undefined && due < 0;
     const can_pay = pending.use() === null && is_ready && !is_overpaid && !is_unreadable;

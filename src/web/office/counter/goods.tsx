@@ -33,7 +33,8 @@ function useLookUp(isbn?: string) {
     return found;
 }
 
-/** With `line`, the item gets that line's barcode. With an ISBN it is a book like any other. Without `line` it becomes a button, which may lack a price. */
+/** The form for a new item. It takes the barcode of `line`; an ISBN makes it an ordinary book.
+ *  Without `line`, the item gets a button and may lack a price. */
 export function NewGoods({line, classes, close}: {line?: Line; classes: string[]; close?: () => void}) {
     const isbn = line && parse_isbn(line.code), subject = `goods ${line?.id ?? 'button'}`, {sent, result} = useAction(subject);
     const {title: found_title = '', authors, publisher, published, description, cover} = useLookUp(isbn), box = useRef<HTMLDivElement>(null);

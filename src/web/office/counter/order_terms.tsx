@@ -16,7 +16,7 @@ const proposed = ['discount', 'due_days', 'tax_exempt', 'reference'] as const;
 type Form = Record<string, string>;
 type Name = typeof proposed[number] | 'code';
 
-/** `priced` are the members of a quote, and `body` those of a checkout. */
+/** `priced` holds the members for a quote request, and `body` those for a checkout request. */
 interface Terms { priced: object; body: object; problems: Partial<Record<Name, string>>; is_valid: boolean }
 
 export function terms_of(form: Form): Terms {
@@ -27,7 +27,7 @@ export function terms_of(form: Form): Terms {
         discount: problem, tax_exempt: length_problem('tax_exempt'), reference: length_problem('reference'),
         due_days: !days || (/^[1-9]\d*$/.test(days) && Number(days) <= due_days_max) ? undefined : words.bad_days(due_days_max),
     };
-    // A quote only needs to know that there is a reason, so typing it asks for no new one.
+    // Send a fixed reason for the tax exemption, so that typing the reason does not request a new quote.
     const priced = {discount, code: text('code'), tax_exempt: text('tax_exempt') && 'yes'};
     return {
         priced, problems, is_valid: !Object.values(problems).some(Boolean),
@@ -35,12 +35,12 @@ export function terms_of(form: Form): Terms {
     };
 }
 
-/** An amount was agreed for one order, so only a percentage is proposed. */
+/** The terms to propose from an earlier order. A discount by amount is left out: it applied to that order only. */
 const proposal_of = ({discount, due_days, customer}: Order): Form => ({
     discount: discount?.percent ? `${discount.percent}%` : '', due_days: String(due_days ?? ''), tax_exempt: customer?.tax_exempt ?? '', reference: customer?.reference ?? '',
 });
 
-/** A field that the staff has not changed follows the last order of the e-mail address. `form.proposal` remembers the proposed texts. */
+/** Fills the fields that the staff has not edited from the last order of `email`. `form.proposal` records the filled-in texts. */
 function useProposal(email: string, form: Form, change: (next: Form) => void): number | undefined {
     const path = is_email(email) ? `v1/orders?${new URLSearchParams({email, sort: 'newest', limit: '1'})}` : null;
     const {value, current} = useAnswer<{orders: Order[]}>(path, staff_request), last = path && current ? value?.orders[0] : undefined;

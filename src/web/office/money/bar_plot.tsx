@@ -4,7 +4,7 @@ import {useState} from 'preact/hooks';
 import {Currency, decimals, locale, prices_in} from '../../common/settings';
 import {t} from '../base/texts';
 
-/** `up` stands on the axis and `down` hangs below it, unless they are negative. `label` replaces the day below the bar. */
+/** `up` is drawn above the axis and `down` below it; negative values are not drawn. `label` replaces the day's caption. */
 interface Bar { day: string; label?: string; up: number; down: number; reading: ComponentChildren }
 
 const labels_max = 5;
@@ -17,7 +17,7 @@ function line_distance(unit: Currency, range: number) {
     return [1, 2, 5, 10].map(factor => factor * power).find(distance => distance >= least)!;
 }
 
-/** There is at least one bar. The plot shows the `reading` of the bar that is pointed at, or else of `first`, or of the highest.
+/** `bars` must not be empty. The plot shows the `reading` of the bar under the pointer, else of bar `first`, else of the highest.
  *  `children` are the contents of a table with the same figures. */
 export function BarPlot({title, bars, unit, first, children}: {title: string; bars: Bar[]; unit: Currency; first?: number; children: ComponentChildren}) {
     const [pointed, setPointed] = useState(first);

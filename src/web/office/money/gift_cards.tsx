@@ -23,7 +23,7 @@ const page_cards = 50;
 interface CardList { gift_cards: GiftCard[]; outstanding: number; next: number | null }
 interface Code { field: JSX.Element; is_valid: boolean; take: () => string; clear: () => void }
 
-/** The code of a preprinted card, or else a new one. */
+/** A field for the code of a preprinted card. If it stays empty, `take` generates a new code. */
 function useCode(): Code {
     const [typed, setTyped] = useState(''), is_valid = typed.trim() === '' || is_code(typed);
     return {
@@ -88,7 +88,7 @@ export function CardsPage({is_owner}: {is_owner: boolean}): JSX.Element {
     );
 }
 
-/** `ways` are the methods of a pay-out, or else the directions of a correction. */
+/** The form for a pay-out or a correction. `ways` lists the pay-out's methods or the correction's directions. */
 function BalanceForm({card, title, ways}: {card: number; title: string; ways: Record<string, string>}): JSX.Element {
     const corrects = 'raise' in ways, subject = `card ${card} ${corrects ? 'correction' : 'pay-out'}`, money = useMoney('amount', t.orders.bill.amount);
     const [way, setWay] = useState('cash' in ways ? 'cash' : Object.keys(ways)[0]!), [reason, setReason] = useState('');
@@ -164,7 +164,7 @@ export function CardPage({card, shop, is_owner}: {card: number; shop: Shop; is_o
     );
 }
 
-/** The code in Code 128, between its quiet zones, and below it in groups of four. */
+/** Returns HTML for `code`: a Code 128 barcode with its quiet zones, and the text in groups of four. */
 async function barcode_of(code: string): Promise<string> {
     const drawn: {encodings?: {data: string}[]} = {}, quiet = 10;
     (await import('jsbarcode')).default(drawn, code, {format: 'CODE128'});
@@ -172,7 +172,7 @@ async function barcode_of(code: string): Promise<string> {
     return `<svg viewBox="0 0 ${modules.length + 2 * quiet} 1" preserveAspectRatio="none" aria-hidden="true"><path d="${bars.join('')}"/></svg>${code.replace(/.{4}(?=.)/g, '$&-')}`;
 }
 
-/** Only the tab that has made the card's code can print it. */
+/** The printable page of a gift card. It has the code only in the tab that generated the code. */
 export function CardPaper({card, last4, back}: {card: number; last4: string; back: string | null}): JSX.Element {
     const read = async (options: Options): Promise<{page: string; first?: JSX.Element}> => {
         const page = await read_page(`v1/gift-cards/${card}/paper`, options), code = made_code(last4);

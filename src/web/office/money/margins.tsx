@@ -1,4 +1,4 @@
-/** What the sold copies have earned above their purchase value: by day, and by book, topic or supplier. */
+/** The margin report: sales less the purchase value of the sold copies, by day, book, topic or supplier. */
 import {JSX} from 'preact';
 import {useAnswer} from '../../common/answer';
 import type {MarginReport, MarginRow} from '../../common/api';

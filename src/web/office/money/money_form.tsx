@@ -11,7 +11,7 @@ import {t} from '../base/texts';
 export interface Money {
     amount?: number;
     field: JSX.Element;
-    /** Shows the problem of an amount that is not valid. */
+    /** Returns whether the amount is valid. If it is not, the field shows an error. */
     check: () => boolean;
     clear: () => void;
     unreadable: (typed: string) => string;

@@ -1,4 +1,4 @@
-/** What the owner's reports share: days, pages of rows, figures and files. */
+/** Shared parts of the owner's reports: dates, paging, figures and downloads. */
 import {JSX} from 'preact';
 import {useState} from 'preact/hooks';
 import {Options} from '../../common/request';
@@ -12,14 +12,14 @@ import {t} from '../base/texts';
 export const report_ms = 65_000;
 const limit_max = 1000;
 
-/** Days are written as 2026-12-31. */
+/** The UTC date of a time in milliseconds, as 2026-12-31. */
 export const day_at = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 export const is_day = (text: string): boolean => /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && !isNaN(Date.parse(text)) && day_at(Date.parse(text)) === text;
 
-/** The first day of the month that lies so many `months` before that of `day`. */
+/** The first day of the month that is `months` months before `day`. */
 export const month_ago = (day: string, months: number): string => day_at(Date.UTC(Number(day.slice(0, 4)), Number(day.slice(5, 7)) - 1 - months));
 
-/** The report at `path`, which has a query, with its first `wanted` rows. */
+/** Reads the first `wanted` rows of a report, page by page. `path` must already have a query string. */
 export async function read_report<T extends {rows: object[]; next: string | null}>(path: string, wanted: number, options: Options): Promise<T> {
     const rows: object[] = [];
     for (let after = ''; ;) {
@@ -37,7 +37,7 @@ async function download(path: string, name: string): Promise<void> {
     save_file(file, `${name}.csv`);
 }
 
-/** Saves the report at `path`, which has a query. */
+/** A button that downloads a report. `path` must already have a query string. */
 export function Download({path, name, label = t.worth.download}: {path: string | null; name: string; label?: string}): JSX.Element {
     const [state, setState] = useState<'asking' | 'failed'>();
     const save = (): void => {
@@ -55,7 +55,7 @@ export function Download({path, name, label = t.worth.download}: {path: string |
 
 export const Figure = ({label, text}: {label: string; text: string}): JSX.Element => <li class="card"><p class="soft small">{label}</p><p class="figure number">{text}</p></li>;
 
-/** Sets the parameter `name` of the address. A day that is only half typed changes nothing. */
+/** A date field that sets the URL parameter `name` once the typed date is complete. */
 export function DayFilter({name, label, value}: {name: string; label: string; value: string}): JSX.Element {
     const [typed, setTyped] = useState<string>();
     const change = (day: string): void => {

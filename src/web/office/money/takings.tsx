@@ -55,7 +55,7 @@ function tests_of<Row>(all: Report<Row>, real: Report<Row>): Report<Row> {
     return {...all, rows: rows.filter(row => names.some(name => row[name])), total: all.test ?? {takings: 0, refunds: 0, tax: 0, copies: 0}, other_currencies: undefined};
 }
 
-/** A supply has no method. */
+/** Reads the reports of a period, by payment method only if it has no `basis`. `of_tests` selects test orders. */
 async function read_reports(period: Asked, options: Options, of_tests = false) {
     const read = async <Row,>(by: string) => {
         const ask = (query = '') => staff_request<Report<Row>>(report_path(period, by) + query, {...options, timeout_ms: report_ms});

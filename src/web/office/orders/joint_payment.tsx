@@ -9,7 +9,7 @@ import {Shop, day_of, today} from '../base/shop';
 import {t} from '../base/texts';
 
 const words = t.joint_payment, subject = 'joint payment';
-/** The shop's limit for one request. */
+/** The most orders that the shop accepts in one joint payment. */
 export const paid_at_once_max = 100;
 
 interface Paid { order: number; amount?: number }
@@ -26,7 +26,7 @@ function Report({orders}: {orders: Paid[]}): JSX.Element {
     );
 }
 
-/** Ignores the numbers in `chosen` that `orders` lacks. */
+/** The form that pays the `chosen` orders. It ignores chosen numbers that are not in `orders`. */
 export function JointPayment({orders, chosen, choose, shop}: JointPaymentProps): JSX.Element {
     const {sent, result} = useAction(subject), locked = Boolean(sent), methods = staff_methods(shop);
     const [is_open, setOpen] = useState(false), [method, setMethod] = useState('bank' in methods ? 'bank' : Object.keys(methods)[0]!), [day, setDay] = useState(today);

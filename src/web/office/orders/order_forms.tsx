@@ -37,7 +37,7 @@ const texts = t.orders.forms;
 const length_problem = (member: string, text: string) => is_too_long(member, tidy(text)) ? t.too_long : undefined;
 const way_back = (order: Order) => order.payment_id ? texts.back_to_card : order.payments?.some(({card}) => card) ? texts.back_to_gift_card : texts.back_by_hand;
 
-/** The lines of an order. Requests name them by `line` only if an item has several. */
+/** Adds to each line a label and its `name` for requests: the item, or the line number if any item has several lines. */
 function named_lines(order: Order) {
     const by_line = new Set(order.lines.map(({item}) => item)).size < order.lines.length;
     return order.lines.map((line, at) => ({
@@ -46,7 +46,7 @@ function named_lines(order: Order) {
     }));
 }
 
-/** The lines and the shipping that have an amount in `limits`, which is one of the order's lists. */
+/** The lines and the shipping whose limit is above 0. `limits` has one amount for each line, then one for the shipping. */
 const parts_within = (order: Order, limits: number[] = []) =>
     [...named_lines(order), {name: {shipping: true}, label: t.orders.bill.shipping}].map(({name, label}, at) => ({name, label, most: limits[at] ?? 0})).filter(({most}) => most > 0);
 
@@ -73,7 +73,7 @@ function Tick({name, label, hint, value, change, locked}: TickProps & {name: str
 
 const Restock = (props: TickProps) => <Tick name="restock" label={texts.restock} hint={texts.restock_hint} {...props} />;
 
-/** The journal keeps a reason for good, also after the customer is erased. So the staff chooses one, and types none. */
+/** A list of fixed reasons. Typed text could hold personal data, which the journal would keep after the customer is erased. */
 function useReason(kind: keyof typeof texts.reasons, locked: boolean) {
     const [reason, change] = useState('');
     const field = (
@@ -192,7 +192,7 @@ function useRefundMethod({order, shop}: Pick<FormProps, 'order' | 'shop'>) {
     const [method, setMethod] = useState(is_mixed ? undefined : '');
     const [code, setCode] = useState(''), is_credit = method === 'gift_card', is_bad = is_credit && code.trim() !== '' && !is_code(code);
     return {
-        /** Call it once for each request: store credit without a code makes a new card. */
+        /** Call `members` once for each request: for store credit without a code, each call generates a new code. */
         members: () => ({method: method || undefined, ...is_credit && {code: plain_code(code) || new_code()}}),
         is_chosen: method !== undefined && !is_bad, hint: is_credit ? texts.credit_hint : method ? texts.back_by_hand : way_back(order),
         field: (checked: boolean, locked: boolean) => !is_plain(order) && !order.test && (
@@ -256,7 +256,7 @@ function Return({order, send, ...rest}: FormProps) {
     );
 }
 
-/** Money for a book or the shipping also lowers that charge, so that the tax and the papers follow. */
+/** A refund for a book or the shipping also lowers that charge, so that the tax and the papers match the refund. */
 function Refund({order, send, ...rest}: FormProps) {
     const way = useRefundMethod({order, ...rest}), title = t.orders.actions.refund, price = prices_in(order), {balance = 0, refundable = 0} = order;
     const asks = Boolean(order.actions?.includes('adjust') && order.repayable);

@@ -159,7 +159,7 @@ export function Rows({orders, shop, debts, selection, rows_max}: {orders: Order[
     );
 }
 
-/** The orders that the shop leaves out of "To pack" until their books are out. */
+/** Lists the orders that are left out of "To pack" until the embargo on their books ends. */
 function HeldOrders() {
     const found = useFresh(`held ${useTicks()}`, options => read_orders({needs: 'embargo', sort: 'number'}, 1, options)).value, numbers = found?.orders.map(({order}) => order) ?? [];
     return numbers.length > 0 && <Notice kind="info"><p>{t.embargo.held} <OrderLinks orders={numbers.slice(0, held_links_max)} />{numbers.length > held_links_max && ', …'}</p></Notice>;

@@ -11,7 +11,7 @@ export const selected = stored<number[]>('office-selected', [], Array.isArray);
 /** This outlives the selection: selecting an order again must not hide that its printed label is out of date. */
 const seen = stored<[order: number, checksum: number][]>('office-seen', [], Array.isArray);
 
-/** Covers what goes into the parcel, to whom, and whether it is paid. */
+/** A checksum of the parcel's contents, its recipient and whether it is paid, to detect a changed order. */
 function checksum({customer, lines, balance = 0}: Order) {
     return checksum_of(JSON.stringify([customer, lines.map(line => [line.item, line.quantity - (line.returned ?? 0)]), customer?.address && balance > 0]));
 }

@@ -1,21 +1,21 @@
 /** The one place that reads a scanner. A scanner acts as a keyboard: it types its code and Enter into whatever has the focus.
- *  The reader knows a scan by its speed, takes its characters back out of that control, and hands the code to the page.
+ *  The reader detects a scan by its speed, removes its characters from the focused control, and passes the code to the page.
  *
  *  A page marks the field that takes its scans with `data-scanner`. A field with `data-code` takes them while it has the focus.
  *  The field gets the code as its value, and then a keydown of Enter that submits no form. */
 import {signal} from '../../common/signal';
 import {parse_isbn, split_scan} from '../base/numbers';
 
-/** A scan has no pause of `pause_ms`. It has at least `long_code` characters, or `short_code` ones that take less than `average_ms` each. */
+/** Keys less than `pause_ms` apart are a scan if there are `long_code` or more, or `short_code` or more at under `average_ms` each. */
 const pause_ms = 90, long_code = 8, average_ms = 40, short_code = 4;
 const keys_max = 300;
 const refusal_ms = 6000;
 
-/** The latest code that the page had no place for. */
+/** The latest scanned code that no field of the page could take. */
 export const refused_scan = signal('');
 let refusal_timer = 0;
 
-/** `restore` puts the control that got the key back as it was before. */
+/** A key press. `restore` undoes its effect on the control that received it. */
 interface Stroke { event: KeyboardEvent; restore: () => void }
 let strokes: Stroke[] = [], scanned_at = -Infinity;
 
@@ -47,17 +47,17 @@ function text_of(some: Stroke[]) {
     return events.map(event => is_foreign ? by_place(event) : event.key).join('');
 }
 
-/** The strokes of the scan that `enter` ends. None: a person has typed. */
+/** Returns the strokes of the scan that `enter` ends, or an empty list if a person typed them. */
 function scan_before(enter: KeyboardEvent): Stroke[] {
     const time_of = (at: number) => (strokes[at]?.event ?? enter).timeStamp;
     let first = strokes.length;
     while (first > 0 && is_quick(time_of(first - 1), time_of(first))) --first;
     const quick = strokes.slice(first), code = text_of(quick), {rest, isbn} = split_scan(text_of(strokes));
-    // The check digit tells where an ISBN begins, also from a slow scanner, or right after a typed number.
-    // A person may end a line of prose with an ISBN.
+    // A valid ISBN at the end counts as a scan, even from a slow scanner or right after a typed number.
+    // Text areas are exempt, because a person may end a line with an ISBN.
     const is_prose = document.activeElement instanceof HTMLTextAreaElement;
     if (isbn && !is_prose && !parse_isbn(code) && /^[\d.,%]*$/.test(rest.slice(first))) return strokes.slice(rest.length);
-    // A remote desktop may deliver typed keys at once, but words and amounts are no codes.
+    // A remote desktop may deliver typed keys in a burst, so never treat words or amounts as a scan.
     if (takes_text(document.activeElement) && / |^\d+([.,]\d+)+%?$/.test(code)) return [];
     return quick.length >= long_code || (quick.length >= short_code && enter.timeStamp - time_of(first) < quick.length * average_ms) ? quick : [];
 }
@@ -76,7 +76,7 @@ function hand_over(code: string) {
 function read_character(event: KeyboardEvent) {
     const control = document.activeElement, last = strokes.at(-1)?.event;
     if (!takes_text(control) && !(control instanceof HTMLSelectElement)) {
-        // Outside a field, typing begins a search. A blank in a code must not press a button.
+        // Typing outside a field goes to the page's scanner field. A space in a code must not press a button.
         const field = event.key === ' ' ? null : page_field();
         field?.focus();
         field?.select();
@@ -101,7 +101,7 @@ function read_key(event: KeyboardEvent) {
     hand_over(text_of(scan));
 }
 
-/** Returns the function that ends the reading. */
+/** Starts listening for scans. Returns a function that stops listening. */
 export function read_scans() {
     const ended = new AbortController(), options = {capture: true, signal: ended.signal};
     addEventListener('keydown', read_key, options);

@@ -131,7 +131,7 @@ function Question({list, line, adding}: ListProps & {line: Line}) {
 }
 
 /** `details` draws what a page adds to a line whose book is known, `adding` a form for an unknown barcode,
- *  and `terms` the fields that a new book has, too. */
+ *  and `terms` the fields that appear for both known and new books. */
 interface ListProps {
     list: ScanList;
     details?: (line: Line, book: Book) => ComponentChildren;

@@ -24,16 +24,16 @@ export interface Line {
     books?: Book[]; ///< those with this code; undefined until the shop has answered
 }
 
-/** A gift card has a `code`. It pays only when the sale is made. */
+/** A part payment of a sale. Only a gift card has a `code`; the card is not charged until the sale is made. */
 export interface Tender { method: string; amount: number; code?: string }
 
 interface State {
     lines: Line[]; ///< the latest first
     note: string;
     form?: Record<string, string>; ///< the other fields of the list's page
-    returned?: number; ///< the latest return to a supplier, until the next one is booked
+    returned?: number; ///< the number of the latest booked return to a supplier
     tenders?: Tender[]; ///< that have paid a part of a sale
-    give_back?: Tender[]; ///< of sales that were given up
+    give_back?: Tender[]; ///< the part payments of abandoned sales, which the clerk must give back
     recount?: Book[]; ///< they changed between their count and its booking
     key?: Key;
     /** These lines were sent and have no answer yet. Further scans go to `lines`. */
@@ -54,7 +54,8 @@ export const is_mistyped = (line: Line) => line.mistyped !== undefined;
 export const ready_lines = (lines: Line[]) => lines.filter(line => book_of(line) && !book_of(line)!.untracked).slice(-changes_max);
 export const counts_of = (lines: Line[]) => ready_lines(lines).map(line => `${book_of(line)!.id}:${line.copies}`).join();
 
-/** The members of a delivered line. `for_all` is the discount of the lines that name nothing. Undefined if a text is unreadable. */
+/** The purchase price or discount to send for a delivered line. `for_all` is the default discount.
+ *  Undefined if a text is unreadable. */
 export function purchase_terms({price = '', discount = ''}: Pick<Line, 'price' | 'discount'>, for_all = ''): {purchase_price?: number; purchase_discount?: string} | undefined {
     const percent = discount.trim() || for_all.trim(), purchase_price = parse_price(price), purchase_discount = parse_percent(percent);
     if (price.trim()) return purchase_price === undefined ? undefined : {purchase_price};
@@ -93,20 +94,20 @@ export async function books_by_id(ids: number[]) {
     return books;
 }
 
-/** The shop's clock dates the journal, and the Date of its answer tells how that clock differs from the browser's. */
+/** True if the journal shows a change to `item` since `time`. The Date header converts `time` to the shop's clock. */
 async function has_changed_since(item: number, time: number) {
     const read = async (response: Response) => ({...await response.json(), now: Date.parse(response.headers.get('Date') ?? '')});
     for (let after = 0; ;) {
         const {entries, next, now} = await staff_request<{entries: JournalEntry[]; next: number; now: number}>(`v1/journal?item=${item}&after=${after}&limit=1000`, {read});
-        const since = now - (Date.now() - time) - 1000; // both of the shop's times may lack their fractions of a second
+        const since = now - (Date.now() - time) - 1000; // allow a second, because the shop's times may be rounded down
         if (entries.some(({type, at}) => type !== 'book.added' && !(Date.parse(at) < since))) return true;
         if (entries.length === 0) return false;
         after = next;
     }
 }
 
-/** The books that have changed since their scan. A count gets the book's version from the look-up, so a late
- *  look-up, as when the page was offline, would hide a sale since the scan. */
+/** Returns the books that have changed since their scan. The version check alone misses a sale between
+ *  the scan and the look-up, which can be late if the page was offline. */
 async function outdated_counts(lines: Line[], found: Map<string, Book[]>) {
     const outdated: Book[] = [];
     for (const {code, at = Date.now()} of lines)

@@ -7,14 +7,14 @@ import {t} from '../base/texts';
 
 type Code = NonNullable<Settings['codes']>[number];
 export type CodeText = 'code' | 'discount' | 'from' | 'until' | 'minimum' | 'topics';
-/** `topics` has one on each line. */
+/** The form fields of one discount code. `topics` has one topic on each line. */
 export type CodeRow = Record<CodeText, string> & {except_tax_classes: string[]};
 
 export function code_row({code, percent, amount, from = '', until = '', minimum, topics = [], except_tax_classes = []}: Code): CodeRow {
     return {code, discount: percent ? `${percent}%` : amount ? price_text(amount) : '', from, until, minimum: minimum ? price_text(minimum) : '', topics: topics.join('\n'), except_tax_classes};
 }
 
-/** Adds to `mistakes` what the page cannot read. */
+/** Converts the form's rows to discount codes. Adds a message to `mistakes` for each missing or unreadable field. */
 export function codes_of(rows: CodeRow[], mistakes: Record<string, string>): Code[] {
     return rows.map(({code, from, until, except_tax_classes, ...row}, index) => {
         const {discount, problem} = parse_discount(row.discount), minimum = row.minimum.trim() ? parse_price(row.minimum) : 0;

@@ -1,4 +1,4 @@
-/** What the shop pays for the books of a delivery. The shop turns a discount into a price. */
+/** The purchase prices of a delivery. The server converts a supplier's discount into a purchase price. */
 import {JSX} from 'preact';
 import {useRef} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
@@ -13,7 +13,7 @@ import {t} from '../base/texts';
 const words = t.purchase;
 let last: Promise<unknown> = Promise.resolve();
 
-/** The requests run one after the other, so that a long list does not delay the look-up of a scan. */
+/** Fetches a book's supply data, one request at a time, so that a long list does not delay the look-up of a scan. */
 export function useSupply(book?: Book): Supply | undefined {
     return useAnswer<Supply>(book ? `supply ${book.id} ${book.version}` : null, (_, options) => {
         const answer = last.then(() => options.signal?.aborted ? Promise.reject(new Error('The line is gone.')) : staff_request<Supply>(`v1/books/${book!.id}/supply`, options));
@@ -24,8 +24,8 @@ export function useSupply(book?: Book): Supply | undefined {
 
 export const back_to_scanner = (event: KeyboardEvent): void => { if (event.key === 'Enter') focus_scanner(); };
 
-/** Typing into one field empties the other. Its text returns when the typed field is empty again, as after a
- *  scan. An empty field shows in grey the value that applies. */
+/** A line's purchase price and discount. Typing in one field clears the other; emptying it again, as a scan
+ *  does, restores the other's text. An empty field shows in grey the value that applies. */
 export function LineTerms({line}: {line: Line}): JSX.Element {
     const list = scan_lists.delivery, book = book_of(line), former = useSupply(book)?.purchase_price;
     const terms = purchase_terms(line), for_all = list.state.value.form?.['discount']?.trim(), is_empty = !line.price && !line.discount;

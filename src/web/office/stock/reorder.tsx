@@ -30,7 +30,7 @@ function change_supply(item: number, body: Partial<Supply>, version?: number): v
 
 const SupplyProblem = ({problem}: {problem?: Problem}): JSX.Element => problem?.status === 412 ? <Notice kind="warn">{words.changed}</Notice> : <Explained problem={problem} />;
 
-/** By book: the suggestion that a typed number replaces. A new suggestion discards the typed number. */
+/** For each book, the suggestion at the time when its quantity was typed. A new suggestion discards the typed quantity. */
 const replaced = stored<Record<number, number>>('office-suggested', {}, (value): value is Record<number, number> => value instanceof Object, 'sessionStorage');
 
 function type_quantity({item, suggested}: Needed, text: string): void {

@@ -24,7 +24,7 @@ export const stock_path = (filter: Record<string, string>): string => `v1/report
 
 type Totals = Omit<StockReport, 'rows'>;
 
-/** The oldest first. One request at a time leaves the shop's other reports their turn. */
+/** Reads the totals at the month ends before `at`, oldest first, one at a time so that other reports are not held up. */
 async function read_months(at: string, filter: Record<string, string>, options: Options): Promise<Totals[]> {
     const [year = 0, month = 0] = at.split('-').map(Number), reports: Totals[] = [];
     for (let before = plotted_months; before > 0 && !options.signal?.aborted; --before)

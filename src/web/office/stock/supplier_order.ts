@@ -18,7 +18,7 @@ export const supplier_order = 'supplier order';
 
 const file_name = (supplier: string) => [t.reorder.file, ...supplier.slice(0, 50).match(/[\p{L}\d]+/gu) ?? []].join('-');
 
-/** Bare lines, which the upload forms of suppliers take. Books without an ISBN are left out. */
+/** Saves "ISBN,quantity" lines without a header, for suppliers' upload forms. Skips books without an ISBN. */
 export function save_isbn_lines({supplier, lines}: SupplierOrder): void {
     save_dated(`${file_name(supplier)}-isbn`, new Blob(lines.filter(line => line.isbn).map(({isbn, quantity}) => `${isbn},${quantity}\r\n`), {type: 'text/csv'}));
 }

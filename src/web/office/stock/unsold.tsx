@@ -1,4 +1,4 @@
-/** The books that have not sold since a day. A tick or a scan puts a book into the return. */
+/** The books that have not sold since a chosen day. A tick or a scan adds a book to the supplier return. */
 import {JSX} from 'preact';
 import {useLayoutEffect} from 'preact/hooks';
 import {useAnswer} from '../../common/answer';
@@ -25,7 +25,7 @@ const step = 100, usual_months = 6;
 
 type Row = StockRow & {book: Book};
 
-/** The report counts reserved copies, too. Only the books tell how many are free. */
+/** Reads the report and its books. The report includes reserved copies, so the free stock must come from the books. */
 async function read_unsold(path: string, wanted: number, options: Options): Promise<Omit<StockReport, 'rows'> & {rows: Row[]}> {
     const report = await read_report<StockReport>(`${path}&sort=value`, wanted, options);
     const books = new Map((await books_by_id(report.rows.map(row => row.item))).map(book => [book.id, book]));
@@ -34,7 +34,7 @@ async function read_unsold(path: string, wanted: number, options: Options): Prom
 
 const chosen_copies = (): Map<number | undefined, number> => new Map(list.lines.map(line => [book_of(line)?.id, line.copies]));
 
-/** Takes all free copies. A book that does not sell should not be reordered, so the return then proposes to clear the minimum. */
+/** Adds all free copies of `rows` to the return. Presets "clear the minimum", so that unsold books are not reordered. */
 function tick(rows: Row[]): void {
     const chosen = chosen_copies();
     list.lines = [...list.lines, ...rows.filter(({item}) => !chosen.has(item)).map(({book}) => ({id: random_key(), code: '', copies: book.stock, books: [book]}))];

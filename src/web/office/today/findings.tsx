@@ -9,7 +9,7 @@ import {load_more_texts, t} from '../base/texts';
 type Findings = operations['listFindings']['responses'][200]['content']['application/json'];
 
 const refresh_ms = 30_000;
-/** Undefined until they are loaded, or if that has failed. The shop's own English then stands in. */
+/** The translated texts of the findings. While they are undefined, the page shows the shop's English texts. */
 const loaded_texts = (): typeof t.findings | undefined => t.findings;
 
 async function read_findings(): Promise<Findings> {
@@ -18,7 +18,7 @@ async function read_findings(): Promise<Findings> {
     return answer;
 }
 
-/** The latest answer. A failed request changes nothing. */
+/** Polls the findings. After a failed request, the previous answer stays. */
 function useFindings(): Findings | undefined {
     const [answer, setAnswer] = useState<Findings>();
     useEffect(() => {
@@ -39,7 +39,8 @@ function useFindings(): Findings | undefined {
 /** Shows all of `findings` that have the code of `first`. */
 function Entry({first, findings}: {first: Finding; findings: Finding[]}): preact.JSX.Element {
     const all = findings.filter(({code}) => code === first.code);
-    const texts = loaded_texts(), codes: Record<string, {problem: string; remedy?: string} | undefined> = texts?.codes ?? {}; // a newer frontend may know more
+    // A newer frontend may send codes that have no text here.
+    const texts = loaded_texts(), codes: Record<string, {problem: string; remedy?: string} | undefined> = texts?.codes ?? {};
     const text = codes[first.code], since = all.map(finding => finding.since).sort()[0];
     // The effect is that on the whole shop, so it is said once.
     const effect = first === findings[0] ? texts?.effects[first.effect] : '';

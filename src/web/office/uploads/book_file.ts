@@ -65,7 +65,7 @@ export function remember_columns(header: Header, chosen?: ChosenColumns) {
     choices.value = chosen ? [[key_of(header), chosen], ...others.slice(0, headers_max - 1)] : others;
 }
 
-/** `texts` are the remarks that were answered, the latest first. */
+/** The remembered answers for one file layout. `texts` pairs each remark with its answer, the latest first. */
 interface Layout { key: string; texts: [string, string][] }
 const texts_max = 100;
 const layouts = stored<Layout[]>('office-layouts', [], (value): value is Layout[] =>
@@ -97,7 +97,7 @@ export function remember_answers(file: File, header: Header, {purpose, rows = {}
     layouts.value = [layout, ...layouts.value.slice(0, headers_max - 1)];
 }
 
-/** The answers of earlier files to the questions of `contents`. A remark that nobody has answered stays a question. */
+/** Reuses the answers given for earlier files on the remarks of `contents`. Remarks without an answer are still asked. */
 function recall(file: File, contents: Contents, {purpose, rows = {}}: Answers): RowAnswers {
     const asked = contents.remarks?.filter(({outcome, column}) => outcome === 'asked' && column) ?? [];
     questions.set(file, new Map([...questions.get(file) ?? [], ...asked.map(remark => [remark.line, remark] as const)]));
@@ -108,7 +108,8 @@ function recall(file: File, contents: Contents, {purpose, rows = {}}: Answers): 
     for (const remark of asked.filter(({line}) => !(line in rows))) {
         const {line, column = ''} = remark, answer = texts.get(remark_key(remark));
         if (answer && !without_code.has(line)) recalled[line] = answer;
-        else if (is_known(column) && !(column in rows)) recalled[column] = 'ignore'; // the shop still asks about numbers and doubts
+        // Despite "ignore" for a column, the shop still asks about numeric or doubtful remarks.
+        else if (is_known(column) && !(column in rows)) recalled[column] = 'ignore';
     }
     return recalled;
 }

@@ -29,7 +29,7 @@ export async function read_booked(id: number, imports: Import[]) {
 }
 
 /** One row for each known book whose copies differ from the booked ones, or that has a purchase price, which may differ.
- *  A book that the note lacks has a negative line. */
+ *  A booked book that is missing from the delivery note gets a negative line number. */
 export function differences(rows: Row[], booked: Map<number, number>): Row[] {
     const totals = new Map<number, Row>();
     for (const row of rows) {

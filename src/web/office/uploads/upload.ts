@@ -45,7 +45,7 @@ export interface Preview extends Moved {
     remarks: Remark[];
     lacks_held: boolean; ///< a count has fewer copies than open orders hold
     contents: Contents;
-    checksums: number[]; ///< of a delivery, after each batch
+    checksums: number[]; ///< a delivery's checksum after each batch
     same_delivery?: Import; ///< it has booked the same copies of the same books
     deliveries?: Import[]; ///< with their corrections, the latest first
     correction?: Correction;

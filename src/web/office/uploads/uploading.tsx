@@ -40,7 +40,7 @@ function Chooser({purpose}: {purpose: Purpose}) {
     );
 }
 
-/** Asks for the topic and the price if `missing` has them, and for the one of the `encodings` in which a line reads right. */
+/** Asks for the topic and the price if they are in `missing`, and which of the `encodings` shows a sample line correctly. */
 function Questions({missing, encodings}: {missing: string[]; encodings?: Unreadable['encodings']}) {
     const {topic, price, encoding} = upload.value!.answers;
     const [answers, setAnswers] = useState({topic, price, encoding});
@@ -87,7 +87,7 @@ const is_purchase = (field: string) => field.startsWith('purchase_');
 /** Each column with its first values and its field. A change reads the file again. `refused`: the doubts are still open. */
 function Columns({header, refused}: {header: Header & Pick<Contents, 'coded_notes'> & {code?: string}; refused?: boolean}) {
     const {columns = []} = header, remembered = remembered_columns(header);
-    // A possible purchase price stops no file, so its question waits until the file is read.
+    // A doubt about a purchase price column never causes a refusal, so ask about it only once the file is read.
     const doubts = header.doubts?.filter(({field}) => !refused || header.code === 'cost-unit' || !is_purchase(field)) ?? [];
     if (columns.length === 0) return null;
     const field_of = ({name, field}: Column) => Object.entries(remembered ?? {}).find(([, chosen]) => chosen === name)?.[0]
