@@ -72,6 +72,16 @@ def sqlite(statement: str) -> Prepare:
     return lambda h: functools.partial(h.sqlite, '-csv', h.tables, statement)
 
 
+def csv_report(target: str) -> Row:
+    """sqlite3 writes the same rows from a table that has nothing else."""
+    def reference(h: History) -> Work:
+        file, database = h.path('.csv'), h.path('.db')
+        file.write_text(h.request('GET', dated(h, target)).text)
+        h.sqlite(database, f'.import --csv {file} report')
+        return functools.partial(h.sqlite, '-csv', database, 'SELECT * FROM report')
+    return Row(f'GET {target}', route(f'GET {target}').prepare, reference)
+
+
 def created(target: str, body: Value, member: str) -> Value:
     return lambda h: h.send('POST', target, body(h))[member]
 
@@ -150,12 +160,12 @@ FIXED_READS = '''/ /ui /office /robots.txt /sitemap.xml /openapi.json /healthz /
     /v1/orders?needs=payment /v1/orders?needs=packing /v1/orders?needs=overdue /v1/orders?needs=refund
     /v1/orders?needs=books /v1/orders?needs=embargo /v1/papers/slips /v1/journal?limit=1000 /v1/ledger?YEAR
     /v1/invoices /v1/reports/sales?YEAR&by=day /v1/reports/sales?YEAR&by=tax /v1/reports/sales?YEAR&by=method
-    /v1/reports/sales?from=TODAY&to=TODAY&by=book /v1/reports/stock?at=TODAY /v1/reports/stock?at=TODAY&format=csv
-    /v1/reports/margins?YEAR /v1/reports/margins?YEAR&format=csv /v1/tills /v1/tills/main /v1/tills/main/closings
-    /v1/gift-cards'''.split()
+    /v1/reports/sales?from=TODAY&to=TODAY&by=book /v1/reports/stock?at=TODAY /v1/reports/margins?YEAR
+    /v1/tills /v1/tills/main /v1/tills/main/closings /v1/gift-cards'''.split()
 
 ROUTES = [
     *(route(f'GET {target}') for target in FIXED_READS),
+    *(csv_report(f'/v1/reports/{report}&format=csv') for report in ('stock?at=TODAY', 'margins?YEAR')),
     *(route(f'GET {target}', History.item) for target in (
         '/lookup?item={id}', '/v1/books/{id}', '/v1/books/{id}/supply', '/v1/journal?item={id}', '/buy?item={id}')),
     *(route(f'GET {target}', old_order) for target in (
