@@ -95,7 +95,7 @@ void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> o
     constexpr std::uint64_t year_ms = 365 * std::uint64_t{86'400'000};
     std::vector<shop::Book> books;
     for (std::uint64_t id = 1; id <= kinds; ++id)
-        books.push_back({shop::ItemId{id}, "Book " + std::to_string(id), "novels", 1'070, 1'000'000'000});
+        books.push_back({shop::ItemId{id}, "Book " + std::to_string(id), "novels", 1'070, 10'000'000});
     catalog.state.apply(shop::LoadCatalog{0, true, std::move(books)});
     catalog.state.apply(shop::HashKeys{});
     catalog.state.apply(shop::MatchQuotedKeys{});

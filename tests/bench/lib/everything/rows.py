@@ -375,7 +375,8 @@ HARD_CASES = [
     Row('audit while the shop sells', busy_audit, once=True),
     Row('an order with 99 refunds: read it', route('GET /v1/orders/{number}', lambda h: h.long_order).prepare),
     Row('an order with 99 refunds: take the first back', take_back(100, 99), once=True),
-    Row("Today's first report after 200 sales a second", report_after(200, 12), once=True),
+    *(Row(f"Today's first report after {rate} sales a second", report_after(rate, 12), once=True)
+      for rate in (50, 200)),
     Row("Today's first report after a rush", rush, once=True),
     Row('needs=overdue with up to 11,000 unpaid orders', overdue_among_unpaid, once=True),
     Row('reorder with up to 50,100 titles sold', reorder_after_all_titles, once=True),
