@@ -347,8 +347,12 @@ void LedgerStore::File::insert(const LedgerTransaction& posted, SalesKinds sales
 }
 
 void LedgerStore::File::update_sums(std::size_t kind) {
+    constexpr std::size_t added_books_max = 100;
     const auto added = std::exchange(unsummed_[kind], {});
     if (added.empty()) return;
+    // A sum by book can have megabytes. After many sales, computing it when a report needs it is cheaper than
+    // rewriting it for each batch of entries.
+    const bool is_by_book = kind % 2 == 1, drops_sums = is_by_book && added.size() > added_books_max;
     std::vector<std::array<std::int64_t, 3>> spans;
     sql("SELECT id, since, until FROM sums WHERE kind = ? AND until > ? AND since <= ?", kind,
         added.begin()->first, added.rbegin()->first)
@@ -358,6 +362,10 @@ void LedgerStore::File::update_sums(std::size_t kind) {
         const std::ranges::subrange within(added.lower_bound(base::WallTime{since}),
                                            added.lower_bound(base::WallTime{until}));
         if (within.empty()) continue;
+        if (drops_sums) {
+            sql("DELETE FROM sums WHERE id = ?", id).run();
+            continue;
+        }
         SalesSum total;
         for (SalesPart& part :
              find<SalesParts>("SELECT parts FROM sums WHERE id = ?", id).value_or(SalesParts()))

@@ -39,12 +39,32 @@ bool may_precede_restore(const shop::Order& row, EntryNumber last) {
            shop::later_by(static_cast<base::WallTime>(number(last) / 1'000), clock_difference_seconds_max);
 }
 
+/// After the entry `last`, an order has forgotten all steps before the returned entry.
+EntryNumber first_kept_step(const std::vector<Entry>& history, EntryNumber last) {
+    std::size_t in_a_row = 0;
+    for (const Entry& entry : history | std::views::reverse) {
+        if (entry.number > last || !entry.step) continue;
+        in_a_row = entry.undone ? 0 : in_a_row + 1;
+        if (in_a_row == shop::StaffStep::count_max) return entry.number;
+    }
+    return {};
+}
+
 } // namespace
 
 shop::OrderView state_after(const shop::Order& row, const std::vector<Entry>& history, EntryNumber last) {
     shop::OrderView order = shop::OrderView::of(row);
-    for (const Entry& entry : history)
-        if (entry.number <= last) shop::advance(order, entry);
+    const EntryNumber first_step = first_kept_step(history, last);
+    for (const Entry& entry : history) {
+        if (entry.number > last) continue;
+        if (entry.step && entry.number < first_step) { // each step would copy all of the order's refunds
+            Entry without_step = entry;
+            without_step.step.reset();
+            shop::advance(order, without_step);
+        } else {
+            shop::advance(order, entry);
+        }
+    }
     return order;
 }
 

@@ -2,6 +2,8 @@
 
 #include <unordered_map>
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include "roles/order/stock_value.hpp"
 
 namespace bookstore::roles::order {
@@ -39,7 +41,7 @@ RankedRows stock_rows(const ReadValues& wanted, LedgerTables& tables) {
     return rows;
 }
 
-using FiguresByKey = std::unordered_map<std::int64_t, ValueFigures>;
+using FiguresByKey = boost::unordered_flat_map<std::int64_t, ValueFigures>;
 
 /// Sums the figures by topic or by supplier. Each sum is kept under the id of its first book.
 void group_books(FiguresByKey& sums, bool by_topic, LedgerTables& tables) {
@@ -49,19 +51,21 @@ void group_books(FiguresByKey& sums, bool by_topic, LedgerTables& tables) {
             const auto own = sums.find(row.integer(0));
             if (own == sums.end()) return;
             const std::int64_t group = first.try_emplace(std::string(row.text(1)), own->first).first->second;
-            if (group != own->first) sums[group].add(std::exchange(own->second, {}));
+            if (group != own->first) sums.at(group).add(std::exchange(own->second, {}));
         });
 }
 
 RankedRows margin_rows(const ReadValues& wanted, LedgerTables& tables) {
     const bool by_day = wanted.by == "day";
+    const bool needs_all = wanted.by != "book" || wanted.with_total || wanted.ranked;
     FiguresByKey sums;
     for (std::size_t day = 0; day + 1 < wanted.day_starts.size(); ++day) {
         ValueFigures* of_day = by_day ? &sums[static_cast<std::int64_t>(day)] : nullptr;
         tables
-            .sql("SELECT item, value FROM margins WHERE quarter >= ? AND quarter < ? AND test <= ?",
+            .sql("SELECT item, value FROM margins WHERE quarter >= ? AND quarter < ? AND test <= ? AND item "
+                 "> ?",
                  quarter_of(wanted.day_starts[day]), quarter_of(wanted.day_starts[day + 1]),
-                 wanted.with_tests)
+                 wanted.with_tests, needs_all ? 0 : wanted.after.key)
             .each([&](const auto& row) {
                 (by_day ? *of_day : sums[row.integer(0)]).add(unsealed<ValueFigures>(row.text(1)));
             });
