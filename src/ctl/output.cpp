@@ -128,6 +128,7 @@ std::string padded(std::string_view text, std::size_t width, Align align) {
 }
 
 std::string printable(std::string_view text) {
+    if (std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; })) return std::string(text);
     std::string safe;
     for_each_character(text, [&](char32_t character, std::string_view bytes) {
         if (character == 0xfffd || is_unsafe(character))

@@ -16,9 +16,12 @@ namespace {
 
 /// A spreadsheet that takes another separator than the comma ignores our quotes, and begins a cell after each
 /// of these.
+bool separates_cells(char c) {
+    return c == ';' || c == '\t' || c == '\r' || c == '\n';
+}
+
 bool may_begin_cell(std::string_view text, std::size_t at) {
-    const char before = at == 0 ? ';' : text[at - 1];
-    return before == ';' || before == '\t' || before == '\r' || before == '\n';
+    return at == 0 || separates_cells(text[at - 1]);
 }
 
 /// Skips apostrophes, too, so that a reader can tell those of the text from an added one.
@@ -45,7 +48,8 @@ std::string guarded_cell(std::string_view text, bool keeps_as_text) {
         if (may_begin_cell(text, at) && begins_formula(text.substr(at))) guarded += '\'';
         guarded += text[at];
     }
-    if (guarded.find_first_of(",;\t\"\r\n") == std::string::npos) return guarded;
+    const auto needs_quotes = [](char c) { return c == ',' || c == '"' || separates_cells(c); };
+    if (std::ranges::none_of(guarded, needs_quotes)) return guarded;
     return '"' + files::replaced(guarded, "\"", "\"\"") + '"';
 }
 

@@ -135,9 +135,14 @@ std::vector<std::string> people_in(std::string_view text, bool is_list) {
 
 int month_named(std::string_view word) {
     const std::string name = lower_ascii(word);
-    static const auto months = split(month_names, ",");
+    static const auto months = [] {
+        std::vector<std::vector<std::string_view>> beginnings;
+        for (const std::string_view month : split(month_names, ","))
+            beginnings.push_back(split(month, " "));
+        return beginnings;
+    }();
     for (std::size_t i = 0; i < months.size(); ++i)
-        for (const std::string_view beginning : split(months[i], " "))
+        for (const std::string_view beginning : months[i])
             if (name.starts_with(beginning)) return static_cast<int>(i) + 1;
     return 0;
 }
@@ -215,11 +220,15 @@ std::string_view unwrapped(std::string_view text) {
 
 bool needs_apostrophe(std::string_view text) {
     if (text.find_first_of("=+-@'#") == 0) return true;
-    if (std::ranges::none_of(text, is_digit)) return is_among(lower_ascii(text), "true false wahr falsch");
+    if (std::ranges::none_of(text, is_digit))
+        return text.size() <= 6 && is_among(lower_ascii(text), "true false wahr falsch");
     // Numbers and dates have no other words than months and short ones: "5 PM", "1e5", "€5", "1月2日".
-    return std::ranges::all_of(split(text, "0123456789 .,:/-+%()"), [](std::string_view word) {
-        return word.size() <= 3 || month_named(word) != 0;
-    });
+    for (std::size_t at = 0; at < text.size();) {
+        const std::size_t end = std::min(text.find_first_of("0123456789 .,:/-+%()", at), text.size());
+        if (end - at > 3 && month_named(text.substr(at, end - at)) == 0) return false;
+        at = end + 1;
+    }
+    return true;
 }
 
 bool is_currency_mark(std::string_view mark) {

@@ -16,12 +16,12 @@ struct Contents {
     /// JSON as the replica returned it, by item or order number. Of the orders only the last ones, to bound
     /// the memory.
     std::map<std::uint64_t, std::string> entries;
-    std::map<std::uint64_t, std::int64_t> copies;   ///< sold, or on order, and not put back; by item
-    std::map<std::uint64_t, std::int64_t> reserved; ///< of a catalog; without the items that have none
-    std::uint64_t count = 0;                        ///< of books or orders
-    std::uint64_t last = 0;                         ///< highest order number
-    std::vector<std::string> gaps;                  ///< "orders 7 to 9 are missing", the first ones
-    std::optional<JournalAudit> journal;            ///< of an order replica, when the shop has a journal
+    StateAudit::Copies copies;           ///< sold, or on order, and not put back; by item
+    StateAudit::Copies reserved;         ///< of a catalog; without the items that have none
+    std::uint64_t count = 0;             ///< of books or orders
+    std::uint64_t last = 0;              ///< highest order number
+    std::vector<std::string> gaps;       ///< "orders 7 to 9 are missing", the first ones
+    std::optional<JournalAudit> journal; ///< of an order replica, when the shop has a journal
     FirstTexts lost_customers{};
     std::int64_t outstanding = 0; ///< of a catalog: the balances of its gift cards
 

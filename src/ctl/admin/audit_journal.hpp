@@ -26,7 +26,7 @@ public:
 
     shop::EntryNumber last() const { return last_; }
     /// The sum of the deltas, by item.
-    const std::map<std::uint64_t, std::int64_t>& stock() const { return stock_; }
+    const StateAudit::Copies& stock() const { return stock_; }
     const StateAudit::Copies& orderable() const { return orderable_; }
     const StateAudit::Copies& awaited() const { return awaited_; }
     const StateAudit::Copies& shortfalls() const { return shortfalls_; }

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include <absl/container/btree_map.h>
+
 #include <bookstore/shop/journal.hpp>
 
 namespace bookstore::ctl {
@@ -31,7 +33,7 @@ std::string_view broken_account_rule(const shop::OrderView& order, const shop::E
 /// other entries. It is kept only until its entries explain the state that the replica has shown.
 class StateAudit {
 public:
-    using Copies = std::map<std::uint64_t, std::int64_t>; ///< by item
+    using Copies = absl::btree_map<std::uint64_t, std::int64_t>; ///< by item
 
     /// Returns the deltas that took the copies of an order.placed: its own, or those of its reservation.
     std::vector<shop::StockDelta> add_entry(const shop::Entry& entry);

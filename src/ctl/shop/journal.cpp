@@ -198,18 +198,19 @@ private:
         }
     }
 
-    /// Flushes each line, so that a reader never waits for the rest of one.
+    /// Flushes each page, so that a reader never waits for the rest of a line.
     void print(const http::Response& response) {
         require_journal(response);
         const auto page = parse<EntryPage>(response);
         if (context_.json()) {
             const auto sent = boost::json::parse(response.body); // with the members of later releases
             for (const auto& entry : sent.at("entries").as_array())
-                context_.out << boost::json::serialize(entry) << "\n" << std::flush;
+                context_.out << boost::json::serialize(entry) << "\n";
         } else {
             for (const shop::Entry& entry : page.entries)
-                context_.out << show_entry(entry, decimals_, context_.style) << "\n" << std::flush;
+                context_.out << show_entry(entry, decimals_, context_.style) << "\n";
         }
+        context_.out << std::flush;
         after_ = std::max(after_, page.next);
     }
 
