@@ -74,6 +74,32 @@ TEST_CASE_METHOD(Till, "a closing has the difference of the day, and never chang
     send("/v1/tills/" + std::string(41, 'x') + "/closings", R"({"counted": 1})").expect(400);
 }
 
+TEST_CASE_METHOD(Till, "the report by book counts a few sales, and a rush of them", "[api][till]") {
+    std::int64_t sold = 0;
+    for (const int sales : {1, 2, 120, 1}) {
+        shop.staff.patch("/v1/books/1", R"({"stock": 500})").expect(200);
+        for (int i = 0; i < sales; ++i, ++sold)
+            sell(100).expect(201);
+        shop.staff.get("/v1/reports/sales?from=2026-01-31&to=2026-01-31&by=book")
+            .expect(200, filled(R"({"rows": [{"item": 1, "copies": $, "takings": $}]})", sold, 100 * sold));
+    }
+}
+
+TEST_CASE_METHOD(Till, "an order shows that its last five steps can be undone, and no more", "[api][till]") {
+    const std::string order = filled("/v1/orders/$", sell(1000).number("/order"));
+    const auto can_undo = [&] {
+        const Json actions = shop.staff.get(order).json("/actions");
+        return std::ranges::count(actions.as_array(), Json("undo")) > 0;
+    };
+    for (int step = 0; step < 8; ++step)
+        send(order + "/returns", R"({"lines": [], "refund": 10})").expect(201);
+    for (int step = 0; step < 5; ++step) {
+        CHECK(can_undo());
+        send(order + "/undo", "{}").expect(200, filled(R"({"refunded": $})", 70 - 10 * step));
+    }
+    CHECK_FALSE(can_undo());
+}
+
 TEST_CASE_METHOD(Till, "no discount or tax touches a gift card", "[api][till]") {
     shop.staff
         .patch("/v1/settings", R"({"prices": "without-tax", "taxes": [{"class": "books", "rate": "6.25"}]})")

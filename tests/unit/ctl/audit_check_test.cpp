@@ -17,7 +17,7 @@ ReplicaFacts catalog(int id, const std::string& digest, std::int64_t stock = 4, 
     return facts;
 }
 
-ReplicaFacts order(std::map<std::uint64_t, std::string> keys, std::map<std::uint64_t, std::int64_t> copies) {
+ReplicaFacts order(std::map<std::uint64_t, std::string> keys, StateAudit::Copies copies) {
     ReplicaFacts facts;
     facts.name = "order 0";
     facts.version = 5;
