@@ -72,7 +72,7 @@ awaitable<int> print_value_report(Context& context, std::string target) {
         print_csv(context, response.body);
         co_return 0;
     }
-    target += "limit=" + std::to_string(base::limits::page_books_max);
+    target += "limit=10000"; // the most that a page can have
     Report all;
     do {
         const std::string after = all.next ? "&after=" + http::percent_encode(*all.next) : "";

@@ -143,7 +143,7 @@ TEST_CASE_METHOD(Owner, "a wrong purchase price or report is refused", "[api][va
     post("/v1/book-batches", R"({"books": [{"id": 2, "purchase_discount": "x"}]})").expect(400);
     supply(2, R"({"revalue": true})").expect(400);
     for (const char* query : {"at=today", "unsold_since=2026-02-30", "after=1", "after=0.x",
-                              "after=", "limit=1001", "supplier=", "sort=title", "format=csv&limit=5"})
+                              "after=", "limit=10001", "supplier=", "sort=title", "format=csv&limit=5"})
         stock(query).expect(400);
     margins("&by=tax").expect(400);
     shop.staff.get("/v1/reports/margins?from=2020-01-01&to=2026-01-01").expect(400);

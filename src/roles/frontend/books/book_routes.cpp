@@ -92,7 +92,7 @@ base::result<void> add_imported_changes(shop::UndoImport& step, const ReadJourna
 
 /// Reads one page of the journal that ends at `step.pending`.
 Call<void> read_undo_step(ShopLink& link, shop::UndoImport& step, base::TimePoint deadline) {
-    constexpr std::uint64_t entries_max = 200; // small, because a step blocks each catalog's loop
+    constexpr std::uint64_t entries_max = 100; // small, because a step blocks each catalog's loop
     static_assert(entries_max <= shop::UndoImport::changes_max);
     const std::uint64_t last = number(step.pending);
     for (auto count = std::min(entries_max, last - number(step.import) + 1); count > 0;) {

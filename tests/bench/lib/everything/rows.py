@@ -367,6 +367,26 @@ def reorder_after_all_titles(h: History) -> Work:
     return functools.partial(h.request, 'GET', '/v1/reorder')
 
 
+def long_batch(h: History) -> dict[str, object]:
+    """Titles and authors fill the body of a request."""
+    return {'books': [{**h.new_book(), 'title': h.text(55)[:250], 'description': '',
+                       'authors': [h.text(18)[:100] for _ in range(3)]} for _ in range(BATCH)]}
+
+
+def largest(name: str, body: Value | None = None) -> Row:
+    return Row(f'the largest {name}', route(name, body=body).prepare, once=True)
+
+
+LARGEST = [
+    largest('GET /v1/orders?limit=1000'),
+    largest('GET /v1/reports/stock?limit=10000'),
+    largest('GET /v1/reports/margins?YEAR&limit=10000'),
+    largest('POST /v1/checkouts', lambda h: h.cart(lines=h.lines(100), discount={'percent': '10'})),
+    largest('POST /v1/sales', lambda h: {**h.sale(), 'lines': h.lines(100), 'discount': {'percent': '10'}}),
+    largest('POST /v1/order-payments', lambda h: {'orders': [h.order() for _ in range(100)]}),
+    largest('POST /v1/book-batches', long_batch),
+]
+
 # They come last, because most of them leave the shop larger.
 HARD_CASES = [
     Row('search for orders by name', search(lambda _: 'bucherei+xax'), like('bucherei xax')),
@@ -383,7 +403,7 @@ HARD_CASES = [
     command('import X', lambda h: h.book_file(h.books // 2), sqlite_import, once=True),
 ]
 
-ROWS = [*ROUTES, *COMMANDS, *PAGES, *HARD_CASES]
+ROWS = [*ROUTES, *COMMANDS, *PAGES, *LARGEST, *HARD_CASES]
 
 # The routes and commands without a row of their own, by the beginning of their names.
 LEFT_OUT = {
