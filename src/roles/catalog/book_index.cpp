@@ -125,18 +125,38 @@ BookSet::BookSet() : orders_(std::make_unique<Orders>()) {}
 BookSet::~BookSet() = default;
 
 void BookSet::add(const shop::StoredBook& book, IndexPart part) {
-    if (part == IndexPart::text) return text_.add(shop::number(book.id), searched_text(book));
+    if (part == IndexPart::text) return queue(book, true);
     orders_->by_id.emplace_hint(orders_->by_id.end(), shop::number(book.id), &book); // ids usually rise
     orders_->by_title.insert(TitleEntry::of(book));
     orders_->by_price.insert(PriceEntry{book.cost, &book});
 }
 
 void BookSet::remove(const shop::StoredBook& book, IndexPart part) {
-    if (part == IndexPart::text) return text_.remove(shop::number(book.id), searched_text(book));
+    if (part == IndexPart::text) return queue(book, false);
     const std::size_t erased = orders_->by_id.erase(shop::number(book.id)) +
                                orders_->by_title.erase(TitleEntry::of(book)) +
                                orders_->by_price.erase(PriceEntry{book.cost, &book});
     INVARIANT(erased == 3);
+}
+
+void BookSet::queue(const shop::StoredBook& book, bool adds) {
+    constexpr std::size_t queued_max = 10'000;
+    queued_.push_back({shop::number(book.id), searched_text(book), adds});
+    if (queued_.size() > queued_max) update_text(1);
+}
+
+bool BookSet::update_text(std::size_t changes_max) const {
+    for (; changes_max > 0 && !queued_.empty(); --changes_max) {
+        const TextChange& change = queued_.front();
+        change.adds ? text_.add(change.id, change.text) : text_.remove(change.id, change.text);
+        queued_.pop_front();
+    }
+    return !queued_.empty();
+}
+
+const storage::TextIndex& BookSet::text() const {
+    update_text(queued_.size());
+    return text_;
 }
 
 void BookSet::change_cost(const shop::StoredBook& book, std::int64_t former) {
@@ -188,6 +208,11 @@ void BookIndex::cost_changed(const shop::StoredBook& book, std::int64_t former) 
 std::shared_ptr<void> BookIndex::inventory_cleared() {
     built_until_ = {};
     return std::exchange(sets_, std::make_unique<Sets>());
+}
+
+bool BookIndex::update_text(std::size_t changes_max) const {
+    const bool has_more = sets_->listed.update_text(changes_max);
+    return sets_->unlisted.update_text(changes_max) || has_more;
 }
 
 void BookIndex::build(const shop::CatalogState& state, std::size_t books_max) noexcept {

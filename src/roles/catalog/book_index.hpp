@@ -4,6 +4,7 @@
 /// them.
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -42,8 +43,11 @@ public:
     void remove(const shop::StoredBook& book, IndexPart part);
     void change_cost(const shop::StoredBook& book, std::int64_t former);
 
-    /// Finds ids by searched_text().
-    const storage::TextIndex& text() const { return text_; }
+    /// add() and remove() only queue the changes of the text index, because a batch of books would block the
+    /// loop. This makes at most `changes_max` of them, and returns whether more are queued.
+    bool update_text(std::size_t changes_max) const;
+    /// Finds ids by searched_text(). Makes all queued changes first.
+    const storage::TextIndex& text() const;
     /// The set has a book with this id.
     const shop::StoredBook& at(std::uint64_t id) const;
     /// Visits the books behind `after`, until `visit` returns false. Relevance counts as the order of ids.
@@ -52,7 +56,16 @@ public:
 
 private:
     struct Orders;
-    storage::TextIndex text_;
+    struct TextChange {
+        std::uint64_t id = 0;
+        std::string text;
+        bool adds = false;
+    };
+
+    void queue(const shop::StoredBook& book, bool adds);
+
+    mutable storage::TextIndex text_;
+    mutable std::deque<TextChange> queued_;
     std::unique_ptr<Orders> orders_;
 };
 
@@ -70,6 +83,9 @@ public:
     void build(const shop::CatalogState& state, std::size_t books_max) noexcept;
     /// `part` has all books, and so have the parts before it.
     bool is_built(IndexPart part = IndexPart::text) const { return covers(part, all_books); }
+
+    /// Calls BookSet::update_text() for both sets.
+    bool update_text(std::size_t changes_max) const;
 
     const BookSet& books(bool unlisted) const { return unlisted ? sets_->unlisted : sets_->listed; }
 

@@ -8,6 +8,7 @@
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
+#include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
 
@@ -220,8 +221,9 @@ void QueryService::build_index() {
         if (std::exchange(indexing_, !index_.is_built()) && !indexing_)
             base::log::info("the search index is built", {{"books", replica_.state().size()}});
     }
+    const bool has_more = index_.update_text(index_step_books) || builds;
     index_timer_ =
-        scheduler_.after(builds ? index_step_pause : index_check_interval, [this] { build_index(); });
+        scheduler_.after(has_more ? index_step_pause : index_check_interval, [this] { build_index(); });
 }
 
 boost::asio::awaitable<base::result<QueryAnswer>> QueryService::answer(Query query,
@@ -257,6 +259,11 @@ boost::asio::awaitable<base::result<QueryAnswer>> QueryService::answer_in_turn(c
     const bool admitted = co_await turns_.admit(one_book ? urgent : normal, deadline);
     if (!admitted) co_return Errc::overloaded;
     if (!index_.is_built() && !indexing_) build_index(); // a small catalogue needs only this step
+    // A search needs the queued changes. The loop serves other requests between their steps.
+    while ((query.words || !query.author.empty()) && index_.update_text(index_step_books)) {
+        if (scheduler_.now() >= deadline) co_return Errc::overloaded;
+        co_await net::sleep_until(scheduler_, scheduler_.now());
+    }
     const shop::StoredBook* book = replica_.state().find(shop::ItemId{query.item});
     if (query.shape != Query::Shape::book || book == nullptr || book->description_hash == 0)
         co_return answer_now(query);
