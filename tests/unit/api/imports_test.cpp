@@ -680,19 +680,22 @@ std::string undo_path(const Answer& imported) {
     return "/v1/imports/" + std::to_string(imported.number("/import")) + "/undo";
 }
 
-TEST_CASE("a search right after a large batch finds its last book by the new title only", "[api][import]") {
+TEST_CASE("a search right after a large batch finds its last book, and only by its new words",
+          "[api][import]") {
     Shop shop;
-    for (const std::string word : {"Amber", "Violet"}) {
+    const auto found = [&](const std::string& words) {
+        return each(shop.guest.get("/v1/books?q=" + words).expect(200).json("/books"), "id");
+    };
+    for (const std::string publisher : {"Amber", "Violet"}) {
         std::string books;
         for (int id = 100; id < 600; ++id)
-            books += filled(R"({"id": $, "title": $, "topic": "t", "cost": 1, "stock": 1})", id,
-                            word + " w" + std::to_string(id)) +
-                     (id < 599 ? "," : "");
+            books += filled(R"({"id": $, "title": $, "publisher": $, "topic": "t", "cost": 1, "stock": 1},)",
+                            id, "w" + std::to_string(id), publisher);
+        books.pop_back();
         shop.staff.post("/v1/book-batches", R"({"update": true, "books": [)" + books + "]}").expect(200);
-        CHECK(each(shop.guest.get("/v1/books?q=" + word + "+w599").expect(200).json("/books"), "id") ==
-              "[599]");
+        CHECK(found(publisher + "+w599") == "[599]");
     }
-    CHECK(each(shop.guest.get("/v1/books?q=Amber").expect(200).json("/books"), "id") == "[]");
+    CHECK(found("Amber") == "[]");
 }
 
 TEST_CASE("undoing keeps later sales and corrections, and the corrected file lists its books again",
