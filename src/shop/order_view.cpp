@@ -620,7 +620,7 @@ Refusal Refused::refusal() const {
     case Reason::no_step:
         return {409, "order-state",
                 "The order has no shipment, cancellation, return, adjustment or write-off by the staff that "
-                "could be undone."};
+                "could be undone. It remembers only its last five steps."};
     case Reason::step_superseded:
         return {409, "order-state",
                 "A later change depends on this step, so it cannot be undone. The order's payments, "

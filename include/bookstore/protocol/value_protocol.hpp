@@ -40,6 +40,8 @@ struct RowPosition {
 /// Asks for a page of the stock report or the margin report. Linearizable.
 struct ReadValues {
     static constexpr std::size_t rows_max = 20'000, text_bytes_max = 4'000'000; ///< of a page
+    /// Of a page in JSON. It is large, because each page reads all books for its total.
+    static constexpr std::size_t shown_rows_max = 10'000;
 
     std::string by = {}; ///< groups margins by book, topic, supplier or day; empty: the stock report
     std::vector<base::WallTime> day_starts = {}; ///< margins: each day's start, then the last day's end

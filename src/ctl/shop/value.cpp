@@ -3,7 +3,6 @@
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/erase.hpp>
 
-#include <bookstore/base/limits.hpp>
 #include <bookstore/protocol/value_protocol.hpp>
 
 #include "ctl/shop/books.hpp"
@@ -72,7 +71,7 @@ awaitable<int> print_value_report(Context& context, std::string target) {
         print_csv(context, response.body);
         co_return 0;
     }
-    target += "limit=10000"; // the most that a page can have
+    target += "limit=" + std::to_string(roles::ReadValues::shown_rows_max);
     Report all;
     do {
         const std::string after = all.next ? "&after=" + http::percent_encode(*all.next) : "";

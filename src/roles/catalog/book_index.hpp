@@ -43,10 +43,10 @@ public:
     void remove(const shop::StoredBook& book, IndexPart part);
     void change_cost(const shop::StoredBook& book, std::int64_t former);
 
-    /// add() and remove() only queue the changes of the text index, because a batch of books would block the
-    /// loop. This makes at most `changes_max` of them, and returns whether more are queued.
+    /// Applies at most `changes_max` queued changes to the text index, and returns whether more are queued.
+    /// add() and remove() only queue them, because a batch of books would block the loop.
     bool update_text(std::size_t changes_max) const;
-    /// Finds ids by searched_text(). Makes all queued changes first.
+    /// Finds ids by searched_text(). Applies all queued changes first.
     const storage::TextIndex& text() const;
     /// The set has a book with this id.
     const shop::StoredBook& at(std::uint64_t id) const;

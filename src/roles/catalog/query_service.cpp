@@ -259,10 +259,11 @@ boost::asio::awaitable<base::result<QueryAnswer>> QueryService::answer_in_turn(c
     const bool admitted = co_await turns_.admit(one_book ? urgent : normal, deadline);
     if (!admitted) co_return Errc::overloaded;
     if (!index_.is_built() && !indexing_) build_index(); // a small catalogue needs only this step
-    // A search needs the queued changes. The loop serves other requests between their steps.
+    // Apply the queued changes before a search, in steps, so that the loop can serve other requests.
     while ((query.words || !query.author.empty()) && index_.update_text(index_step_books)) {
-        if (scheduler_.now() >= deadline) co_return Errc::overloaded;
         co_await net::sleep_until(scheduler_, scheduler_.now());
+        const bool has_turn = co_await turns_.admit(normal, deadline);
+        if (!has_turn || scheduler_.now() >= deadline) co_return Errc::overloaded;
     }
     const shop::StoredBook* book = replica_.state().find(shop::ItemId{query.item});
     if (query.shape != Query::Shape::book || book == nullptr || book->description_hash == 0)

@@ -39,7 +39,7 @@ bool may_precede_restore(const shop::Order& row, EntryNumber last) {
            shop::later_by(static_cast<base::WallTime>(number(last) / 1'000), clock_difference_seconds_max);
 }
 
-/// After the entry `last`, an order has forgotten all steps before the returned entry.
+/// Returns an entry before which the order, as of `last`, remembers no step; 0 if it may remember all.
 EntryNumber first_kept_step(const std::vector<Entry>& history, EntryNumber last) {
     std::size_t in_a_row = 0;
     for (const Entry& entry : history | std::views::reverse) {
@@ -57,7 +57,7 @@ shop::OrderView state_after(const shop::Order& row, const std::vector<Entry>& hi
     const EntryNumber first_step = first_kept_step(history, last);
     for (const Entry& entry : history) {
         if (entry.number > last) continue;
-        if (entry.step && entry.number < first_step) { // each step would copy all of the order's refunds
+        if (entry.step && entry.number < first_step) { // restoring a forgotten step copies all refunds
             Entry without_step = entry;
             without_step.step.reset();
             shop::advance(order, without_step);

@@ -62,8 +62,8 @@ RankedRows margin_rows(const ReadValues& wanted, LedgerTables& tables) {
     for (std::size_t day = 0; day + 1 < wanted.day_starts.size(); ++day) {
         ValueFigures* of_day = by_day ? &sums[static_cast<std::int64_t>(day)] : nullptr;
         tables
-            .sql("SELECT item, value FROM margins WHERE quarter >= ? AND quarter < ? AND test <= ? AND item "
-                 "> ?",
+            .sql("SELECT item, value FROM margins WHERE quarter >= ? AND quarter < ? AND test <= ? "
+                 "AND item > ?",
                  quarter_of(wanted.day_starts[day]), quarter_of(wanted.day_starts[day + 1]),
                  wanted.with_tests, needs_all ? 0 : wanted.after.key)
             .each([&](const auto& row) {

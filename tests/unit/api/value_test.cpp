@@ -303,6 +303,25 @@ TEST_CASE_METHOD(Owner, "the reports have filters, groups, pages and CSV", "[api
                Catch::Contains("\r\n2026-01-31,1,10.70,6.00,4.70,0,EUR\r\n"));
 }
 
+TEST_CASE_METHOD(Owner, "the margins' CSV has each of more books than one read returns", "[api][value]") {
+    constexpr int first = 100, books = 20'100;
+    for (int batch = first; batch < first + books; batch += 100) {
+        std::string rows, lines;
+        for (int id = batch; id < batch + 100; ++id) {
+            const std::string comma = id == batch ? "" : ",";
+            rows += comma + filled(R"({"id": $, "title": $, "topic": "t", "cost": 9, "stock": 1})", id,
+                                   std::to_string(id));
+            lines += comma + filled(R"({"item": $})", id);
+        }
+        post("/v1/book-batches", R"({"books": [)" + rows + "]}").expect(200);
+        post("/v1/orders", R"({"lines": [)" + lines + "]}").expect(201);
+    }
+    const std::string csv =
+        shop.staff.get("/v1/reports/margins?from=2026-01-31&to=2026-01-31&format=csv").response.body;
+    CHECK(std::ranges::count(csv, '\n') == books + 1);
+    CHECK_THAT(csv, Catch::Contains("\r\n20099,") && Catch::Contains("\r\n20100,"));
+}
+
 TEST_CASE("an item without a stock counts at its purchase price, and a test order only on request",
           "[api][value]") {
     Owner owner({.settings = untaxed, .stripe_key = "sk_test_stand_in"});

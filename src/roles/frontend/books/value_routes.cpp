@@ -36,9 +36,8 @@ struct ValueRequest : ReadValues {
     bool as_csv = false;
 
     void read_page(http::Parameters& given, std::uint64_t usual_limit) {
-        constexpr std::uint64_t page_rows_max = 10'000; // large, because each page's total reads all books
         limit = usual_limit;
-        given.number("limit", limit, {.max = page_rows_max});
+        given.number("limit", limit, {.max = shown_rows_max});
         if (const auto text = given.text({"after"}); text && *text != "0") {
             const char* end = text->data() + text->size();
             const char* dot = std::from_chars(std::to_address(text->begin()), end, after.rank).ptr;

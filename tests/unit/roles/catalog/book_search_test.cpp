@@ -188,6 +188,20 @@ TEST_CASE_METHOD(SearchTest, "searches and orders follow corrections", "[roles][
     CHECK(best("emma").empty());
 }
 
+TEST_CASE_METHOD(SearchTest, "at most 10,000 changes wait for the text index, and a search sees them all",
+                 "[roles][search]") {
+    add("gull");
+    add("tern");
+    open();
+    for (int i = 0; i < 5'010; ++i) // each edit removes the book, and adds it again
+        edit(1, {"title"}, [i](shop::BookEdit& book) { book.title = i % 2 == 0 ? "gull" : "heron"; });
+    CHECK(index_.update_text(9'999));
+    CHECK_FALSE(index_.update_text(1));
+    edit(2, {"title"}, [](shop::BookEdit& book) { book.title = "heron"; });
+    CHECK(all(page_query(Sort::id, "heron")) == ItemNumbers{1, 2});
+    CHECK(all(page_query(Sort::id, "gull")).empty());
+}
+
 TEST_CASE_METHOD(SearchTest, "while the index is built and books change, a page is right or refused",
                  "[roles][search]") {
     const unsigned seed = GENERATE(range(1u, 9u));
