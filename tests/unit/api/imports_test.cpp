@@ -686,14 +686,14 @@ TEST_CASE("a search right after a large batch finds its last book, and only by i
     const auto found = [&](const std::string& words) {
         return each(shop.guest.get("/v1/books?q=" + words).expect(200).json("/books"), "id");
     };
-    for (const std::string publisher : {"Amber", "Violet"}) {
+    for (const std::string author : {"Amber", "Violet"}) {
         std::string books;
         for (int id = 100; id < 600; ++id)
-            books += filled(R"({"id": $, "title": $, "publisher": $, "topic": "t", "cost": 1, "stock": 1},)",
-                            id, "w" + std::to_string(id), publisher);
+            books += filled(R"({"id": $, "title": $, "authors": [$], "topic": "t", "cost": 1, "stock": 1},)",
+                            id, "w" + std::to_string(id), author);
         books.pop_back();
         shop.staff.post("/v1/book-batches", R"({"update": true, "books": [)" + books + "]}").expect(200);
-        CHECK(found(publisher + "+w599") == "[599]");
+        CHECK(found(author + "+w599") == "[599]");
     }
     CHECK(found("Amber") == "[]");
 }
