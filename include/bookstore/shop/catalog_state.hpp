@@ -261,9 +261,10 @@ public:
     /// The waiting entries after the one with the number `after`; from the first, if none has it. An empty
     /// page at the head when `after` is not below it.
     JournalPage waiting_entries(EntryNumber after) const;
-    /// The first consecutive entries above `after` in `rows` of the table confirmed_entries. Throws
-    /// std::runtime_error when a row is invalid.
-    static JournalPage confirmed_entries(const std::vector<base::Row>& rows, EntryNumber after);
+    /// The same, but the page begins with the entries above `after` in `stored`, which are rows of the table
+    /// confirmed_entries. No page ends within one change of an order. Throws std::runtime_error when a row is
+    /// invalid.
+    JournalPage entries_after(EntryNumber after, const std::vector<base::Row>& stored) const;
     /// The disk has confirmed entries.
     bool keeps_entries() const;
 

@@ -487,9 +487,6 @@ struct JournalPage {
     Cursor end() const;
     /// Removes the entries up to `number`.
     void drop_until(EntryNumber number);
-    /// For a full page that `next` follows: removes the last entries if they belong to the same change of an
-    /// order, unless the page has no others. Otherwise a recovery could keep only a part of that change.
-    void end_before_change_of(std::string_view next);
 };
 
 /// An entry as the order group has it.

@@ -1,4 +1,4 @@
-// Finds the columns that say what the shop pays. They have no part in the choice of a price or a stock.
+// Finds the columns with purchase prices. These are never taken for the selling price or the stock.
 #include <algorithm>
 #include <cmath>
 

@@ -153,8 +153,7 @@ awaitable<base::result<FetchJournalAnswer>> JournalSource::read(shop::EntryNumbe
     if (!replica_.leading() || replica_.phase() != replication::Phase::serving)
         co_return base::Errc::not_leader;
     FetchJournalAnswer answer = status();
-    answer.page =
-        rows.empty() ? state.waiting_entries(after) : shop::CatalogState::confirmed_entries(rows, after);
+    answer.page = state.entries_after(after, rows);
     co_return answer;
 }
 

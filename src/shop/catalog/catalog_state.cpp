@@ -285,30 +285,11 @@ std::size_t CatalogState::journal_bytes() const {
 }
 
 JournalPage CatalogState::waiting_entries(EntryNumber after) const {
-    return impl_->journal.waiting_after(after);
+    return entries_after(after, {});
 }
 
-JournalPage CatalogState::confirmed_entries(const std::vector<base::Row>& rows, EntryNumber after) {
-    JournalPage all;
-    Cursor end;
-    std::size_t bytes = 0;
-    for (const base::Row& row : rows) {
-        const auto stored =
-            record::RowReader({"confirmed_entries", record::columns_of<PageRow>}, row).record<PageRow>();
-        JournalPage page = record::decode<JournalPage>(stored.page).value();
-        page.drop_until(after);
-        if (all.entries.empty()) all.after = end = page.after;
-        if (page.after != end) break; // the entries between them were taken over
-        end = page.end();
-        for (std::string& entry : page.entries) {
-            if (all.entries.size() == JournalPage::entries_max || bytes >= JournalPage::bytes_max) {
-                all.end_before_change_of(entry);
-                return all;
-            }
-            bytes += all.entries.emplace_back(std::move(entry)).size();
-        }
-    }
-    return all;
+JournalPage CatalogState::entries_after(EntryNumber after, const std::vector<base::Row>& stored) const {
+    return impl_->journal.entries_after(after, stored);
 }
 
 bool CatalogState::keeps_entries() const {

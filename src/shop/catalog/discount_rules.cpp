@@ -24,7 +24,8 @@ bool applies_to(const DiscountCode& code, const StoredBook& book, const Settings
     return !has_name(code.except_tax_classes, classes.empty() ? own : rate_of(own, classes).tax_class);
 }
 
-/// Lowers the copies that the code applies to. An amount above their price makes them free.
+/// Lowers the price of the copies that the code applies to. A code worth more than their price makes them
+/// free.
 std::optional<CodeRefused> apply_code(const Catalog& catalog, const std::vector<SaleLine>& lines,
                                       std::vector<PricedCopies>& all, const std::string& text, ShopDay day) {
     const Settings* settings = catalog.settings();

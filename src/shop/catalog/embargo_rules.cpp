@@ -1,5 +1,5 @@
-// A book must not leave the shop before its day of publication. Each open order records that day in its
-// lines, and follows the book when the day changes or arrives (docs/design/checkout.md).
+// A book must not leave the shop before its day of publication. The lines of each open order record that
+// day, and are updated when it changes or arrives (docs/design/checkout.md).
 
 #include <bookstore/base/time_zone.hpp>
 

@@ -45,13 +45,41 @@ TEST_CASE("no page of the journal ends between an order and the payment by its g
     REQUIRE(shop.entries().back().type == entry_type::order_paid);
 
     const EntryNumber paid = shop.state.journal().head.number;
-    std::size_t whole = 0, cut = 0;
-    for (std::uint64_t after = number(first); after < number(paid) - 1; ++after) {
-        const EntryNumber end = shop.state.waiting_entries(EntryNumber{after}).end().number;
-        REQUIRE(number(end) != number(paid) - 1);
-        ++(end == paid ? whole : cut);
+    const EntryNumber placed{number(paid) - 1};
+    // Ends a stored page at `last`, as its limit of bytes can.
+    const auto confirm = [&](EntryNumber last) {
+        while (shop.state.journal().confirmed.number < last) {
+            const JournalPage page = shop.state.waiting_entries({});
+            Cursor end = page.after;
+            for (const std::string& entry : page.entries)
+                if (end.number < last) end = end.next(entry);
+            shop.state.apply(ConfirmJournal{end});
+        }
+    };
+    SECTION("both entries wait") {}
+    SECTION("only the order is confirmed") {
+        confirm(placed);
     }
-    CHECK((whole > 0 && cut > 0));
+    SECTION("the payment is on the next stored page") {
+        const EntryNumber earlier{number(placed) - 2};
+        for (const EntryNumber last : {earlier, placed, paid})
+            confirm(last);
+        const auto one =
+            shop.state.not_stored({confirmed_entries_table, static_cast<std::int64_t>(earlier), 1});
+        CHECK(number(shop.state.entries_after(earlier, one).end().number) == number(placed) - 1);
+    }
+
+    // Wherever the order group stands, it gets the whole change in one page.
+    for (std::uint64_t start = number(first); start < number(placed); ++start) {
+        for (EntryNumber after{start}; after < paid;) {
+            const base::Selection pages{confirmed_entries_table, static_cast<std::int64_t>(after), 2};
+            const EntryNumber end =
+                shop.state.entries_after(after, shop.state.not_stored(pages)).end().number;
+            REQUIRE(end > after);
+            REQUIRE(end != placed);
+            after = end;
+        }
+    }
 }
 
 TEST_CASE("a repetition completes a sale of which a recovery has kept a part", "[shop][counter]") {

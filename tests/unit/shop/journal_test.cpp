@@ -194,10 +194,11 @@ TEST_CASE_METHOD(Groups, "confirmed entries stay on the disk until they are forg
     const JournalPage first = catalog.waiting_entries(EntryNumber{7});
     follow(catalog);
     const auto pages = catalog.not_stored({confirmed_entries_table, 0, 9});
-    CHECK(CatalogState::confirmed_entries(pages, {}).entries.size() == 8);
-    CHECK(CatalogState::confirmed_entries(pages, EntryNumber{7}) == first);
+    CHECK(catalog.entries_after({}, pages).entries.size() == 8);
+    CHECK(catalog.entries_after(EntryNumber{7}, pages) == first);
 
     catalog.apply(buy("waits", 1));
+    CHECK(catalog.entries_after({}, pages).end() == catalog.journal().head);
     catalog.apply(catalog.forgettable({.entries = EntryNumber{7}}, 1));
     disk.store(catalog);
     CHECK(disk.row(confirmed_entries_table, 7).empty());

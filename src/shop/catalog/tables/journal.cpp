@@ -25,6 +25,20 @@ static_assert(
     }(),
     "a new member of EntryDetails is the Boxed record of one entry type");
 
+/// Removes the last entries if they belong to the same change of an order as `entry`, unless the page has no
+/// others. Otherwise a recovery could keep only a part of that change.
+void end_before_change_of(JournalPage& page, std::string_view entry) {
+    const Entry change = decode_entry(entry).value();
+    if (change.order == OrderNumber{}) return;
+    std::vector<std::string>& entries = page.entries;
+    const auto last_kept =
+        std::ranges::find_if(entries.rbegin(), entries.rend(), [&](const std::string& bytes) {
+            const Entry other = decode_entry(bytes).value();
+            return other.order != change.order || other.at != change.at;
+        });
+    if (last_kept != entries.rend()) entries.erase(last_kept.base(), entries.end());
+}
+
 } // namespace
 
 Subject Entry::subject() const {
@@ -70,17 +84,6 @@ void JournalPage::drop_until(EntryNumber number) {
     entries.erase(entries.begin(), first);
 }
 
-void JournalPage::end_before_change_of(std::string_view next) {
-    const Entry first_left = decode_entry(next).value();
-    if (first_left.order == OrderNumber{}) return;
-    const auto last_kept =
-        std::ranges::find_if(entries.rbegin(), entries.rend(), [&](const std::string& bytes) {
-            const Entry entry = decode_entry(bytes).value();
-            return entry.order != first_left.order || entry.at != first_left.at;
-        });
-    if (last_kept != entries.rend()) entries.erase(last_kept.base(), entries.end());
-}
-
 base::result<Entry> decode_entry(std::string_view bytes) {
     return record::decode<Entry>(bytes);
 }
@@ -103,19 +106,37 @@ bool Journal::continues_with(const Cursor& cursor) const {
     return !waiting_.empty() && cursor == Cursor{waiting_.front().number, waiting_.front().hash};
 }
 
-JournalPage Journal::waiting_after(EntryNumber after) const {
+JournalPage Journal::entries_after(EntryNumber after, const std::vector<base::Row>& stored) const {
     if (after >= head().number) return {head()};
-    JournalPage page{confirmed()};
     const WaitingEntry* before = waiting_.find(after);
-    if (before != nullptr) page.after = {before->number, before->hash};
+    Cursor end = before == nullptr ? confirmed() : Cursor{before->number, before->hash};
+    JournalPage page{end};
     std::size_t bytes = 0;
-    for (const WaitingEntry& row : waiting_.rows_from(EntryNumber{number(page.after.number) + 1})) {
-        if (page.entries.size() == JournalPage::entries_max || bytes >= JournalPage::bytes_max) {
-            page.end_before_change_of(row.entry);
-            break;
-        }
-        bytes += page.entries.emplace_back(row.entry).size();
+    const auto add = [&](const std::string& entry) {
+        const bool fits = page.entries.size() < JournalPage::entries_max && bytes < JournalPage::bytes_max;
+        if (fits)
+            bytes += page.entries.emplace_back(entry).size();
+        else
+            end_before_change_of(page, entry);
+        return fits;
+    };
+
+    for (const base::Row& row : stored) {
+        const record::RowReader reader({"confirmed_entries", record::columns_of<PageRow>}, row);
+        JournalPage part = record::decode<JournalPage>(reader.record<PageRow>().page).value();
+        part.drop_until(after);
+        if (page.entries.empty()) page.after = end = part.after;
+        if (part.after != end) break; // the entries between them were taken over
+        end = part.end();
+        for (const std::string& entry : part.entries)
+            if (!add(entry)) return page;
     }
+    if (end.number < shop_.confirmed) { // the next stored page may continue the last change
+        if (!page.entries.empty()) end_before_change_of(page, page.entries.back());
+        return page;
+    }
+    for (const WaitingEntry& row : waiting_.rows_from(EntryNumber{number(end.number) + 1}))
+        if (!add(row.entry)) break;
     return page;
 }
 

@@ -43,8 +43,8 @@ public:
     std::size_t waiting_bytes() const { return waiting_bytes_; }
     bool is_full() const { return waiting_bytes_ >= CatalogState::journal_bytes_max; }
 
-    /// See CatalogState::waiting_entries().
-    JournalPage waiting_after(EntryNumber after) const;
+    /// See CatalogState::entries_after().
+    JournalPage entries_after(EntryNumber after, const std::vector<base::Row>& stored) const;
     /// The entry that placed `order`, if it still waits.
     std::optional<Entry> find_waiting(OrderNumber order) const;
 
