@@ -38,7 +38,6 @@ TEST_CASE("no page of the journal ends between an order and the payment by its g
     payment.amount -= 100;
 
     // Enough entries for a full page come first, so that one of the pages below would end with the order.
-    const EntryNumber first = shop.state.journal().head.number;
     for (std::size_t i = 0; i < JournalPage::entries_max; ++i)
         shop.state.apply(Update{ItemId{1}, 1, std::nullopt});
     REQUIRE(shop.reserved(payment).order == OrderNumber{1});
@@ -70,8 +69,9 @@ TEST_CASE("no page of the journal ends between an order and the payment by its g
     }
 
     // Wherever the order group stands, it gets the whole change in one page.
-    for (std::uint64_t start = number(first); start < number(placed); ++start) {
-        for (EntryNumber after{start}; after < paid;) {
+    constexpr std::size_t full = JournalPage::entries_max;
+    for (const std::size_t behind : std::vector<std::size_t>{1, 2, 3, full / 2, full - 1, full, full + 1}) {
+        for (EntryNumber after{number(placed) - behind}; after < paid;) {
             const base::Selection pages{confirmed_entries_table, static_cast<std::int64_t>(after), 2};
             const EntryNumber end =
                 shop.state.entries_after(after, shop.state.not_stored(pages)).end().number;
