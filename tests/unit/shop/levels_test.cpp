@@ -64,7 +64,7 @@ TEST_CASE("no group accepts a payment method, a status or an entry type without 
 }
 
 /// Raise it with each release, and add the values of that release below.
-constexpr std::uint64_t released_level = 13;
+constexpr std::uint64_t released_level = 14;
 
 std::string released_words(const auto& words) {
     std::string all;
@@ -88,14 +88,16 @@ std::string released_levels() {
 
 TEST_CASE("a released feature level gets no further values", "[shop][levels]") {
     CHECK(released_levels<ChangeOrder::Action>() == "88888881010101010101011111112121313");
-    CHECK(released_levels<ChangeReservation::Action>() == "888888");
+    CHECK(released_levels<ChangeReservation::Action>() == "88888814");
     CHECK(released_levels<ChangeStrayPayment::Action>() == "88810");
     CHECK(released_levels<ChangeStaff::Action>() == "1010101011");
     CHECK(released_levels<ChangeMails::Action>() == "101010101011");
     CHECK(released_levels<Refused::Reason>() == "8888888888881010101010101010101111111111111112121212121212"
-                                                "1313131313131313131313");
+                                                "1313131313131313131313"
+                                                "1414141414141414141414");
     CHECK(released_levels<Denied::Reason>() == "1010101011");
-    CHECK(released_words(money_method::words) == "stripe:10 bank:10 cash:10 card:10 voucher:13 ");
+    CHECK(released_words(money_method::words) ==
+          "stripe:10 bank:10 cash:10 card:10 voucher:13 gift_card:14 ");
     CHECK(released_words(mail_recipient::words) == "staff:10 customer:10 ");
     CHECK(released_words(mail_status::words) == "waiting:10 failed:10 ");
     CHECK(released_words(staff_role::words) == "staff:10 owner:10 ");
@@ -114,7 +116,9 @@ TEST_CASE("a released feature level gets no further values", "[shop][levels]") {
           "staff.invited:10 staff.signed_in:10 staff.signed_out:10 staff.removed:10 page.changed:10 "
           "page.removed:10 order.adjusted:11 refund.undone:11 order.allocated:11 order.rescheduled:11 "
           "order.deallocated:12 order.undone:12 customer.changed:12 withdrawal.settled:13 "
-          "supplier.ordered:13 ");
+          "supplier.ordered:13 embargo.changed:14 supplier.returned:14 till.moved:14 till.closed:14 "
+          "gift_card.sold:14 gift_card.issued:14 gift_card.paid_out:14 gift_card.corrected:14 "
+          "gift_card.replaced:14 gift_card.opened:14 ");
 }
 
 TEST_CASE("the type of an entry gives its subject, whatever else the entry names", "[shop]") {
