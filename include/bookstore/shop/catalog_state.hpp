@@ -261,9 +261,9 @@ public:
     /// The waiting entries after the one with the number `after`; from the first, if none has it. An empty
     /// page at the head when `after` is not below it.
     JournalPage waiting_entries(EntryNumber after) const;
-    /// The same, but the page begins with the entries above `after` in `stored`, which are rows of the table
-    /// confirmed_entries. No page ends within one change of an order. Throws std::runtime_error when a row is
-    /// invalid.
+    /// Like waiting_entries(), but the page begins with the entries above `after` in `stored`, which are rows
+    /// of the table confirmed_entries. It ends within one change of an order only if it holds nothing else.
+    /// Throws std::runtime_error when a row is invalid.
     JournalPage entries_after(EntryNumber after, const std::vector<base::Row>& stored) const;
     /// The disk has confirmed entries.
     bool keeps_entries() const;

@@ -45,7 +45,7 @@ TEST_CASE("no page of the journal ends between an order and the payment by its g
 
     const EntryNumber paid = shop.state.journal().head.number;
     const EntryNumber placed{number(paid) - 1};
-    // Ends a stored page at `last`, as its limit of bytes can.
+    // Confirms up to `last`, so that a stored page ends there.
     const auto confirm = [&](EntryNumber last) {
         while (shop.state.journal().confirmed.number < last) {
             const JournalPage page = shop.state.waiting_entries({});
@@ -68,7 +68,7 @@ TEST_CASE("no page of the journal ends between an order and the payment by its g
         CHECK(number(shop.state.entries_after(earlier, one).end().number) == number(placed) - 1);
     }
 
-    // Wherever the order group stands, it gets the whole change in one page.
+    // From each of these positions, the order group gets the whole change in one page.
     constexpr std::size_t full = JournalPage::entries_max;
     for (const std::size_t behind : std::vector<std::size_t>{1, 2, 3, full / 2, full - 1, full, full + 1}) {
         for (EntryNumber after{number(placed) - behind}; after < paid;) {

@@ -126,7 +126,7 @@ JournalPage Journal::entries_after(EntryNumber after, const std::vector<base::Ro
         JournalPage part = record::decode<JournalPage>(reader.record<PageRow>().page).value();
         part.drop_until(after);
         if (page.entries.empty()) page.after = end = part.after;
-        if (part.after != end) break; // the entries between them were taken over
+        if (part.after != end) break; // TakeOver has skipped the entries before this stored page
         end = part.end();
         for (const std::string& entry : part.entries)
             if (!add(entry)) return page;
